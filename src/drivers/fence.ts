@@ -31,11 +31,6 @@ export interface FencePorts {
 /** The pause between two `status` calls while the node is still on, ms. */
 const pollMs = 500;
 const sentencesMax = 4;
-/**
- * Time limit for an agent to print its metadata, ms. Agents are Python programs, which start
- * slowly.
- */
-const metadataMsMax = 10_000;
 
 /** The result of `fenceNode`. With `action = reboot`, `after` switches the fenced node on again. */
 export interface Fenced {
@@ -199,8 +194,8 @@ async function whyUnfit(
 ): Promise<string | null> {
   if (method.kind === 'command') return null;
   const {agent} = method;
-  const deadlineMs = Math.min(timeoutMs, metadataMsMax);
-  const metadata = await fenceMetadata(agent, {deadlineMs, signal: ports.signal});
+  // The agent gets the whole timeout, because Python can take long to start on a busy node.
+  const metadata = await fenceMetadata(agent, {deadlineMs: timeoutMs, signal: ports.signal});
   return metadata.ok ? whyNoPower(agent, metadata.value) : metadata.error;
 }
 

@@ -226,6 +226,15 @@ ${body}`;
   });
 });
 
+test('an agent that starts slowly on a busy node may use the whole timeout', async () => {
+  const script = `grep -q action=metadata && { sleep 11; echo '${powerSwitch}'; exit 0; }
+action=$HA_ACTION; ${obeys}`;
+  const path = await folder.script('slow', script);
+  const method = {kind: 'agent', agent: path, parameters: new Map(), passwordFile: null} as const;
+  const {report} = await fence(level(method, {timeoutMs: 50_000}));
+  expect(report).toMatchObject({off: true, level: 1});
+}, 60_000);
+
 test('what an agent is, is asked once, and again after its file was changed', async () => {
   const calls = `echo asked >>${folder.path}/asked.calls`;
   const text = (more: string): string => `grep -q action=metadata || exit 2
