@@ -236,7 +236,7 @@ export class Daemon {
     return this.#files.reload(actor);
   }
 
-  /** Applies a new configuration. The parts that the engine relies on get it first. */
+  /** Applies a new configuration, first to the components that the engine needs. */
   async #takeOver(
     config: ClusterConfig,
     keys: readonly ClusterKey[],
@@ -254,7 +254,7 @@ export class Daemon {
     return [...failed, ...(await this.#follow())];
   }
 
-  /** Applies the configuration to those parts of the daemon that the engine does not rely on. */
+  /** Applies the configuration to the components that the engine does not need. */
   #follow(): Promise<readonly string[]> {
     return inTurn({
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
@@ -265,8 +265,8 @@ export class Daemon {
   }
 
   /**
-   * Passes the engine's decisions to the executor. The engine asks for `drain` after the daemon was
-   * blocked. Service starts are then held back until all waiting packets have been read.
+   * Passes the engine's decisions to the executor. After the daemon was blocked, the engine emits
+   * `drain`, a request to read all queued packets. No service is started until they have been read.
    */
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#runner.hold();
@@ -443,7 +443,7 @@ export class Daemon {
   }
 
   #live(): Engine {
-    if (this.#engine === null) throw new Error('the engine was used before it existed');
+    if (this.#engine === null) throw new Error('the engine was used before it was created');
     return this.#engine;
   }
 

@@ -85,8 +85,8 @@ async function processesOf(order: Order): ReturnType<typeof ownProcesses> {
   if (found.value.length === 0) await leaders.forget(keyOf(order), leader);
   else if (found.value.some(({pid}) => pid === leader.pid)) {
     const now = await leaderOf(leader.pid);
-    // The process may have begun as a program such as `sh` or `setpriv`, which has then replaced
-    // itself with the configured program. The record must name the program that runs now.
+    // The process may have started as a wrapper such as `sh` or `setpriv`, and then called exec.
+    // Update the record with the executable that it runs now.
     if (now !== null && now.exe !== leader.exe) await leaders.keep(keyOf(order), now);
   }
   return found;
@@ -103,7 +103,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const {retcodes, runAs} = order.resource;
   const stored = await storedVariables(order.resource, withRest(order.context, sinceMs));
   if (stored.fault !== null) {
-    const detail = `process ${first.pid} runs, but it is not checked: ${stored.fault}`;
+    const detail = `process ${first.pid} runs, but the check command was skipped: ${stored.fault}`;
     return {...answer('up', detail), impaired: true};
   }
   const before = await wordsBefore(runAs, withRest(order.context, sinceMs));
@@ -168,8 +168,8 @@ async function enter(order: Order, pid: number): Promise<string | null> {
   }
   const name = keyOf(order);
   const late = `the write timed out after ${formatDuration(entryMsMax)}`;
-  // The name includes the pid, so that this start does not get the result of an earlier start that
-  // is still waiting for the disk.
+  // `inTime` shares one result among calls with the same name. The pid makes the name unique, so
+  // that this start does not get the result of an earlier write that still hangs.
   const what = {name: `leader of ${name} ${pid}`, deadlineMs: entryMsMax, late};
   const fault = await inTime(what, () => order.leaders.keep(name, leader));
   return fault === null
@@ -219,7 +219,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
   const within = withRest(context, sinceMs);
   const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
-  // An exit code although the command never started means that env(1) or setpriv(1) has failed.
+  // If the command never started but there is an exit code, a wrapper such as env(1) or setpriv(1)
+  // has failed.
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
   return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;

@@ -17,7 +17,7 @@ import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, lastActionCounts, unverifiable, verdictByCodes, verdictOf} from './verdict.ts';
 
 export function createAppDriver(host: DriverHost): Driver<AppResource> {
-  /** The resources whose last action by this daemon was a successful stop. */
+  /** The resources that this daemon has stopped successfully and has not started since. */
   const stopped = new Set<string>();
   const keyOf = ({rid}: AppResource, {service}: DriverContext): string => `${service.name}/${rid}`;
   const actAndNote = async (order: Order, action: 'start' | 'stop'): Promise<StepOutcome> => {
@@ -72,8 +72,8 @@ async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly
   const point = await missingMount(launchers, context);
   if (point === null) return [`# ${read.fault}`];
   return [
-    `# ${describe(resource, action).join('')}: its launchers can be listed when ${point} is ` +
-      'mounted',
+    `# ${describe(resource, action).join('')}: the scripts can not be listed until ${point} ` +
+      'is mounted',
   ];
 }
 
@@ -97,7 +97,7 @@ async function callOnce(
     if (action === 'start') {
       return {kind: 'failed', detail: stored.fault, durationMs: 0, untouched: true};
     }
-    order.context.log(`the stop command runs although ${stored.fault}`);
+    order.context.log(`running the stop command anyway, although ${stored.fault}`);
   }
   const context = withRest(order.context, sinceMs);
   const result = await call({
@@ -177,8 +177,9 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};
-  // Without its password, a check may fail although the program runs. After a successful stop the
-  // resource is treated like one without a check, or else that stop could never be confirmed.
+  // The check ran without one of its variables, such as a password, so its "down" is unreliable.
+  // The exception is a resource that was just stopped successfully. It is treated as if it had no
+  // check, because otherwise the stop could never be confirmed.
   return seen.state === 'down' && order.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);
@@ -206,7 +207,7 @@ async function probeLaunchers(order: Order, folder: string): Promise<ProbeOutcom
   if (!read.ok) return answer('unknown', read.fault);
   const {check, findings} = read.launchers;
   if (check.length === 0) {
-    // OpenSVC's status tree also says `no checkup scripts`.
+    // The wording `no checkup scripts` is the same as in OpenSVC's status.
     return unverifiable(['no checkup scripts', ...findings, lastActionCounts].join('; '));
   }
   const answers: ProbeOutcome[] = [];

@@ -90,21 +90,20 @@ export interface Call {
 const loggedLinesMax = 20;
 const loggedCharsMax = 200;
 /**
- * Maximum number of characters of each argument in the record of an action. If an argument is
- * longer, the next daemon can not recognize the process by its command line.
+ * Each argument is cut to this length when an action is recorded. If one was cut, the next daemon
+ * can not recognize the process by its command line.
  */
 const wordCharsMax = 1_024;
 /**
- * How long an action waits until its record is written, ms. After this time, a stop runs without a
- * record, and a start is refused.
+ * The timeout for recording an action on disk, ms. After a timeout, a start or a task is refused,
+ * but a stop runs anyway.
  */
 const entryMsMax = {start: 5_000, stop: 500, run: 5_000} as const;
 
 /**
- * Runs the command. Calls that only check the state are not logged, because there are too many.
- * As in OpenSVC's log, a command with an absolute path counts as a launcher. It is logged with
- * `spawn:`, and its result is always logged. For any other command, the result is only logged after
- * a failure.
+ * Runs the command and logs it in the style of OpenSVC. A command with an absolute path is logged
+ * with `spawn:`, followed by its result. For other commands, the result is logged only on failure.
+ * Status checks are not logged, because they are too frequent.
  */
 export async function call(order: Call): Promise<RunResult> {
   const {resource, context} = order;

@@ -14,8 +14,9 @@ import {answer} from './verdict.ts';
 type DriverOf = (resource: ResourceConfig) => Driver;
 
 /**
- * The types that are checked. They manage an address, a disk or another object of this host.
- * Scripts are not included, because an operator may correct a script while its program runs.
+ * The resource types that are watched for configuration changes: those that manage an address, a
+ * disk or another object on this host. Scripts are not watched, so that an operator can fix a
+ * script while its application is running.
  */
 const named = /^(?:ip|disk|fs|share|container)\b/;
 
@@ -30,8 +31,7 @@ export class ChangedResources {
 
   /** Wraps the driver so that it also probes and stops what was started with the old settings. */
   watch(driver: Driver, {type, encap}: ResourceConfig): Driver {
-    // `disk.scsireserv` is not checked, because each start determines again which disks it
-    // reserves.
+    // `disk.scsireserv` is not watched, because it looks up its disks again at every start.
     if (!named.test(type) || type === 'disk.scsireserv' || encap) return driver;
     return {
       ...driver,
@@ -107,7 +107,10 @@ export class ChangedResources {
     return isThere ? null : before;
   }
 
-  /** Identifies a resource by what it manages and how it is started. */
+  /**
+   * Returns the resource's label and start commands. If this text changes, the resource's
+   * configuration counts as changed.
+   */
   #textOf(resource: ResourceConfig): string {
     const driver = this.#driverOf(resource);
     return [driver.label(resource), ...driver.describe(resource, 'start')].join('\n');

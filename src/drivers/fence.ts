@@ -32,7 +32,10 @@ export interface FencePorts {
 const pollMs = 500;
 const sentencesMax = 4;
 
-/** The result of `fenceNode`. With `action = reboot`, `after` switches the fenced node on again. */
+/**
+ * The result of `fenceNode`. The caller runs `after` once it has handled the report. With `action =
+ * reboot`, `after` switches the node on again.
+ */
 export interface Fenced {
   readonly report: FenceReport;
   readonly after: () => Promise<void>;
@@ -114,9 +117,8 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
 }
 
 /**
- * Returns null if the answer "off" of this device counts as a proof, and otherwise why it does not.
- * The answer only counts if the device has already reported the target node as "on", or reports it
- * now.
+ * Checks whether an "off" from this fence device can be trusted. It can if the device has reported
+ * the node as "on" before, or does so now. Returns null in that case, otherwise an error message.
  */
 async function whyDoubted(
   fence: FenceConfig,
@@ -131,9 +133,11 @@ async function whyDoubted(
   if (seenOn.knows(fence)) return null;
   if (state === 'unknown')
     return `${text}: the fence device reports no power state, so it may not control ${node}`;
-  const doubt = `the device never reported ${node} as on, so it may control another machine`;
+  const doubt =
+    `the fence device has never reported ${node} as on, ` +
+    'so it may be connected to another machine';
   const confirm = `ha confirm-dead ${node} --i-have-checked`;
-  return `${text}: off, but ${doubt}; make sure that the node is off, then type ${confirm}`;
+  return `${text}: off, but ${doubt}. Make sure that ${node} is off, then type ${confirm}`;
 }
 
 /**
@@ -149,8 +153,8 @@ async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
 }
 
 /**
- * Asks once whether the node has power, within the time limit of one try. The answer "off" is only
- * a hint, and no proof for a takeover. Never rejects. Logs only the answers "off" and "unknown".
+ * Asks the fence device once for the node's power state. An "off" from this query is only a hint,
+ * and is not enough for a takeover. The answers "off" and "unknown" are logged. Never rejects.
  */
 export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerState> {
   const device = await reach(fence, ports);
@@ -170,7 +174,10 @@ type Device =
   | {readonly ok: true; readonly call: (action: FenceAction) => Promise<Called>}
   | {readonly ok: false; readonly fault: string};
 
-/** Prepares the calls to a device. All calls together must end within the time limit of one try. */
+/**
+ * Checks the fence agent, reads its secrets, and returns a function that calls it. All calls of
+ * this function share one fence timeout.
+ */
 async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
   const untilMs = performance.now() + fence.timeoutMs;
   const why = await whyUnfit(fence, ports);

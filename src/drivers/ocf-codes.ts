@@ -69,10 +69,9 @@ export function exitReason(stderr: string): string {
 }
 
 /**
- * Converts the result of a monitor action to the state of the resource.
- * Agents often return "not installed" on a node where their program is on a file system that is not
- * mounted. The resource can not run there, so it counts as down. But if it was up and has not been
- * stopped since (`wasUp`), its state is unknown.
+ * Converts the result of a monitor action to the state of the resource. "Not installed" normally
+ * means down: agents return it on a passive node if their software is on an unmounted file system.
+ * But it means unknown if the resource was up and has not been stopped since (`wasUp`).
  */
 export function ocfVerdict(asked: {
   readonly program: string;

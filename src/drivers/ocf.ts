@@ -48,8 +48,8 @@ const metadataMsMax = 5_000;
 class OcfAgents {
   readonly #host: DriverHost;
   /**
-   * Resources that were up and have not been stopped since. Their agents are called with a
-   * recurring monitor action (interval above 0).
+   * The resources that were up and have not been stopped since. For these, `monitor` is called with
+   * an interval above 0, which tells the agent that it is a recurring check.
    */
   readonly #up = new Set<string>();
   /** For the path of each agent: true if the agent has a promoted role. */
@@ -88,8 +88,8 @@ class OcfAgents {
 
   async stop(order: Order): Promise<StepOutcome> {
     const outcome = await this.#act(order, 'stop');
-    // After a failed stop, the resource still counts as up. Otherwise the next probe would treat
-    // "not installed" as down.
+    // After a failed stop, the resource stays in `#up`. Otherwise the next probe would take the
+    // agent's "not installed" to mean that the resource is down.
     if (outcome.kind === 'done') this.#up.delete(keyOf(order));
     return outcome;
   }
@@ -102,8 +102,8 @@ class OcfAgents {
   async #refuseRoles(order: Order): Promise<StepOutcome | null> {
     if (order.resource.unpromoted || !(await this.#hasRoles(order))) return null;
     const detail =
-      `${this.pathOf(order.resource)}: this agent has a promoted role, ` +
-      'which ha does not support; if a plain start is enough, write unpromoted = yes';
+      `${this.pathOf(order.resource)}: this agent has a promoted role, but ha can not ` +
+      'promote resources. If the resource works without a promotion, set unpromoted = yes';
     return {kind: 'failed', detail, durationMs: 0, untouched: true};
   }
 

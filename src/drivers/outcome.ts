@@ -72,7 +72,9 @@ export function sentence(call: {
 
 function happening(result: RunResult, deadlineMs: number): string {
   const tookMs = formatDuration(result.durationMs);
-  const left = result.ended ? '' : ', but a process still exists and hangs in the kernel';
+  const left = result.ended
+    ? ''
+    : ', but one of its processes hangs in the kernel and still exists';
   switch (result.kind) {
     case 'exited':
       return `exit code ${result.code} after ${tookMs}`;

@@ -6,7 +6,7 @@
 
 import type {ProbeOutcome} from '../failover/types.ts';
 
-/** A program that was restarted this often within this time (ms) is in a restart loop. */
+/** A program is in a restart loop if it has had this many restarts within `loopMs`. */
 const loopRestarts = 3;
 const loopMs = 300_000;
 
@@ -32,14 +32,14 @@ export class RestartLoops {
     // by creating the container again. Then the earlier numbers do not count.
     const same = (known.at(-1)?.count ?? 0) > count ? [] : known;
     const samples = same.at(-1)?.count === count ? same : [...same, {count, atMs: nowMs}];
-    // The restarts within the period are counted from the number at its beginning. So the last
-    // number that is older than the period is also kept.
+    // Keep the newest sample from before the time window too. It is the baseline from which the
+    // restarts in the window are counted.
     const from = samples.findLastIndex(({atMs}) => nowMs - atMs >= loopMs);
     const recent = samples.slice(Math.max(0, from)).slice(-loopRestarts - 1);
     this.#seen.set(program, recent);
     const restarts = count - recent[0]!.count;
     if (outcome.state !== 'up' || restarts < loopRestarts) return outcome;
-    const often = `restarted ${restarts} times within 5 min, but not by this daemon`;
+    const often = `systemd or the container engine has restarted it ${restarts} times within 5 min`;
     const detail = `${outcome.detail}; ${often}`;
     return {...outcome, impaired: true, detail};
   }

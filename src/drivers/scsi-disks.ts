@@ -120,7 +120,7 @@ async function entryOf(device: string): Promise<string> {
 
 async function wholeDisks(name: string, tree: HostTree, layer = 0): Promise<readonly string[]> {
   if (layer === layersMax)
-    throw new NotFound(`${name}: more than ${layersMax} layers of devices below it`);
+    throw new NotFound(`${name} is stacked on more than ${layersMax} layers of devices`);
   const folder = join(tree.sys, name);
   const below = async (names: readonly string[]): Promise<readonly string[]> =>
     (await Promise.all(names.map((one) => wholeDisks(one, tree, layer + 1)))).flat();

@@ -37,7 +37,7 @@ export async function findLun(device: string, tree: HostTree = hostTree): Promis
   if ((await textOf(join(folder, 'partition'))) !== null) {
     return {
       ok: false,
-      fault: `${device}: is a partition, but a reservation always covers a whole disk`,
+      fault: `${device} is a partition, but a SCSI reservation always covers a whole disk`,
     };
   }
   const uuid = await textOf(join(folder, 'dm/uuid'));
@@ -45,7 +45,7 @@ export async function findLun(device: string, tree: HostTree = hostTree): Promis
   if (!uuid.startsWith('mpath-')) {
     return {
       ok: false,
-      fault: `${device}: is a volume, not a disk. Configure the disks below it instead`,
+      fault: `${device} is a volume, not a disk. Configure the underlying disks instead`,
     };
   }
   const slaves = await readdir(join(folder, 'slaves')).catch((): string[] => []);
@@ -74,8 +74,8 @@ function toolOf(tool: ToolName, {tools}: HostTree): Pick<Lun, 'tool' | 'program'
 }
 
 /**
- * Returns how many registrations the disk lists if this node has registered over all paths. Usually
- * the disk lists one per path. A 3PAR lists one per adapter of the host.
+ * Returns how many times the disk lists this node's key once it is registered on all paths. Most
+ * disks list it once per path. A 3PAR array lists it once per host adapter.
  */
 async function registrationsOf(slaves: readonly string[], tree: HostTree): Promise<number> {
   const adapters = new Set<string>();

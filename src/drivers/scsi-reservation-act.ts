@@ -20,8 +20,9 @@ export class Broken extends Error {
 }
 
 /**
- * Maximum number of steps for one disk. A step usually removes one key of another node, and the
- * nodes of a service have fewer keys than this. If more steps are needed, something else is wrong.
+ * Maximum number of commands for reserving one disk. Each command usually removes one key of
+ * another node, and a service's nodes never have this many keys. So reaching the limit means that
+ * something is wrong.
  */
 const roundsMax = 64;
 /**
@@ -79,10 +80,10 @@ export async function registerLun(
   if (missed.length > 0) {
     const some = `${lun.targets.length - missed.length} of ${lun.targets.length}`;
     notes.push(
-      `${lun.device}: this node's key is registered on ${some} paths only: ${missed[0]!.says}`,
+      `${lun.device}: this node's key is registered on only ${some} paths: ${missed[0]!.says}`,
     );
   }
-  if (fleeting) notes.push(`${lun.device}: loses its reservations when its power fails`);
+  if (fleeting) notes.push(`${lun.device}: this disk loses its reservations when its power fails`);
   return notes;
 }
 
@@ -155,11 +156,13 @@ async function giveStep(
   const gave = await give(lun, {...order, abort}, path);
   if (gave.kind !== 'unsupported') return {gave, note: ''};
   path.log(
-    `${path.target}: preempt and abort is not supported, so a plain preempt is tried: ${gave.says}`,
+    `${path.target}: the disk does not support PREEMPT AND ABORT, so a plain PREEMPT is ` +
+      `tried: ${gave.says}`,
   );
   return {gave: await give(lun, {...order, abort: false}, path), note};
 }
 
-/** A warning for the case that the disk could not abort the running commands of the other node. */
+/** The warning after a PREEMPT without ABORT. */
 const unaborted =
-  'preempted without abort: pending writes of the other node may still reach the disk';
+  "the other node's key was removed, but its pending writes were not aborted and may still " +
+  'reach the disk';

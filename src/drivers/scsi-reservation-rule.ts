@@ -7,9 +7,9 @@ import {isLater, keyOf, ownerOf, type KeyScheme} from '../kernel/reservation-key
 import {registrantsOnly, type Holder} from './scsi-reservation-text.ts';
 
 /**
- * Identifies this node's keys. `epoch` is the number of the current start of the service, and only
- * the key of this start counts as our own. A periodic probe does not know the epoch and passes 0.
- * Then every key of this node counts as our own.
+ * The values from which this node's reservation key is made. Each start of the service has a new
+ * `epoch`, and so a new key. A periodic probe does not know the epoch and passes 0, which matches
+ * any key of this node.
  */
 export interface Self {
   readonly scheme: KeyScheme;
@@ -56,8 +56,8 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
   if (holder !== null && holder.type !== registrantsOnly) {
     const type = holder.type ?? 'unknown';
     return (
-      `the key ${holder.key} holds a reservation of type ${type}, ` +
-      'which this cluster did not make'
+      `the disk has a reservation that this cluster did not make (key ${holder.key}, type ` +
+      `${type})`
     );
   }
   const all = holder === null ? keys : [...keys, holder.key];
@@ -65,14 +65,14 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
     const owner = ownerOf(self.scheme, key);
     if (owner === null) {
       return (
-        `it has the key ${key}, which belongs to no node of this service. Another cluster may ` +
-        'use the disk'
+        `the registered key ${key} belongs to no node of this service. Another cluster may ` +
+        'be using the disk'
       );
     }
     if (owner.epoch !== null && self.epoch > 0 && isLater(owner.epoch, self.epoch & 0xffff)) {
       return (
-        `${owner.node} has registered its key for a later start (epoch ${owner.epoch}), ` +
-        'so this start is outdated'
+        `${owner.node} has begun a later start of the service and has registered its key ` +
+        `(epoch ${owner.epoch}), so the start on this node is refused`
       );
     }
   }
@@ -82,8 +82,8 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
 export interface LunVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   /**
-   * True if the reservation of the disk does not belong to this node. If the resource was up here,
-   * everything that uses the disk must stop.
+   * True if this node does not hold the disk's reservation. If the resource was up here, everything
+   * that uses the disk must be stopped.
    */
   readonly lost: boolean;
   readonly says: string;
@@ -104,7 +104,9 @@ export function judgeLun({keys, holder}: LunSeen, self: Self, paths: number): Lu
   if (ours > 0 && held)
     return {state: 'up', lost: false, says: coverage(keys, self, {ours, paths})};
   if (keys.some(anyOurs) || (holder !== null && anyOurs(holder.key))) {
-    const says = `registered here on ${ours} of ${paths} paths, and held by ${by}`;
+    const says =
+      `this node is registered on ${ours} of ${paths} paths, ` +
+      `but the reservation is held by ${by}`;
     return {state: 'unknown', lost: true, says};
   }
   return {state: 'down', lost: true, says: `not registered here, held by ${by}`};

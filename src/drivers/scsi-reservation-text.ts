@@ -54,7 +54,7 @@ export function parseReservation(text: string): Holder | 'none' | null {
   const key = /^\s*Key\s*=\s*(0x[0-9a-f]+)/im.exec(text)?.[1];
   const type = /type\s*[:=]\s*(.+?)\s*$/im.exec(text)?.[1];
   if (key === undefined || type === undefined) return null;
-  // If all registered nodes share the reservation, its key is 0.
+  // A reservation of the type "all registrants" has no single holder, so its key is 0.
   return {key: parseKey(key) ?? '0x0', type: types[type.toLowerCase()] ?? null};
 }
 

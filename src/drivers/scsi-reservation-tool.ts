@@ -52,7 +52,7 @@ export interface Budget {
 }
 
 export interface Answer {
-  /** `unknown`: it is not known whether the disk has carried out the command. */
+  /** How the command ended. `unknown` means that the disk may or may not have executed it. */
   readonly kind: Exclude<Ending, 'attention'> | 'unknown';
   readonly stdout: string;
   readonly says: string;
@@ -129,8 +129,8 @@ async function callOnce(
 }
 
 /**
- * A command that only reads opens the disk read-only. Otherwise udev would examine the disk again
- * after each of these commands.
+ * Returns the variables that make sg_persist open the disk read-only for queries. If it opened the
+ * disk for writing, udev would rescan the disk after every query.
  */
 function environmentOf(argv: readonly string[]): Readonly<Record<string, string>> {
   const flag = argv.includes('--out') ? '0' : '1';

@@ -21,7 +21,7 @@ export function serviceTriggers(
     runSide(aroundService({host, action, context}), side, isStuck);
 }
 
-/** Adds the service's configured commands and the placeholder resource id to `order`. */
+/** Returns `order` with the service's own triggers and the placeholder resource id `serviceRid`. */
 export function aroundService<Order extends Pick<Around, 'context'>>(
   order: Order,
 ): Order & Pick<Around, 'rid' | 'triggers'> {

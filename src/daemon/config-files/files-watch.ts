@@ -13,8 +13,8 @@ import type {Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
 /**
- * The pause between two quick checks is `pauseMsPerFile` times the number of files, but at least
- * `pauseMs`.
+ * The minimum pause between two quick checks, ms. With many files the pause is longer:
+ * `pauseMsPerFile` for each file.
  */
 const pauseMs = 5_000;
 const pauseMsPerFile = 20;
@@ -28,8 +28,8 @@ const judgeMsMax = 120_000;
  */
 const parallelMax = 2;
 /**
- * The kernel sets time stamps to the time of its last timer tick. So the time stamp of a changed
- * file may be behind the clock by up to this time, ms.
+ * How much a file's time stamp can lag behind the clock, ms. The kernel takes time stamps from its
+ * last timer tick.
  */
 const tickMs = 20;
 
@@ -51,8 +51,8 @@ export class FilesWatch {
    */
   #print: string | null = null;
   /**
-   * Counts the full checks and the refused reloads. If the count has changed while a check was
-   * running, the result of this check is outdated.
+   * A counter that goes up after each full check and each refused reload. A running check compares
+   * it before and after, to notice that its own result is outdated.
    */
   #answers = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -190,7 +190,7 @@ async function printOf(
     try {
       const {ino, mode, uid, gid, size, mtimeMs, ctimeMs} = await stat(path);
       const who = `${ino} ${mode} ${uid} ${gid}`;
-      // For a parent folder, only its identity and its permissions are used.
+      // A parent folder contributes only its inode, mode and owner to the fingerprint.
       if (folders.has(path)) return who;
       // If the time stamp is in the future, the clock was set back. Then the time stamp does not
       // show when the file changed.

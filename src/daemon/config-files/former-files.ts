@@ -26,8 +26,8 @@ export interface Former {
   readonly acceptedAt: string;
   readonly refused: RefusedConf;
   /**
-   * True if the files on disk differ from those that the daemon uses. Then other nodes may already
-   * use the newer files.
+   * True if the files on disk differ from the last accepted ones, which this daemon uses. Other
+   * nodes may then already run with a newer configuration than this node.
    */
   readonly differs: boolean;
 }
@@ -49,8 +49,9 @@ const openhaServices = 'services';
 const unusedMsMax = 7 * 86_400_000;
 
 /**
- * Loads the last accepted configuration. If it can not be used either, returns `refused` with one
- * more line that says why.
+ * Loads the last accepted configuration. `refused` is the error about the files on disk. If the
+ * last accepted configuration can not be used either, this error is returned, with the reason
+ * added.
  */
 export async function useFormer(
   options: DaemonOptions,
@@ -81,7 +82,7 @@ export function formerLines({acceptedAt, refused}: Former): readonly string[] {
     'the configuration files on disk have errors, so the daemon started with the files accepted ' +
       `on ${dateOf(acceptedAt)}`,
     ...(errors.length === 0 ? refused.lines : errors.map(findingLine)),
-    'Correct the files (ha check), then: ha daemon reload',
+    'Correct the errors that "ha check" lists, then type: ha daemon reload',
   ];
 }
 
@@ -100,10 +101,13 @@ function whyNot(
   },
 ): string | null {
   const {nodeName, state} = start.options;
-  if (accepted.node !== nodeName) return `they belong to node ${accepted.node}`;
+  if (accepted.node !== nodeName) return `they were saved by another node, ${accepted.node}`;
   const named = clusterNamed(start.refused);
   if (named !== null && named !== accepted.cluster) {
-    return `they belong to cluster ${accepted.cluster}, but ${clusterFile} names ${named}`;
+    return (
+      `they are for cluster ${accepted.cluster}, ` +
+      `but the cluster name in ${clusterFile} is now ${named}`
+    );
   }
   const unusedMs = start.wallMs - usedMs;
   if (unusedMs <= unusedMsMax) return null;
@@ -130,10 +134,9 @@ function isSame(left: ReadonlyMap<string, string>, right: ReadonlyMap<string, st
 }
 
 /**
- * Prevents the automatic start of each service whose file was removed. If such a service is
- * running, the daemon continues to manage it.
- * If the directory has no configuration at all, the directory is probably not mounted. Then no file
- * counts as removed.
+ * Turns off the automatic start of each service whose configuration file has been deleted. The
+ * daemon still manages such a service if it is running. If the cluster's own file is missing too,
+ * the directory is probably not mounted, and all services stay as they are.
  */
 function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterConfig {
   const {texts} = refused.files;
@@ -143,7 +146,7 @@ function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterCon
     if (!isOurs(refused, file)) return false;
     const text = texts.get(file);
     if (text !== undefined) return file === openhaServices && !text.split(/\s+/).includes(name);
-    // A file that can not be read still exists.
+    // If there is an error message about the file, the file exists and was only unreadable.
     const isTold = refused.findings.some((finding) => finding.file === file);
     return !isTold && !texts.has(`${name}.conf`) && !texts.has(`${name}.env`);
   };

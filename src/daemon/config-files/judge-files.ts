@@ -16,7 +16,7 @@ import {readConf, type Conf} from './read-conf.ts';
 export interface Judged {
   /** The first error, with its file and line. Null if the daemon could start with the files. */
   readonly refusal: string | null;
-  /** A checksum of all texts. */
+  /** A checksum of the contents of all configuration files. */
   readonly digest: string;
   /**
    * The files on which the result depends. If one of them changes, the configuration must be
@@ -54,7 +54,10 @@ export async function judgedOf({config, files}: Pick<Conf, 'config' | 'files'>):
 }
 
 export function otherName(expected: string, found: string): string {
-  return `the files name the cluster ${found}, but this daemon runs in cluster ${expected}`;
+  return (
+    `the cluster name in the configuration files is ${found}, ` +
+    `but this daemon runs in cluster ${expected}`
+  );
 }
 
 export function textsDigest({texts}: Pick<ConfigFiles, 'texts'>): string {

@@ -53,8 +53,8 @@ export async function readConf({
 }
 
 /**
- * Creates the error for configuration files that were not read, because an earlier step of the
- * start has failed.
+ * Creates the error to report when the daemon's startup failed before it could read the
+ * configuration files.
  */
 export function refusedUnread(
   {nodeName, conf}: Pick<DaemonOptions, 'conf' | 'nodeName'>,

@@ -24,12 +24,13 @@ export interface ReloadPorts {
   /** The configuration that the daemon uses now. */
   readonly config: () => ClusterConfig;
   /**
-   * Returns lines that say why this configuration must not be applied yet, or null if it may be.
+   * Checks whether the new configuration may be applied now. Returns null if so, otherwise the
+   * lines of an error message.
    */
   readonly barrier: (config: ClusterConfig) => readonly string[] | null;
   /**
-   * Applies the configuration. Returns one message for each part of the daemon that could not apply
-   * it. Returns null, and changes nothing, if the engine's input queue is full.
+   * Applies the configuration, and returns an error message for each component that failed to apply
+   * it. If the engine's input queue is full, nothing is applied and the result is null.
    */
   readonly takeOver: (
     config: ClusterConfig,

@@ -37,7 +37,10 @@ export class ActionNews {
   readonly #ports: NewsPorts;
   /** The last log lines, for other nodes. */
   readonly recent = new RecentLog();
-  /** Reports data transfers. They are separate because they have no steps and take longer. */
+  /**
+   * Reports the progress of data transfers. Transfers have their own feed, because they have no
+   * steps and take longer than starts and stops.
+   */
   readonly copies: CopyFeed;
   readonly #readers = new Set<Listener<LogRecord>>();
   readonly #followers = new Set<Listener<EventRecord>>();
@@ -79,7 +82,7 @@ export class ActionNews {
   }
 
   step(progress: PlanProgress): void {
-    // The step is still running, so its timer for the next report must continue.
+    // `settling` means that the step is still running, so its reminder timer is kept.
     if (progress.phase === 'settling') return;
     const key = `${progress.plan} ${progress.rid}`;
     clearTimeout(this.#reminders.get(key));

@@ -11,7 +11,9 @@ export interface CopyNews {
   readonly phase: 'running' | 'done' | 'failed';
 }
 
-/** The time until the second report, ms. After each report it doubles. */
+/**
+ * The interval between the first two progress reports, ms. Each later interval is twice as long.
+ */
 const firstMs = 10_000;
 
 interface Pace {

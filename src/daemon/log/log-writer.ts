@@ -60,7 +60,7 @@ export class LogWriter {
     this.#send(bytes);
   }
 
-  /** Pauses after a write to collect further lines. After the pause, a line is written at once. */
+  /** Waits briefly after a write, so that the next lines are written together. */
   #gather(): void {
     this.#gathering = true;
     const timer = setTimeout(() => {

@@ -33,7 +33,6 @@ export function createLog(options: {
 }
 
 const {NO_COLOR: noColor, TERM: term} = process.env;
-/** `pretty` is only called if the output is a terminal, so `isTerminal` is always true. */
 const terminal = {isTerminal: true, noColor, term};
 
 /** Changes the log level by one: 1 shows more messages, -1 shows fewer. Returns the new level. */

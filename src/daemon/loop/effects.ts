@@ -57,8 +57,8 @@ export interface EffectPorts {
 }
 
 /**
- * The pause before a failed release of the watchdog is retried, ms. It is much shorter than the
- * shortest watchdog timeout.
+ * The pause before a retry if disarming the watchdog has failed, ms. It is much shorter than any
+ * watchdog timeout.
  */
 const releaseAgainMs = 100;
 
@@ -154,7 +154,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
       else
         refusePlan(
           effect.plan,
-          `not attempted, because it could not be recorded on disk: ${error.message}`,
+          `the start was refused, because it could not be recorded on disk: ${error.message}`,
           ports,
         );
       return;
@@ -233,8 +233,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'arm-watchdog':
       ports.give({type: 'watchdog', report: {state: 'failed', detail: why}});
       return;
-    // The watchdog is not fed any more. If it stayed armed, it would reset this node. So the
-    // release is tried again.
+    // The daemon has stopped feeding the watchdog, so the watchdog would reset this node if it
+    // stayed armed. Try again to disarm it.
     case 'release-watchdog':
       setTimeout(() => performEffect(effect, ports), releaseAgainMs);
       return;
@@ -257,7 +257,7 @@ const unseen: ServiceProbe = {state: 'unknown', partial: false, verifiable: true
 
 function probe(name: ServiceName, ports: EffectPorts): void {
   const service = ports.service(name);
-  assert(service !== undefined, `a probe of ${name}, which was never configured`);
+  assert(service !== undefined, `can not probe ${name}: this service was never configured`);
   const looking = settled(
     `the probe of ${name}`,
     () => ports.runner.probe(service),
@@ -267,15 +267,18 @@ function probe(name: ServiceName, ports: EffectPorts): void {
 }
 
 /**
- * Checks whether anything prevents a start of the service. If the check itself fails, no obstacle
- * is reported, and a real one shows up when the service is started.
+ * Checks in advance whether something would prevent the service from starting. If the check itself
+ * fails, it reports no obstacle. Any real obstacle is then found during the start.
  */
 function lookForObstacle(
   {service: name, refusedBy, isElsewhere}: Extract<Effect, {readonly type: 'look-for-obstacle'}>,
   ports: EffectPorts,
 ): void {
   const service = ports.service(name);
-  assert(service !== undefined, `a start of ${name}, which was never configured`);
+  assert(
+    service !== undefined,
+    `can not check whether ${name} can start: this service was never configured`,
+  );
   const looking = settled<string | null>(
     `checking whether ${name} can start`,
     () => ports.runner.obstacle({service, refusedBy, isElsewhere}),
@@ -286,7 +289,10 @@ function lookForObstacle(
 
 function runPlan(plan: ActionPlan, ports: EffectPorts): void {
   const service = ports.service(plan.service);
-  assert(service !== undefined, `a plan for ${plan.service}, which was never configured`);
+  assert(
+    service !== undefined,
+    `can not start or stop ${plan.service}: this service was never configured`,
+  );
   ports.runner.run(plan, service);
 }
 

@@ -126,9 +126,9 @@ export class Executor {
   }
 
   /**
-   * Carries out the decision `drain` at once, and returns the others. `drain` reads all received
-   * packets. The engine sends no heartbeats until this is done, so `drain` must not wait for the
-   * disk. It needs no record, because it changes nothing.
+   * Carries out `drain` (read all queued packets) at once, and returns the other decisions. `drain`
+   * must not wait for the disk, because the engine sends no heartbeats until it is done. It changes
+   * nothing, so it needs no journal record.
    */
   #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
     if (!effects.some((effect) => effect.type === 'drain')) return effects;
@@ -137,8 +137,9 @@ export class Executor {
   }
 
   /**
-   * True if the decision may overtake those that wait for the disk. Plans, replies and `exit` may
-   * not. The abort of a plan may not overtake the plan itself.
+   * True if the decision may be carried out ahead of earlier ones that still wait for the disk.
+   * Starts, stops, replies and `exit` must keep their place in the queue. So must the cancellation
+   * of a start or stop that is itself still in the queue.
    */
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
@@ -256,8 +257,8 @@ export class Executor {
   }
 
   /**
-   * Called when a write has failed or takes too long, or when too many decisions wait for the disk.
-   * The records of the current write then count as not written.
+   * Marks the state directory as failed, and all pending records as not written. This is called
+   * when a write fails or times out, or when too many decisions are waiting for the disk.
    */
   #fail(error: HaError): void {
     for (const batch of this.#waiting) {
@@ -302,10 +303,13 @@ export class Executor {
   }
 
   #perform(effect: Effect): void {
-    assert(!isDurable(effect), 'a durable effect was carried out without its commit');
+    assert(
+      !isDurable(effect),
+      'a record that must be written to disk was passed on as an action to carry out',
+    );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
-    // The reply may depend on earlier decisions that could not be recorded. So while the state
-    // directory can not be written, `dropped` sends the reply and adds the storage error if needed.
+    // While the state directory can not be written, the client's command may have been dropped. So
+    // the reply goes through `dropped`, which adds the storage error to it if needed.
     if (effect.type === 'reply' && this.#failure !== null) {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);

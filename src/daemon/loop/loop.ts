@@ -14,13 +14,13 @@ import {LagMeter} from './lag.ts';
 import type {LoopLag} from './lag.ts';
 
 /**
- * The size of the input queue. Results and commands always fit, because their number is limited
- * elsewhere.
+ * The capacity of the input queue. There is always room for action results and commands, because
+ * other limits keep their number small.
  */
 const inputsMax = 8_192;
 /**
- * If more inputs than this wait, new packets and disk slots are dropped, as a busy network drops
- * packets. The next heartbeat has the same content.
+ * When the queue is longer than this, incoming heartbeats from the network and from disks are
+ * dropped. This is harmless, because the next heartbeat repeats the information.
  */
 const packetsMax = 2_048;
 /**
@@ -106,10 +106,10 @@ export class Loop {
   }
 
   /**
-   * Gives the engine the input `drained` as soon as all packets that have arrived were read. In one
-   * turn of the event loop, libuv reads only 32 packets from a socket. So the packets count as read
-   * after two turns without a new input.
-   * `done` is called when the decisions after `drained` were carried out.
+   * Reads all queued packets, then sends the input `drained` to the engine. libuv reads at most 32
+   * packets per socket in one turn of the event loop. So the sockets count as empty only after two
+   * turns without new input. `done` is called once the engine's response to `drained` has been
+   * carried out.
    */
   drain(done?: () => void): void {
     this.#drainTurn({turns: 0, quiet: 0}, done);
@@ -171,8 +171,8 @@ export class Loop {
   }
 
   /**
-   * Sets the timer for the next call of the engine. If the timer is already set to an earlier time,
-   * it stays as it is, because this costs only one additional wake-up.
+   * Sets the timer for the next call of the engine. A timer that would fire too early is left
+   * alone, because an extra wake-up does no harm.
    */
   #arm(): void {
     if (!this.#running) return;

@@ -12,8 +12,8 @@ export interface Waiter {
 }
 
 /**
- * Maximum number of waiting clients: `ordersMax` with a command in the engine, and as many again
- * whose reply is about to be sent.
+ * Maximum number of waiting clients. The engine runs at most `ordersMax` commands. The same number
+ * of clients may be waiting for the reply to a command that has just finished.
  */
 const waitersMax = 2 * ordersMax;
 

@@ -50,8 +50,8 @@ export class Arbiter {
 
   ask(id: number, question: ArbiterQuestion): void {
     const client = this.#client;
-    // After a reload has removed the arbiter, the engine may still send a request until it gets the
-    // new configuration. Such a request needs no response.
+    // A reload may have removed the arbiter before the engine got the new configuration. The
+    // engine's request is then ignored.
     if (client === null) return;
     const issuedMs = performance.now();
     const asking = settled<ArbiterAnswer>(
@@ -63,8 +63,9 @@ export class Arbiter {
   }
 
   /**
-   * Closes the connection. `#client` is cleared first, so that no request reaches the previous
-   * arbiter even if closing fails. Its leases must not be taken for leases of the new arbiter.
+   * Closes the connection. `#client` is cleared first, so that the old arbiter gets no more
+   * requests even if closing fails. Otherwise a lease from the old arbiter could be mistaken for
+   * one from the new arbiter.
    */
   close(): void {
     const client = this.#client;

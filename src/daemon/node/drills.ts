@@ -8,15 +8,18 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 interface Outage {
   readonly untilMs: number;
   /**
-   * True if this node also sends nothing on the link or disk. False if it only ignores what arrives
-   * there.
+   * True if the drill blocks both sending and receiving on the link or disk. False if it blocks
+   * only receiving.
    */
   readonly isMute: boolean;
 }
 
 /** The pause before the daemon is killed, so that the client gets an answer, ms. */
 const answerMs = 200;
-/** The timeout of the helper process is the duration of the pause plus this margin, ms. */
+/**
+ * Extra time for the script that pauses the daemon, ms. The script's timeout is the length of the
+ * pause plus this.
+ */
 const helperMs = 10_000;
 /**
  * One script both pauses and resumes the daemon. If a second process had to resume it and failed to
@@ -80,7 +83,7 @@ export function beginDrill(
   }
   const what = {
     'cut': `${media.join(', ')} cut`,
-    'deafen': 'this node receives nothing on its links',
+    'deafen': 'this node ignores the heartbeats on its links',
     'disk-fail': `${media.join(', ')} simulates I/O errors`,
     'pause': 'the daemon is paused',
     'kill': 'the daemon is killed',

@@ -27,12 +27,11 @@ export class Fencer {
   }
 
   /**
-   * Fences the node. The result is reported as soon as the node is off, without waiting until it is
-   * on again. A running power query is cancelled, because some devices can serve only one caller at
-   * a time.
-   * If a device reports "off", this is trusted only if the same device has reported "on" before.
-   * `known` is true if the first fence device of the node has already reported "on", perhaps to an
-   * earlier daemon.
+   * Fences the node. The result is reported as soon as the node is off, even if it is then switched
+   * on again.
+   * A running power query is cancelled first, because some devices accept only one connection.
+   * A device's "off" is trusted only if that device has reported "on" before. `known` is true if
+   * the node's first fence device has done so, possibly before this daemon was restarted.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     this.#looks.get(node)?.abort();
@@ -89,8 +88,8 @@ export class Fencer {
   }
 
   /**
-   * Also asks the fence devices of the other levels, while the node is probably still on. If a
-   * device reports "on" now, its "off" can be trusted later.
+   * Asks the node's backup fence devices for the power state, while the node is probably still on.
+   * A device must have reported "on" once before its "off" is trusted.
    */
   async #lookFurther(node: NodeName, signal: AbortSignal): Promise<void> {
     const config = this.#ports.config();

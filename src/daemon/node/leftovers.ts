@@ -18,8 +18,8 @@ export interface LeftoversOptions {
   readonly records: Pick<ActionRecords, 'forget'>;
   readonly found: readonly FoundAction[];
   /**
-   * The services for which a start or stop was running, according to the saved facts. If the record
-   * of an action is damaged, the action may belong to any of them.
+   * The services that were being started or stopped when the previous daemon ended. An action whose
+   * record is damaged may belong to any of these services.
    */
   readonly underWay: readonly ServiceName[];
   readonly give: (input: Input) => void;
@@ -141,10 +141,7 @@ export class Leftovers {
   }
 }
 
-/**
- * Creates the object that ends the actions of the previous daemon, from the records that `prepare`
- * has read.
- */
+/** Creates the `Leftovers` from the action records that were read at startup. */
 export function leftoversOf(
   prepared: Pick<Prepared, 'actions' | 'foundActions' | 'facts'>,
   ports: Pick<LeftoversOptions, 'give' | 'log'>,
@@ -158,7 +155,10 @@ export function leftoversOf(
   });
 }
 
-/** Returns the kind of action that was running. A start or stop takes precedence over a task. */
+/**
+ * Classifies the leftover actions of a service: `run` if they are all tasks, `stop` if they are
+ * stops (with or without tasks), and otherwise `start`.
+ */
 function kindOf(actions: readonly FoundAction[]): LeftoverKind {
   const changes = actions.filter(({facts}) => facts?.action !== 'run');
   if (changes.length === 0) return 'run';
@@ -166,5 +166,7 @@ function kindOf(actions: readonly FoundAction[]): LeftoverKind {
 }
 
 function wordsOf({facts}: FoundAction): string {
-  return facts === null ? 'an action with a damaged record' : `${facts.action} of ${facts.rid}`;
+  return facts === null
+    ? 'an unknown action (its record is damaged)'
+    : `${facts.action} of ${facts.rid}`;
 }

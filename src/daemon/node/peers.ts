@@ -68,8 +68,8 @@ export class Peers {
     if (port === this.#port) return;
     const former = this.#server;
     this.#server = null;
-    // If closing the previous server fails, `#port` stays 0. So the next reload tries again to open
-    // the port.
+    // `#port` is 0 while the old server is being closed. If closing fails, it stays 0, which makes
+    // the next reload try again to open the port.
     this.#port = 0;
     await former?.close();
     this.#port = port;
@@ -107,7 +107,7 @@ export class Peers {
   }
 
   async #listen(): Promise<void> {
-    // The timer may still be set for another attempt to open the previous port.
+    // Cancel any pending retry, which may be for the old port.
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     if (this.#closed || this.#port === 0) return;

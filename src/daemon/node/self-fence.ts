@@ -43,16 +43,19 @@ interface NodeEnd extends Pick<SelfFencePorts, 'watchdog'> {
 }
 
 /**
- * These settings are used if the configuration has no section for the watchdog. A reload may have
- * removed the section while services still depended on the watchdog.
+ * The watchdog settings to use if the configuration has none. This happens if a reload removes the
+ * watchdog's section while services still depend on the watchdog.
  */
 const orderDefault = {device: '/dev/watchdog', timeoutMs: 5_000, assume: 'nothing'} as const;
 
-/** A method counts as failed if the daemon still runs this long after it should have worked, ms. */
+/**
+ * How long to wait after a self-fence method should have taken effect, ms. If the daemon is still
+ * alive then, the method has failed.
+ */
 const aliveMsMax = 3_000;
 /**
- * Reboots immediately. Units are not stopped, and nothing more is written to disks that another
- * node may use now.
+ * The command for an immediate reboot. It stops no systemd units and flushes no data, because
+ * another node may already be using the disks.
  */
 const rebootDefault = ['reboot', '-f', '-f'];
 

@@ -32,8 +32,8 @@ export class Boundary {
   }
 
   /**
-   * Takes over the handling of uncaught errors. Call this before any service may run: until then,
-   * every uncaught error ends the process.
+   * Installs the handlers for uncaught errors. Until this is called, any uncaught error ends the
+   * process. So call it before any service can run.
    */
   take(): void {
     onFault((fault) => this.#note(fault));

@@ -3,8 +3,8 @@
 import {attempt, settled} from '../../drivers/host/faults.ts';
 
 /**
- * The steps by name. The name says what the step does. The functions below return one message for
- * each step that has failed.
+ * Maps the description of each step to the function that performs it. The description is used in
+ * the error message if the step fails.
  */
 export type Steps = Readonly<Record<string, () => unknown>>;
 

@@ -14,8 +14,8 @@ export class SharedTurn<Value> {
   }
 
   /**
-   * Resolves with the result of a run that begins after this call. If several callers share the
-   * run, the function gets the `asker` of the first one.
+   * Requests a new run and resolves with its result. `asker` names the caller. If several callers
+   * share the run, only the first caller's name is passed to the function.
    */
   take(asker: string): Promise<Value> {
     this.#next ??= this.#last.then(() => {

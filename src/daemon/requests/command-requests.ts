@@ -15,8 +15,8 @@ import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 
 /**
- * A stop on all nodes goes last to the node that runs the service. Before that, the daemon waits at
- * most this long for confirmation that no other node will start the service, ms.
+ * How long to wait for the passive nodes to confirm that they will not start a service, ms. A
+ * cluster-wide stop goes to the passive nodes first, and only after this wait to the active node.
  */
 const keepOffMs = 2_000;
 
@@ -154,7 +154,7 @@ export class CommandRequests {
 
   /**
    * Waits until the other nodes' heartbeats show that they will not start the service. Their
-   * replies to the command are not enough, because the engine does not see those replies.
+   * replies to the command are not enough, because the local engine only sees heartbeats.
    */
   async #untilOthersKeepOff(command: Command, nodes: readonly NodeName[]): Promise<void> {
     const name = serviceMeant(command);

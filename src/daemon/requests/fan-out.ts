@@ -66,7 +66,10 @@ function runsOn(service: ServiceView, node: NodeName): boolean {
   return state !== undefined && activeStates.includes(state);
 }
 
-/** True if this node knows that none of these nodes will start the service after its stop. */
+/**
+ * True if the service is frozen or has failed on each of these nodes, so that none of them will
+ * take it over.
+ */
 export function othersKeepOff(service: ServiceView, nodes: readonly NodeName[]): boolean {
   return nodes.every((node) => {
     const state = service.instances.find((one) => one.node === node)?.state;
@@ -81,8 +84,8 @@ export interface NodeAnswer {
 }
 
 /**
- * Combines the answers. The result is `done` only if every node is done. The text also names the
- * nodes that did not get the command.
+ * Combines the nodes' responses into one. It reports success only if the command succeeded on every
+ * node that was asked. The text also lists the nodes that could not be reached.
  */
 export function mergeAnswers(
   answers: readonly NodeAnswer[],

@@ -16,8 +16,8 @@ import {limits} from '../../kernel/limit-table.ts';
 type EventsRequest = Extract<Request, {readonly op: 'events'}>;
 
 /**
- * Maximum number of clients that follow the events. Half of the connections must stay free for
- * other requests.
+ * Maximum number of clients that can follow the events at the same time. The limit keeps half of
+ * the daemon's connections free for other requests.
  */
 const followersMax = limits.running.followers.most;
 /**
@@ -44,7 +44,9 @@ export class EventFeed {
   /** Sends the records to the client until the request ends or the client disconnects. */
   async answer(request: EventsRequest, exchange: Exchange): Promise<void> {
     if (request.follow && this.#followerCount >= followersMax) {
-      const text = `too many clients follow the events (limit: ${followersMax}): stop one first`;
+      const text =
+        `too many clients are following the events (limit: ${followersMax}): close one of them ` +
+        'and try again';
       exchange.reply({kind: 'end', exit: exitCodes.busy, text, data: null});
       return;
     }
@@ -81,7 +83,11 @@ export class EventFeed {
     const leave = this.#journal.onAppend((records) => {
       if (afterSeq !== null) records.forEach(show);
       else if (held.length < heldMax) held.push(...records);
-      else stop('too many events at once: repeat the command');
+      else
+        stop(
+          'too many new events arrived while the earlier ones were being sent: run the command ' +
+            'again',
+        );
     });
     const leaveNews = this.#news.follow((record) => {
       const wanted = request.service === null || record.service === request.service;

@@ -36,8 +36,8 @@ export function followPeers(logs: PeerLogs): () => Promise<void> {
     const seen: {last: number | null} = {last: null};
     const read = async (waitMs: number): Promise<void> => {
       const found = await part(logs, node, {after: seen.last, waitMs});
-      // The command has ended while this request was waiting for lines. The last lines are
-      // requested once more, so this answer is ignored.
+      // The command finished while this request was waiting. Ignore the response, because a final
+      // request fetches the same lines.
       if (signal.aborted && waitMs > 0) return;
       for (const record of found?.records ?? []) logs.tell(record);
       seen.last = found?.last ?? null;

@@ -30,8 +30,8 @@ export interface PlanQuestion {
   readonly services: readonly ServiceView[];
   readonly driverFor: (resource: ResourceConfig) => Driver;
   /**
-   * Asks another node for the commands with which it would start the last service in the list. The
-   * services before this one count as already started there.
+   * Asks another node which commands it would run to start the last of `services`. That node
+   * assumes that it has already started the others in the list.
    */
   readonly startThere: (node: NodeName, services: readonly ServiceName[]) => Promise<string>;
 }
@@ -76,7 +76,9 @@ async function answerOfNode(question: PlanQuestion): Promise<PlanAnswer> {
   const more = plans.length > shown.length ? [`and ${plans.length - shown.length} more`] : [];
   const isLeaving = command.verb === 'shutdown' && !command.keep;
   const left = isLeaving
-    ? [...stays].map(([name, state]) => `${name} is ${state} here and does not change`)
+    ? [...stays].map(
+        ([name, state]) => `${name} is ${state} on this node and would stay in that state`,
+      )
     : staying;
   const text = [...wordsFor(command, plans.length), ...lines.flat(), ...more, ...left].join('\n');
   return {exit: exitCodes.done, text, data: {plans}};
@@ -88,8 +90,8 @@ async function answerOfNode(question: PlanQuestion): Promise<PlanAnswer> {
 const plansShownMax = 50;
 
 /**
- * Says whether the action starts or stops the service here. For a stop, also says which node may
- * start the service next, or why none can.
+ * Returns the dry run's line for one start or stop. For a stop, the line also names the node that
+ * may start the service next, or says why no node would.
  */
 function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string {
   if (kind === 'start') return `${service} would be started here`;
@@ -98,7 +100,7 @@ function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string 
   const next =
     typeof heir === 'string'
       ? `then ${heir} may start it`
-      : `and would then run nowhere: ${heir.refusal}`;
+      : `and no other node would start it: ${heir.refusal}`;
   return `${service} would be stopped here, ${next}`;
 }
 
@@ -121,8 +123,8 @@ async function linesOf(
   const lines = plans.map(async (plan, index) => {
     const config = configs.find(({name}) => name === plan.service);
     if (config === undefined) return [];
-    // A restart is a stop and a start. The last probe shows the state before the stop, so it is not
-    // used for the start.
+    // Only a service's first action can use the last probe result. In a restart, that result is
+    // outdated by the time of the start.
     const isFirst = plans.findIndex(({service}) => service === plan.service) === index;
     const view = services.find(({name}) => name === plan.service);
     const seen = isFirst && view !== undefined ? seenSince(view, node) : [];
@@ -140,8 +142,8 @@ function seenSince({instances}: ServiceView, node: NodeName): readonly ResourceP
 }
 
 /**
- * Returns the first lines of the answer. They say what the command would do to this node, or to the
- * node that the command names. The lines about the services come after them.
+ * Returns the opening lines of a dry run, which describe the command's effect on the node as a
+ * whole. `count` is the number of starts and stops that are listed after them.
  */
 function wordsFor(command: Command, count: number): readonly string[] {
   const colon = count === 0 ? '' : ':';

@@ -49,7 +49,9 @@ export interface RequestPorts {
   drill(order: DrillOrder, actor: string): {readonly exit: number; readonly text: string};
 }
 
-/** The work on a request. If this promise rejects, the client gets the error. */
+/**
+ * What a request handler returns. If it is a promise that rejects, the error is sent to the client.
+ */
 export type Answering = ReturnType<RequestHandler>;
 export type End = Extract<Reply, {readonly kind: 'end'}>;
 export type CommandRequest = Extract<Request, {readonly op: 'command'}>;
@@ -63,5 +65,5 @@ export interface Origin {
   readonly peer: NodeName | null;
 }
 
-/** Drops all answers. Requests without a client use this. */
+/** A stand-in for the client of an internal request. It discards all responses. */
 export const nobody: Exchange = {reply: () => undefined, onGone: () => undefined};

@@ -69,8 +69,8 @@ export class Requests {
 
   #ofClient(request: Request, exchange: Exchange): Answering {
     if (peerOnly.includes(request.op)) {
-      // If this request were forwarded, the other node would take it for a request of this daemon.
-      // So the request is refused.
+      // Only daemons may send these requests. A client's request must not be forwarded, because the
+      // other node would believe that it came from this daemon.
       const text = 'only the daemon of another node may send this request';
       exchange.reply({kind: 'end', exit: exitCodes.notPermitted, text, data: null});
       return;
@@ -82,8 +82,8 @@ export class Requests {
   }
 
   /**
-   * Handles a request of another node. That node has proved its identity. This daemon does not
-   * check the clients of that node.
+   * Handles a request from another node, which has already been authenticated. If the request came
+   * from one of that node's clients, the client is not checked again here.
    */
   fromPeer(peer: NodeName, request: Request, exchange: Exchange): Answering {
     if (request.node !== null && request.node !== this.#ports.node) {
@@ -101,8 +101,8 @@ export class Requests {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
-      // `still-asked.ts` handles the confirmations of other nodes. So a `still-asked` that gets
-      // this far comes from a local client and confirms nothing.
+      // When a peer sends `still-asked`, `still-asked.ts` handles it earlier. So here it can only
+      // come from a local client, and it is ignored.
       case 'still-asked':
       case 'forget': // The session of the client has already handled `forget`.
       case 'hello':
@@ -116,8 +116,8 @@ export class Requests {
       case 'run-task':
         return this.#runTask(request, exchange, origin);
       case 'task-ran':
-        // Only another node may send `task-ran`. Otherwise a local client could prevent the run of
-        // a task.
+        // `task-ran` is accepted only from other nodes. A local client could misuse it to make the
+        // scheduler skip a task.
         this.#ports.tasks.note(`${request.service}/${request.rid}`, request.run);
         done('', null);
         return;
@@ -192,7 +192,7 @@ export class Requests {
       .services.filter(({resources}) => resources.some(isConcerned))
       .map(({name}) => name);
     if (names.length === 0) {
-      return {exit: exitCodes.done, text: 'the event concerns no service of this node'};
+      return {exit: exitCodes.done, text: 'no service on this node is affected by this event'};
     }
     const left = names.filter((service) => !this.#probe(service, actor));
     if (left.length === 0) return {exit: exitCodes.done, text: `probing ${names.join(' ')}`};
@@ -272,8 +272,8 @@ export class Requests {
     const command = {verb: 'start', service: moved.at(-1)!} as const;
     const {handed: _, ...start} = {...request, node: heir, command};
     const end = await this.#others.endOf(heir, {...start, handed: moved}, exchange);
-    // A daemon of version 0.1 does not know `handed`, the services that move to its node. It plans
-    // the start from the current state.
+    // Version 0.1 rejects the field `handed` (the services that move to that node) with a usage
+    // error. In that case, ask again without the field.
     const isOlder = end.exit === exitCodes.usage;
     return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
   }
@@ -285,9 +285,9 @@ function stateHere({services, node}: DaemonView, name: ServiceName): ServiceStat
 }
 
 /**
- * Replies early to a client that does not want to wait: the work continues in the background. An
- * immediate refusal still reaches the client first. With `--dry-run` the client always gets the
- * full result.
+ * Tells a client that does not want to wait that the work continues in the background. The reply is
+ * sent in the next turn of the event loop, so that an immediate refusal can be sent instead. A dry
+ * run always waits for the full result.
  */
 function leaveSoon(
   exchange: Exchange,

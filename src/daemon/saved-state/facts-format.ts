@@ -24,7 +24,7 @@ import type {Result} from '../../kernel/result.ts';
 export interface StoredFacts {
   readonly cluster: string;
   readonly node: string;
-  /** The number of the last daemon start on this node. */
+  /** Identifies the latest start of the daemon on this node. It grows with each start. */
   readonly incarnation: number;
   readonly services: ReadonlyMap<ServiceName, ServiceFacts>;
   readonly nodeFacts: NodeFacts;
@@ -64,7 +64,10 @@ const version = 2;
 const versionWithoutLog = 1;
 const bodyKey = '"facts":';
 
-/** Returns the text of the file and its checksum. The log's checksum chain starts from it. */
+/**
+ * Returns the text of `facts.json` and its checksum. The checksum of the first line in the change
+ * log is computed from this checksum.
+ */
 export function formatFacts(
   facts: StoredFacts,
   generation: number,
@@ -91,9 +94,10 @@ export function parseFacts(text: string, clocks: BothClocks): Result<FactsSnapsh
   try {
     file = JSON.parse(text);
   } catch {
-    return err(`its ${text.length} characters are not valid JSON`);
+    return err(`its content is not valid JSON (${text.length} characters)`);
   }
-  if (!isObject(file) || file['format'] !== format) return err(`its format is not ${format}`);
+  if (!isObject(file) || file['format'] !== format)
+    return err(`its key "format" is missing or is not ${format}`);
   const isOld = file['version'] === versionWithoutLog;
   if (file['version'] !== version && !isOld) {
     return err(`format version ${String(file['version'])} is not supported (expected ${version})`);
@@ -158,9 +162,9 @@ export function readNodeFacts(
 }
 
 /**
- * Reads the saved fencing state of each node. `lied` and `spent` each prevent automatic fencing.
- * Files of earlier versions lack these keys. Both then default to true, so the node is not fenced
- * automatically.
+ * Reads the saved fencing state of each node. Automatic fencing is blocked if a node was heard
+ * after its device had reported "off" (`lied`), or if it was fenced recently (`spent`). Older files
+ * lack these keys. To be safe, both then count as true.
  */
 function readFences(value: unknown): readonly FenceFact[] {
   if (!Array.isArray(value)) return [];
@@ -180,7 +184,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   if (lastAction !== null && lastAction !== 'started' && lastAction !== 'stopped') return null;
   const freeze = readFreeze(value['freeze'], clocks);
   const peerLatch = readLatch(value['peerLatch']);
-  // Files of the first version lack `underWay`. For them we assume that no action was running.
+  // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   const begun = value['underWay'];
   const underWay = begun === 'start' || begun === 'stop' ? begun : null;
   const nodes = {...readNode('ahead', value), ...readNode('holder', value)};
@@ -189,9 +193,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   return {...later, epoch, owner, frozen, freeze, failed, lastAction, bootId, peerLatch, underWay};
 }
 
-/**
- * Reads `ahead` or `holder`, which name a node. Returns an empty object if the file lacks this key.
- */
+/** Reads the node name that is saved under `key`. Returns an empty object if the key is missing. */
 function readNode(
   key: 'ahead' | 'holder',
   {[key]: value}: Readonly<Record<string, unknown>>,

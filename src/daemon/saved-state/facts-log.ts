@@ -58,7 +58,7 @@ export function applyLog(
     // After a crash, a file may end with zeros in place of the last write. Such a line is ignored.
     if (index === lines.length - 1 && line.includes('\0')) break;
     const read = readLine(line, hash, clocks);
-    if (!read.ok) return err(`line ${index + 1} of its log ${read.error}`);
+    if (!read.ok) return err(`line ${index + 1} of its change log ${read.error}`);
     hash = read.value.hash;
     for (const [name, facts] of read.value.services) services.set(name, facts);
     nodeFacts = read.value.nodeFacts ?? nodeFacts;

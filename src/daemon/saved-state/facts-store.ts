@@ -46,8 +46,8 @@ export type FactsReading =
   | {readonly kind: 'missing'}
   | {readonly kind: 'read'; readonly facts: StoredFacts; readonly generation: number}
   /**
-   * The file is damaged. No service may start automatically before a person has checked it.
-   * `generation` is the number of the snapshot, or 0 if it can not be read.
+   * The file is damaged, so no service may start automatically until an operator has checked where
+   * it runs. `generation` is the snapshot's number, or 0 if that is unreadable.
    */
   | {readonly kind: 'corrupt'; readonly error: HaError; readonly generation: number}
   /** The file belongs to another cluster or node, or can not be read. The daemon must not start. */
@@ -107,7 +107,7 @@ async function readWhole(path: string): Promise<Result<string, string> | null | 
   try {
     const bytes = await readFile(path);
     if (bytes.length <= factsBytesMax) return ok(bytes.toString('utf8'));
-    return err(`${path} has ${bytes.length} bytes, more than the daemon ever writes`);
+    return err(`${path} is too large for a state file (${bytes.length} bytes)`);
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return null;
     return storageError('read', path, cause);

@@ -11,8 +11,8 @@ import type {HaError} from '../../kernel/result.ts';
 import type {FactsStore} from './facts-store.ts';
 
 /**
- * Records for the journal, and facts about services and this node. They must be on disk before the
- * daemon carries out the decisions that they belong to.
+ * Data that the engine wants on disk: a journal record, or the saved state of a service or of this
+ * node. The daemon must write it before it carries out the related decision.
  */
 export type DurableEffect = Extract<
   Effect,
@@ -20,8 +20,8 @@ export type DurableEffect = Extract<
 >;
 
 /**
- * The errors of a write: `record` for the journal, `persist` for the facts. Null means that this
- * part is on disk.
+ * The result of a write. `record` is the error from writing the journal, and `persist` the error
+ * from writing the saved state. Each is null on success.
  */
 export interface CommitOutcome {
   readonly record: HaError | null;
@@ -35,8 +35,8 @@ export interface CommitOutcome {
 export interface Storage {
   commit(effects: readonly DurableEffect[]): Promise<CommitOutcome>;
   /**
-   * Adds facts to the next write. Also called for decisions that were dropped after a failed write,
-   * because the engine already relies on their facts.
+   * Queues a change of the saved state for the next write. This is needed even if the related
+   * decision was dropped after a failed write, because the engine has already changed its state.
    */
   remember(effect: DurableEffect): void;
   /**

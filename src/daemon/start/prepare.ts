@@ -105,8 +105,8 @@ async function confOfStart(
 }
 
 /**
- * Completes an installation of configuration files from another node, if the previous daemon ended
- * in the middle of it.
+ * Finishes installing configuration files that were received from another node, if the previous
+ * daemon was interrupted while installing them.
  */
 async function finishSync(directory: string): Promise<HaError | null> {
   try {
@@ -158,8 +158,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
-  // Keep counting from the number of a damaged snapshot. Otherwise the new, empty log could replace
-  // the damaged one, which would hide the damage if the new snapshot can not be written.
+  // The new snapshot gets a higher number than a damaged one, so that its empty log gets a new file
+  // name. Overwriting the damaged log could hide the damage if the snapshot write then fails.
   const generation = reading.kind === 'missing' ? 0 : reading.generation;
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();
@@ -168,8 +168,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
 }
 
 /**
- * Returns an error if the facts are lost: they are damaged, or they are missing although the
- * journal exists. Otherwise returns null.
+ * Returns an error if the saved state is lost, otherwise null. It is lost if its file is damaged,
+ * or if the file is missing although the journal shows that the daemon has run before.
  */
 function lossOf(
   reading: Awaited<ReturnType<typeof readFacts>>,
@@ -179,8 +179,8 @@ function lossOf(
   if (reading.kind === 'corrupt') return reading.error;
   if (reading.kind !== 'missing' || journal.lastSeq === 0) return null;
   const message =
-    `${join(state, factsFileName)} is missing, although this node's journal has ` +
-    `${journal.lastSeq} records. Every service starts frozen`;
+    `${join(state, factsFileName)} is missing, although the daemon has run on this node ` +
+    `before (the journal has ${journal.lastSeq} records). Every service starts frozen`;
   return {code: 'HA_STATE_CORRUPT', message};
 }
 

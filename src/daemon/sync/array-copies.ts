@@ -39,13 +39,13 @@ const common: Intents = {
   update: 'update',
   resync: 'update',
   break: 'break',
-  // `verify` shows what a start would do. With --force it also shows which data would be lost.
+  // `verify` is a dry run of the start. With --force, it also shows which data would be lost.
   verify: 'start',
 };
 
 /**
- * What each `ha sync` command means for each type of copy. If a command is missing, the type does
- * not support it.
+ * Maps each `ha sync` command to an operation on the array, for each resource type. A type does not
+ * support the commands that are not listed.
  */
 const intents: Readonly<Record<ArrayCopy['type'], Intents>> = {
   'sync.hp3par': {
@@ -162,15 +162,15 @@ function refusal(
     const text = `${name} is being started or stopped on ${ports.node}: try again`;
     return {exit: exitCodes.busy, text};
   }
-  // The service runs on the clones. An update copies the sources over them, which deletes what the
-  // service has written. So the service must be stopped on all nodes.
+  // With symclone, the service writes to the clones, and an update overwrites the clones with the
+  // source devices. So the service must be stopped on all nodes.
   const takesData = resource.type === 'sync.symclone' && intent === 'update';
   // An update overwrites the data on the other array. So the service may only run on this node.
   const overwrites = resource.type === 'sync.symsrdfs' && intent === 'update';
   if (intent !== 'swap' && intent !== 'revert' && !takesData && !overwrites) return null;
   const node = ports.restless(name);
   if (node !== null && !(overwrites && node === ports.node)) {
-    const text = `${name} may still run on ${node}, but ${order.verb} needs a stopped service`;
+    const text = `${name} may still run on ${node}, but it must be stopped before the ${order.verb}`;
     if (order.scheduled)
       return {exit: exitCodes.done, text: `${text}: this scheduled run was skipped`};
     return {exit: exitCodes.unsafe, text: `${text}. To stop it: ha stop ${name}`};

@@ -54,8 +54,8 @@ const everyMs = 60_000;
 const gatherMs = 200;
 const askMs = 5_000;
 /**
- * Reading the files is slow, so their checksums are cached for `keepFactor` times the duration of
- * the read, but at most for `everyMs`.
+ * Limits the time spent on reading files. Their checksums are cached for this many times as long as
+ * the read took, but for no longer than `everyMs`.
  */
 const keepFactor = 10;
 /** Maximum number of services whose files are read at the same time. */
@@ -84,7 +84,8 @@ export class Compare {
     readonly untilMs: number;
   } | null = null;
   /**
-   * Counts possible changes of the files. Checksums are not cached if it changed during the read.
+   * Goes up whenever the files may have changed. If it goes up while the files are being read,
+   * their checksums are not cached.
    */
   #changes = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -130,8 +131,9 @@ export class Compare {
   }
 
   /**
-   * Returns this node's checksums to a peer. `seen` summarizes the peer's own checksums. If it has
-   * changed, a new comparison is scheduled.
+   * Answers a peer's request for this node's checksums. `seen` is a digest of the peer's own
+   * checksums. If it differs from what this node knows about the peer, a new comparison is
+   * scheduled.
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
@@ -295,7 +297,7 @@ export class Compare {
 
   async #differIn(node: NodeName, service: string | null): Promise<readonly string[]> {
     const config = this.#ports.config().services.find(({name}) => name === service);
-    // OpenHA defines its services in the files of the cluster, so these files are compared.
+    // An OpenHA service has no file of its own, so compare the cluster's files, which define it.
     const where = config !== undefined && config.origin === 'openha' ? null : service;
     const question = {
       op: 'config-entries',
@@ -304,19 +306,20 @@ export class Compare {
     const answer = await askPeer(this.#ports, node, question, askMs);
     const name = service === null ? 'the cluster files' : `service ${service}`;
     const theirs = answer.exit === exitCodes.done ? readTable(answer.data) : null;
-    if (theirs === null) return [`${name}: ${node} did not send its values: ${answer.text}`];
+    if (theirs === null)
+      return [`${name}: could not get the settings from ${node}: ${answer.text}`];
     const lines = differenceLines(await this.entries(where), theirs, {ours: 'here', theirs: node});
     if (lines.length > 0) return lines;
     return [
-      `${name}: the files are the same, but one daemon has not read them yet. On each node, ` +
-        'type: ha daemon reload',
+      `${name}: the files are the same on both nodes, but one of the daemons has not ` +
+        'reloaded them yet. On each node, type: ha daemon reload',
     ];
   }
 }
 
 /**
- * Summarizes all checksums of a node in one. A node sends this summary with each request for
- * checksums, so that the peer notices when the sender's configuration or files have changed.
+ * Combines a node's checksums and alarms into one digest. A node sends its digest with each request
+ * for checksums, so that the peer notices changes on the sender.
  */
 export function digestOf(sums: NodeSums): string {
   const files = Object.entries(sums.files).map(([name, {sum}]) => `${name} ${sum}`);

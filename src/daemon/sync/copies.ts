@@ -70,11 +70,14 @@ interface ActorOrder extends Pick<SyncOrder, 'verb' | 'rid' | 'force' | 'dryRun'
   readonly tell: (progress: Progress) => void;
 }
 
-/** A part of a service that `ha sync` can copy. */
+/**
+ * Something that `ha sync` can copy for a service: its configuration files, or the data of its sync
+ * resources.
+ */
 interface SyncActor {
   /** True for the configuration files of the service. */
   readonly isFiles: boolean;
-  /** True if the command selects this part, and the part supports the command. */
+  /** True if the command applies to this item: it was selected, and it supports the command. */
   readonly isMeant: boolean;
   readonly run: () => Promise<End>;
 }
@@ -83,8 +86,8 @@ interface SyncActor {
 const namedFiles: Named = {rid: filesRid, type: 'sync'};
 
 /**
- * Returns the id and the type by which `--rid` selects the resource. Inside the daemon, some copies
- * have the type of a task, such as `task.zfs`. For `--rid`, this type is `sync.zfs`.
+ * Returns the resource's id and type, for matching against `--rid`. Some sync resources have an
+ * internal type such as `task.zfs`, but the user knows them as `sync.zfs`.
  */
 function named(resource: ResourceConfig): Named {
   const {rid, type} = resource;
@@ -129,8 +132,8 @@ export class Copies {
   async load(): Promise<void> {
     await inTurn({
       'reading the checksums of the copied files': () => this.#records.load(),
-      'reading the history of timed copies': () => this.#timetable.load(),
-      'reading the history of data copies': () => this.#data.load(),
+      'reading the history of scheduled transfers': () => this.#timetable.load(),
+      'reading the history of data transfers': () => this.#data.load(),
     });
   }
 
@@ -183,7 +186,7 @@ export class Copies {
     const files = asked.flatMap((service) => {
       const {name, filesCopy} = service;
       const isUp = this.#ports.isUp(name);
-      // Look up the owner only when it is needed, because this runs for every service.
+      // This code runs for every service, so look up the active node only if it is needed.
       const owner = filesCopy === null || isUp ? null : this.#ports.ownerOf(name);
       return filesView({service, node, isUp, owner, ...known});
     });
@@ -342,9 +345,9 @@ export class Copies {
       const failed = (text: string): End => ({exit: exitCodes.failed, text});
       ends.push(await settled(`a copy of ${service.name}`, () => one.run(), failed));
     }
-    // If the service is not up here, this node may refuse to send its files, while an array can
-    // still copy its data. That refusal must not fail the whole command. So the result for the
-    // files then counts only if nothing else is copied.
+    // A passive node may refuse to send the configuration files, although it can still sync a
+    // storage array. That refusal should not fail the whole command. So on a passive node, the
+    // result for the files is ignored unless the files were the only thing to copy.
     const isUp = this.#ports.isUp(service.name);
     const counted = ends.filter((_end, at) => isUp || meant.length === 1 || !meant[at]!.isFiles);
     return {
@@ -413,8 +416,8 @@ export class Copies {
   }
 
   /**
-   * Returns the scheduled copies. They are created once per configuration, because they are needed
-   * at every change of a service.
+   * Returns the scheduled transfers. The list is cached until the configuration changes, because it
+   * is needed whenever a service changes its state.
    */
   #timed(): readonly TimedCopy[] {
     const {services} = this.#ports.config();

@@ -37,7 +37,10 @@ type End = Extract<Reply, {readonly kind: 'end'}>;
 export type FenceRequest = Extract<Request, {readonly op: 'fence-copy'}>;
 type OutdateRequest = Extract<Request, {readonly op: 'outdate-copy'}>;
 
-/** The longest time until the answer, ms. drbdadm waits 10 minutes for it. */
+/**
+ * How long the daemon may take to answer DRBD's fence-peer call, ms. drbdadm gives up after 10
+ * minutes.
+ */
 const frozenMsMax = 9 * 60_000;
 const pauseMs = 500;
 /**
@@ -50,9 +53,9 @@ const answerMs = 7_000;
 /** States of a service in which this node writes to its DRBD replica, or will do so soon. */
 const writing: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'];
 /**
- * In these service states, DRBD asks because this node is about to become primary. Without a proof,
- * DRBD is refused at once instead of waiting: no writes are blocked yet, and the start can be
- * retried.
+ * The service states in which a fence-peer call means that this node is about to become primary. If
+ * there is no proof yet, the daemon refuses at once instead of waiting for one. This is harmless:
+ * no application is writing yet, and the start can be retried.
  */
 const promoting: readonly ServiceState[] = [
   'STARTING',
@@ -103,8 +106,8 @@ export class CopyFence {
       return end(
         exchange,
         null,
-        `can not tell which node DRBD has lost: DRBD names ${said}, and the nodes of ` +
-          `${name} are ${nodes.join(' ')}`,
+        `can not tell which node DRBD lost its connection to: DRBD reports ${said}, but the ` +
+          `nodes of ${name} are ${nodes.join(' ')}`,
       );
     }
     await this.#settle({found, disk, service: name, other}, exchange);
@@ -134,7 +137,9 @@ export class CopyFence {
       return end(exchange, null, `no service here uses the DRBD resource ${disk}`);
     const {log, registry} = this.#ports;
     const {fate, detail} = await registry.outdateCopy(found.resource, contextOf(found));
-    const text = `${asker} asks to write to ${disk} without this node's replica: ${detail}`;
+    const text =
+      `${asker} wants to keep writing to ${disk} and asks this node to mark its own replica as ` +
+      `outdated: ${detail}`;
     log.warn({reason: 'copy-outdated', service: found.service.name}, text);
     end(exchange, fate, detail);
   }
@@ -165,7 +170,7 @@ export class CopyFence {
         const isWritten = fate === 'primary';
         const what = isWritten
           ? `${other} is writing to its replica of ${disk}, so this node gives up the primary role`
-          : `${disk} continues without the replica on ${other}`;
+          : `writes to ${disk} continue without the replica on ${other}`;
         const text = `${what}: ${why}`;
         log[isWritten ? 'error' : 'info'](where, text);
         end(exchange, fate, text);
@@ -177,9 +182,8 @@ export class CopyFence {
         const resume = isPromotion ? '' : `; once ${other} is off, type: drbdadm resume-io ${disk}`;
         const within = isPromotion ? '' : ` within ${formatDuration(waitedMs)}`;
         const text =
-          `${disk} can not be written, because there was no proof${within} that ${other} is ` +
-          'off or that its replica is marked as outdated: ' +
-          `${why}${resume}`;
+          `writes to ${disk} are not allowed. There was no proof${within} that ${other} is ` +
+          `off or that its replica is marked as outdated: ${why}${resume}`;
         log.error(where, text);
         return end(exchange, null, text);
       }
@@ -198,8 +202,9 @@ export class CopyFence {
   }
 
   /**
-   * Probes the service after a short pause. The engine must know the new state of the other replica
-   * before it moves the service. DRBD only reports this state after `ha hook` has ended.
+   * Probes the service, so that the engine learns the new state of the peer's replica before it
+   * moves the service. The probe is delayed briefly, because DRBD reports the new state only after
+   * `ha hook` has exited.
    */
   async #lookAgain(service: ServiceName): Promise<void> {
     await sleep(pauseMs);
@@ -228,8 +233,7 @@ export class CopyFence {
     const vouched = await this.#ports.command(question, 'hook drbd');
     if (vouched.exit === exitCodes.done) return {fate: 'off', why: vouched.text};
     const client = this.#ports.peer(other);
-    // Only a node that writes to its own replica may ask the other node to mark its replica as
-    // outdated.
+    // This node may ask the peer to outdate its replica only if this node is the one that writes.
     if (client?.connected !== true || !writes) {
       return {fate: null, why: vouched.text};
     }

@@ -28,8 +28,8 @@ export interface CopyWork {
 }
 
 /**
- * For each `ha sync` command, the name of its action in the service file. For example, the key
- * `sync_nodes_requires` has the conditions for `ha sync nodes`.
+ * Maps each `ha sync` command to the name that the service file uses for it. For example, `ha sync
+ * nodes` is `sync_nodes`, as in the key `sync_nodes_requires`.
  */
 const actions: Readonly<Partial<Record<SyncVerb, ActionName>>> = {
   nodes: 'sync_nodes',
@@ -54,8 +54,9 @@ export function partsOf(verb: SyncVerb): readonly SyncVerb[] {
 }
 
 /**
- * Returns why the resource can not be copied now, or null if it can. `sync_requires` of OpenSVC 3
- * applies to every copy action except `sync_break`.
+ * Checks the resource's conditions for a transfer. Returns a message about an unmet condition, or
+ * null if all are met. OpenSVC 3's key `sync_requires` applies to every sync action except
+ * `sync_break`.
  */
 export async function unmetCopy(
   {resource, action, context}: CopyWork,
@@ -80,8 +81,9 @@ export async function copyBetween(
 }
 
 /**
- * Runs `work` between its pre and post triggers. These are the service's triggers, unless `whose`
- * gives others. `ha sync all` runs the triggers of both `nodes` and `drp`.
+ * Runs the pre triggers, then `work`, then the post triggers. By default these are the service's
+ * triggers. `whose` selects those of a resource instead. `ha sync all` runs the triggers of both
+ * `nodes` and `drp`.
  */
 export async function orderBetween(
   order: {

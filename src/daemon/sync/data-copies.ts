@@ -63,8 +63,8 @@ export class DataCopies {
     readonly copies: readonly DataCopy[];
   } | null = null;
   /**
-   * The last successful transfers. The key is `SERVICE/RID@NODE` for a transfer from this node to
-   * that node, and `SERVICE/RID` for a transfer that this node received.
+   * The last successful transfers. Outgoing transfers have the key `SERVICE/RID@NODE`, where NODE
+   * is the receiver. Incoming transfers have the key `SERVICE/RID`.
    */
   readonly #history: RunHistory;
   /** The ages of the replicas over the last days. */
@@ -73,13 +73,12 @@ export class DataCopies {
   /** Why the last transfer to each node failed. A successful transfer removes the entry. */
   readonly #faults = new Map<string, string>();
   /**
-   * For each replica, the time of the newest data in each dataset, as of the last transfer from
-   * this node.
+   * For each replica, how recent each of its datasets was after the last transfer from this node.
    */
   readonly #datasets = new Map<string, readonly DatasetTime[]>();
   /** Progress of each running transfer. */
   readonly #progress = new Map<string, string>();
-  /** For each copy, the epoch of its service at the last call of `noteUse`. */
+  /** For each sync resource, the service's epoch when `noteUse` last ran. */
   #noted: ReadonlyMap<string, number> = new Map();
   readonly #closing = new AbortController();
 
@@ -105,10 +104,10 @@ export class DataCopies {
   }
 
   /**
-   * Marks the data of each service that runs on this node with the number of its last start
-   * (epoch). An existing mark is not changed. The mark shows which node has the current data.
-   * Without the mark, another node could start the service with other data. Call this when a
-   * service has started or the configuration has changed.
+   * Records that this node has the current data of the services that run here. For this, the data
+   * is marked with the service's epoch, unless it already has a mark. Without the mark, another
+   * node could start the service with different data. Call this when a service has started or the
+   * configuration has changed.
    */
   async noteUse(): Promise<void> {
     const used = this.all()
@@ -124,7 +123,7 @@ export class DataCopies {
       const context = {service, epoch, deadlineMs: readyMs, signal, log};
       const work = async (): Promise<void> =>
         this.#ports.copierOf(resource).noteUse?.(resource, context);
-      await settled(`marking the data of ${resource.rid} as in use`, work, log);
+      await settled(`recording that this node has the current data of ${resource.rid}`, work, log);
     }
   }
 
@@ -150,10 +149,10 @@ export class DataCopies {
     const {dryRun = false, force = false, tell} = how;
     if (verb === 'verify') return this.#verify(copy);
     if (verb === 'resync' && !force && !dryRun) {
-      const text = `${resource.rid}: resync deletes all data that exists only on the receivers`;
+      const text = `${resource.rid}: resync deletes all data that only the receiving nodes have`;
       return {
         exit: exitCodes.unsafe,
-        text: `${text}: --dry-run lists this data, --force deletes it`,
+        text: `${text}. Add --dry-run to list that data, or --force to delete it`,
       };
     }
     const key = `${service.name}/${resource.rid}`;
@@ -257,7 +256,10 @@ export class DataCopies {
     return {exit: exitCodes.done, text: `${resource.rid}: ${text}`};
   }
 
-  /** Runs one part of a command (`nodes` or `drp`) between its pre and post triggers. */
+  /**
+   * Runs the transfers to one group of nodes (`nodes` or `drp`), with that group's pre and post
+   * triggers.
+   */
   async #runPart(copy: DataCopy, order: CopyPart): Promise<End> {
     const {part, targets, dryRun, force} = order;
     const {service, resource} = copy;
@@ -379,8 +381,8 @@ export class DataCopies {
   }
 
   /**
-   * Returns the status of the replicas. The node that runs the service judges the age of the data
-   * that it has sent. Any other node judges the age of the data that it has received.
+   * Returns the status of a resource's replicas. On the active node, it depends on how old the data
+   * on each receiver is. On a passive node, it depends on how old the local replica is.
    */
   #judged(copy: DataCopy): Pick<CopyView, 'state' | 'logs' | 'lags'> {
     const {service, resource} = copy;
@@ -402,9 +404,8 @@ export class DataCopies {
   }
 
   /**
-   * Returns the nodes whose replicas the status shows, with their history keys. If the service is
-   * up here, these are all receivers. Otherwise it is only this node, provided that it is a
-   * receiver.
+   * Returns the nodes whose replicas appear in this node's status, each with its key in `#history`.
+   * The active node shows all receivers. A passive node shows only itself, if it is a receiver.
    */
   #placesOf(copy: DataCopy): readonly {readonly key: string; readonly node: string}[] {
     const {service, resource} = copy;
@@ -476,7 +477,8 @@ async function sourceAway({service, resource}: DataCopy): Promise<string | null>
   const away = meant.find((point) => mountAt(mounts, point) === null);
   return away === undefined
     ? null
-    : `${away} is not mounted here, so a copy would delete its files on the other nodes`;
+    : `${away} is not mounted on this node, so a transfer would delete the files below it on ` +
+        'the other nodes';
 }
 
 /**

@@ -35,16 +35,17 @@ export function filesView(question: FilesQuestion): readonly CopyView[] {
 }
 
 /**
- * Judges the state of `sync#i0`. If the service runs here, lists the nodes whose files differ from
- * ours. Otherwise compares our files with those of the node that runs the service, or with those of
- * all nodes if it runs nowhere.
+ * Determines the state of `sync#i0` by comparing checksums. The active node compares its files with
+ * those of all other nodes. A passive node compares its files with those of the active node, or
+ * with those of all other nodes if the service runs nowhere.
  */
 function judged(
   {service, isUp, owner, own, of}: FilesQuestion,
   others: readonly NodeName[],
 ): Pick<CopyView, 'state' | 'logs'> {
   const mine = own?.files[service.name]?.sum;
-  if (mine === undefined) return {state: 'n/a', logs: ['its files were not read yet']};
+  if (mine === undefined)
+    return {state: 'n/a', logs: ["the service's configuration files have not been read yet"]};
   const isPassive = !isUp && owner !== null && others.includes(owner);
   const known = (isPassive ? [owner] : others).map((name) => ({name, ...of(name)}));
   const behind = known.filter(({sums}) => sums !== null && sums.files[service.name]?.sum !== mine);

@@ -33,11 +33,11 @@ export function hostIdAlarms(
   const [first] = faults;
   if (first === undefined) return [];
   const pools = [...new Set(faults.map(({name}) => name))].join(', ');
-  const harm = `ZFS would import ${pools} even while another host writes to it`;
+  const harm = `ZFS can not detect whether another host is using ${pools}`;
   const remedy = newHostId[process.platform === 'freebsd' ? 'freebsd' : 'linux'];
   const text =
-    `${first.fault}: ${harm}. Therefore this node refuses to import a pool that ` +
-    'another node used last, and a takeover would fail';
+    `${first.fault}, so ${harm}. A takeover would fail, because this node refuses to import ` +
+    'a pool that another node used last';
   return [critical('HOST_ID', {text, remedies: [remedy], ageMs: 0})];
 }
 

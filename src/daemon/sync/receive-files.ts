@@ -180,14 +180,14 @@ async function install(
     await installed.undo();
     const again = await ports.reload(`sync of ${from}, undone`);
     const text =
-      `the previous files were restored (${again.text}), because the reload with the new ` +
-      'files failed: ' +
+      `the previous files were restored (${again.text}), because the daemon could not load ` +
+      'the new files: ' +
       reloaded.text;
     return {exit: exitCodes.failed, text};
   }
   await installed.keep();
   await records.note(name, sum);
-  ports.log(name, filesRid, `the files of ${from} are now used: ${lines.join('; ')}`);
+  ports.log(name, filesRid, `installed the configuration files from ${from}: ${lines.join('; ')}`);
   const said = [`updated (${lines.length} changed)`, ...lines.map((line) => `  ${line}`)];
   const postsync = await runPostsync(judged.service, ports);
   if (postsync !== null) said.push(`  ${postsync.text}`);

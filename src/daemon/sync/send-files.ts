@@ -21,7 +21,10 @@ export interface FilesOrder {
   readonly verb: SyncVerb;
   readonly force: boolean;
   readonly dryRun: boolean;
-  /** True if a schedule started the sync. It then sends only files that this daemon has loaded. */
+  /**
+   * True for a scheduled sync. Such a sync refuses to send files that were edited after the
+   * daemon's last reload.
+   */
   readonly scheduled: boolean;
   readonly actor: string;
 }
@@ -104,8 +107,10 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
 function notFromHere({service}: FilesOrder, ports: SyncPorts): End | null {
   const {name, nodes} = service;
   if (!nodes.includes(ports.node)) {
-    const what = `${ports.node} is not in the key "nodes" of ${name}, so it only receives files`;
-    const text = `${what}. To send its files anyway, add --force`;
+    const what =
+      `${ports.node} is not listed in the key "nodes" of ${name}, so it normally receives the ` +
+      "service's files and does not send them";
+    const text = `${what}. To send them anyway, add --force`;
     return {exit: exitCodes.unsafe, text};
   }
   const owner = ports.ownerOf(name);
@@ -118,9 +123,9 @@ function notFromHere({service}: FilesOrder, ports: SyncPorts): End | null {
 }
 
 /**
- * Makes sure that this daemon has loaded the files before it sends them. For an operator's command
- * it reloads the configuration if necessary. A scheduled sync fails instead. Returns the error, or
- * null if the files may be sent.
+ * Makes sure that the files to be sent are the ones that this daemon has loaded. If they have
+ * changed since, a manual sync reloads the configuration first, and a scheduled sync fails. Returns
+ * an error, or null if the files may be sent.
  */
 async function takeOver(
   {service, scheduled, dryRun, actor}: FilesOrder,

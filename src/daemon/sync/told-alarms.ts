@@ -6,7 +6,9 @@
 import type {AlarmView} from '../../engine/state/view.ts';
 import {serviceName} from '../../kernel/ids.ts';
 
-/** An alarm with the time when it began, as wall time. */
+/**
+ * An alarm as it is sent to other nodes. `sinceMs` is the wall-clock time at which it was raised.
+ */
 export interface ToldAlarm extends Omit<AlarmView, 'ageMs'> {
   readonly sinceMs: number;
 }
@@ -17,8 +19,8 @@ const textCharsMax = 1_000;
 const remediesMax = 4;
 
 /**
- * Alarms that are not sent. They follow from the states of the services, so every node raises them
- * itself.
+ * Alarms that are not sent to other nodes, because each node derives them from the service states
+ * on its own.
  */
 const known = ['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
 

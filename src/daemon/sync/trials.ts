@@ -47,7 +47,9 @@ export async function runTrial(
       ends.push({exit, text: `${rid}: ${outcome.detail}`});
     }
     if (ends.length === 0) {
-      const text = `${name} has no copy that can be tested: this needs a [sync#N] with type = zfs`;
+      const text =
+        `${name} has no replica that can be tested: only a [sync#N] section with type = zfs ` +
+        'supports a test';
       return {exit: exitCodes.noSuch, text};
     }
     const exit = Math.max(...ends.map((end) => end.exit));

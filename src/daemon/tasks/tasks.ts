@@ -66,13 +66,13 @@ export class Tasks {
   readonly #closing = new AbortController();
   #tasks: readonly Task[] = [];
   /**
-   * For each service that runs on this node: `asking` while the other nodes are asked for the last
-   * runs of its tasks, `done` after that.
+   * For each service that runs here, whether this node has asked the other nodes when the service's
+   * tasks last ran. `asking` means that the responses are still outstanding.
    */
   readonly #learned = new Map<ServiceName, 'asking' | 'done'>();
   /** Why a due task must wait, by task id. Each reason is logged once. */
   readonly #toldHeld = new Map<string, string>();
-  /** Tasks that an operator is about to run by hand. Their conditions are already checked. */
+  /** Tasks that an operator has started by hand and whose conditions have already been checked. */
   readonly #cleared = new Set<string>();
   #timer: NodeJS.Timeout | null = null;
 
@@ -227,8 +227,8 @@ export class Tasks {
   }
 
   /**
-   * True if the other nodes have reported the last runs of the service's tasks, or did not answer
-   * in time. The first call after a takeover asks them.
+   * True once the other nodes have said when the service's tasks last ran, or the request has timed
+   * out. The first call after a takeover sends that request.
    */
   #hasLearned(service: ServiceConfig): boolean {
     const known = this.#learned.get(service.name);

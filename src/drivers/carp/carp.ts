@@ -24,9 +24,9 @@ export function createCarpDriver(host: DriverHost): Driver<CarpResource> {
 }
 
 /**
- * True if the event may concern this address. Examples are `carp 1@em0 MASTER` and `devd CARP 1@em0
- * MASTER`. Older systems send `devd IFNET carp0 LINK_UP`. Some rules of devd do not name the
- * address: `devd CARP failover master`.
+ * True if a system event may affect this CARP address. Such events look like `carp 1@em0 MASTER`,
+ * `devd CARP 1@em0 MASTER`, or on older systems `devd IFNET carp0 LINK_UP`. The event `devd CARP
+ * failover master` names no group, so it matches every address.
  */
 function concerns(resource: CarpResource, hint: Hint): boolean {
   const {vhid, device} = resource;

@@ -13,7 +13,7 @@ export class HeardHosts {
   readonly #listeners = new Map<string, Promise<CarpListener | null>>();
   /** The groups whose passwords were read, as `DEVICE/VHID`. */
   readonly #learned = new Set<string>();
-  /** For each interface: the groups with packets that no probe has used yet. */
+  /** For each interface, the vhids for which new packets have arrived since their last probe. */
   readonly #unread = new Map<string, Set<number>>();
 
   /**
@@ -47,7 +47,7 @@ export class HeardHosts {
     const why = isStrange
       ? 'their passwords or addresses differ'
       : "the two hosts do not receive each other's packets";
-    return `two masters: ${names} answer for vhid ${vhid} at the same time: ${why}`;
+    return `two masters: ${names} both answer for vhid ${vhid}, because ${why}`;
   }
 
   #on(device: string): Promise<CarpListener | null> {

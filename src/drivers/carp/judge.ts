@@ -15,7 +15,10 @@ export const passiveSkew = 254;
 export interface CarpVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   readonly detail: string;
-  /** True if the service is down, but CARP may still prefer this host. A stop corrects this. */
+  /**
+   * True if the service is down here, but the group does not have the passive advskew. CARP could
+   * then elect this host. A stop sets the passive advskew again.
+   */
   readonly adrift: boolean;
 }
 
@@ -36,7 +39,10 @@ export function judgeCarp(
   }
   if (line === null) {
     return hasAddress
-      ? answer('unknown', `${device} has ${address.text}, but no vhid ${vhid}`)
+      ? answer(
+          'unknown',
+          `${device} has the address ${address.text}, but no CARP group with vhid ${vhid}`,
+        )
       : answer('down', `there is no ${group}`);
   }
   if (line.state === null) return answer('unknown', `ifconfig shows an unknown state for ${group}`);
@@ -46,7 +52,7 @@ export function judgeCarp(
     return answer(
       'down',
       line.state === 'MASTER'
-        ? `${seen}: the service is stopped here, but no other host answers`
+        ? `${seen}: the service is stopped here, but no other host answers for the address`
         : seen,
     );
   }

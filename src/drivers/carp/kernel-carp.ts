@@ -85,8 +85,8 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const told = {...answer(state, detail), ...(adrift ? {adrift: true as const} : {})};
   const demotion = state === 'up' ? await demotionOf(order) : 0;
   if (demotion <= 0) return told;
-  const why = `this host is demoted by ${demotion} (net.inet.carp.demotion)`;
-  const risk = 'a host that this daemon does not control may take the address';
+  const why = `the CARP priority of this host is lowered by ${demotion} (net.inet.carp.demotion)`;
+  const risk = 'a CARP host outside this cluster may take over the address';
   return {...told, impaired: true, detail: `${detail}; ${why}: ${risk}`};
 }
 
@@ -130,5 +130,5 @@ function lateText({resource, context}: Order, {detail}: CarpVerdict): string {
     `${formatDuration(context.deadlineMs)}: ${detail}`;
   return isOld(resource)
     ? `${within}; net.inet.carp.preempt must be 1 on all nodes`
-    : `${within}; another host is preferred, or the interface has no carrier`;
+    : `${within}; either CARP prefers another host, or the interface has no carrier`;
 }

@@ -26,13 +26,13 @@ import {HeardHosts} from './heard-hosts.ts';
 /** Pause between two checks whether ucarp has become the master, ms. */
 const pauseMs = 100;
 /**
- * How many advertisements of the master may be missed before ucarp takes the address. With 1, it
- * would take the address even if the master sends on time.
+ * How many advertisement intervals ucarp waits for the master before it takes over the address.
+ * With 1, ucarp would take over even though the master is sending on time.
  */
 const deadRatio = 2;
 /**
- * How long ucarp may take to end, ms. If the interface has no carrier, ucarp ignores all signals
- * except SIGKILL, which follows after three quarters of this time.
+ * The timeout for stopping ucarp, ms. SIGKILL is sent after three quarters of this time. It is
+ * needed if the interface has no carrier, because ucarp then ignores all other signals.
  */
 const endMs = 2_000;
 const scripts = fileURLToPath(new URL('../../../conf/ucarp/', import.meta.url));
@@ -51,7 +51,7 @@ export function createUcarp(host: DriverHost): CarpWays {
     describe: (resource, action) =>
       action === 'start'
         ? [argvFor(resource, 'ADDRESS').join(' ')]
-        : ['signal TERM to ucarp, which removes the address'],
+        : ['send SIGTERM to ucarp, which then removes the address'],
     probe: (resource, context) => ucarp.probe(resource, context),
     start: (resource, context) => timed(() => ucarp.start(resource, context)),
     stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
@@ -120,7 +120,8 @@ class Ucarp {
     }
     if (before.held.state !== 'down')
       return refused(
-        `the address must be down first, because only ucarp may add it: ${before.held.detail}`,
+        'ucarp can not be started while the address may already be on this host: ' +
+          before.held.detail,
       );
     const source = await sourceFor(resource);
     if ('fault' in source) return refused(source.fault);

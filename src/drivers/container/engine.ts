@@ -37,9 +37,9 @@ export async function engineOf({
   };
   const isInDocker = await ask('docker');
   if (isInDocker !== null) return isInDocker ? 'docker' : 'podman';
-  // Docker did not answer, but its containers can outlive its daemon (`live-restore`). If one may
-  // still run, choose docker, unless podman has a container with this name. This precaution applies
-  // only to detached containers.
+  // The docker daemon did not answer, but its containers may still be running (`live-restore`). If
+  // so, choose docker, unless podman has a container with this name. Only a detached container can
+  // be affected.
   const mayRun = resource.detach && (await hasContainers());
   return mayRun && (await ask('podman')) !== true ? 'docker' : 'podman';
 }

@@ -23,7 +23,10 @@ interface Order {
   readonly resource: ImageContainer;
   readonly context: DriverContext;
   readonly sinceMs: number;
-  /** Only the call that creates the container has these variables. */
+  /**
+   * Stored environment variables for the container. They are set only for the command that creates
+   * it.
+   */
   readonly stored?: StoredVariables;
 }
 
@@ -58,7 +61,10 @@ function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly 
   return [commandLine(argv)];
 }
 
-/** The engine takes the variables `names` from its environment, so that ps(1) shows no value. */
+/**
+ * Returns the `run` command that creates the container. It lists only the `names` of the variables.
+ * Docker or podman reads the values from its own environment, so ps(1) does not show them.
+ */
 export function runCommand(
   resource: ImageContainer,
   namespaces: readonly string[],
@@ -153,7 +159,10 @@ async function look(order: Order): Promise<Seen> {
 async function lookBehind(order: Order): Promise<string | null> {
   const {engine, name, options} = order.resource;
   if (/--cgroups[= ]disabled/.test(options.join(' '))) {
-    return 'its processes may still run: with cgroups disabled, this can not be checked';
+    return (
+      "the container's processes may still run: this can not be checked, because cgroups are " +
+      'disabled'
+    );
   }
   const argv = [engine, 'container', 'inspect', '--format', '{{.Id}}', name];
   const result = await engineCall(order, 'status', argv);
@@ -178,7 +187,8 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   return {
     ...answer(
       'up',
-      `${said}, and was created with other options than configured: ${remedy(order)}`,
+      `${said}, but the container was created with options that differ from the ` +
+        `configuration: ${remedy(order)}`,
     ),
     impaired: true,
   };
@@ -200,7 +210,9 @@ async function start(order: Order): Promise<Untimed> {
     return run(order);
   }
   if (!seen.isOurs)
-    order.context.log(`${name} was created with other options than configured: ${remedy(order)}`);
+    order.context.log(
+      `${name} was created with options that differ from the configuration: ${remedy(order)}`,
+    );
   return act(order, 'start', [engine, 'start', name]);
 }
 

@@ -28,8 +28,8 @@ export function insideContainer(
   return {
     ...driver,
     describe,
-    // A dry run shows the usual commands. The exact ones depend on the devices and files in the
-    // container, which this host does not examine.
+    // A dry run shows the generic commands. The exact commands would depend on devices and files
+    // inside the container, and a dry run does not look there.
     foresee: async (resource, action) => describe(resource, action),
     async probe(resource, context) {
       const sinceMs = performance.now();

@@ -6,17 +6,17 @@
 
 import {readdir, readFile} from 'node:fs/promises';
 
-/** The exit code that is stored if the container engine did not see the end of the container. */
+/** The exit code that docker or podman reports for a container whose exit it did not observe. */
 export const unseenEnd = '-1';
 
 /**
- * Returns null if no process of the container is left, else a message for the probe result. `id` is
- * the full id of the container, which is the name of its control group. All threads are checked,
- * because the first thread of a process may have ended before the others.
+ * Looks for processes in the container's control group, which is named after the container's full
+ * `id`. Returns a message for the probe result, or null if no process is left. Every thread is
+ * checked, because a process's main thread may exit before its other threads.
  */
 export async function leftOf(id: string): Promise<string | null> {
   const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
-  if (pids.length === 0) return 'its processes may still run: /proc can not be read';
+  if (pids.length === 0) return "the container's processes may still run: /proc can not be read";
   for (const pid of pids) {
     for (const thread of await namesIn(`/proc/${pid}/task`)) {
       const groups = await groupsOf(`/proc/${pid}/task/${thread}`);

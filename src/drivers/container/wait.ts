@@ -16,8 +16,8 @@ export interface Unanswered {
 }
 
 /**
- * Retries `ask` until it succeeds, which it signals by returning null. Returns null on success, or
- * an error message after a timeout, a cancellation or a final failure.
+ * Calls `ask` again and again until it returns null, which means success. Then returns null.
+ * Returns an error message after a timeout, a cancellation, or a failure that a retry can not fix.
  */
 export async function untilAnswered(
   context: DriverContext,

@@ -38,7 +38,10 @@ function attach(file: string): readonly string[] {
   return ['losetup', '--find', '--show', file];
 }
 
-/** `isThere` says whether the file exists. If it was deleted, its loop devices still work. */
+/**
+ * Whether the file exists, and the loop devices that use it. A deleted file can still have working
+ * loop devices.
+ */
 interface Seen {
   readonly isThere: boolean;
   readonly loops: readonly string[];

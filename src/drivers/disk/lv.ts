@@ -55,8 +55,7 @@ function describe(host: DriverHost, path: string, action: 'start' | 'stop'): rea
   if (action === 'stop') return [`lvchange -a n ${path}`, `lvchange --deltag ${tag} ${path}`];
   return [
     volumeCommand(path).join(' '),
-    `# lvchange --deltag @NODE ${path}: for each other node of the service whose tag is on ` +
-      'the volume',
+    `# if another node of the service has tagged the volume: lvchange --deltag @NODE ${path}`,
     `lvchange --addtag ${tag} ${path}`,
     `lvchange -a y ${path}`,
   ];
@@ -111,9 +110,10 @@ async function start(order: Order): Promise<Untimed> {
   if (typeof orders === 'string') return refused(`${path} ${orders}`);
   const groupOwners = [...group.foreign, ...group.strange];
   if (groupOwners.length > 0) {
-    const hint = 'only a resource of type vg may use a tagged group';
+    const hint = 'a tagged volume group can only be used by a resource of type vg';
     const tagged =
-      `the volume group of ${path} is reserved as a whole by the LVM tag ` + groupOwners.join(' ');
+      `another host has reserved the whole volume group of ${path} with the LVM tag ` +
+      groupOwners.join(' ');
     return refused(`${tagged}: ${hint}`);
   }
   return inTurn(orders, (words) => change(order, 'start', words));

@@ -18,8 +18,8 @@ export interface Asked {
 }
 
 /**
- * The UUID, or an error message in `fault`. `isAbsent` is true if the array can not be running on
- * this host.
+ * The result of looking up an array's UUID: the UUID, or an error message in `fault`. `isAbsent` is
+ * true if the array is certainly not running on this host.
  */
 export type Identified =
   | {readonly uuid: string}
@@ -38,9 +38,9 @@ export class ArrayUuids {
   }
 
   /**
-   * Like `read`, but for an array that may be running. If the array with the cached UUID is
-   * assembled, no disk is read, because a broken disk may hang. The cached UUID is also used if the
-   * device names of the disks have disappeared.
+   * Returns the array's UUID like `read`, but prefers the cached one. If the array with the cached
+   * UUID is assembled, the disks are not read, because reading a broken disk may hang. The cached
+   * UUID is also returned if the disks give none, for example because their device names are gone.
    */
   async recall(asked: Asked, isAssembled: (uuid: string) => Promise<boolean>): Promise<Identified> {
     const former = this.#known.get(asked.resource.members.join(' '));
@@ -55,7 +55,8 @@ async function identifyArray(asked: Asked): Promise<Identified> {
   const found = new Map<string, string>();
   const others: string[] = [];
   let isAbsent = true;
-  // The disks share half of the time limit, so that a hanging disk leaves time for the others.
+  // All disks together get half of the remaining time, divided among them. So one disk that hangs
+  // does not use up the time for the others.
   const sinceMs = performance.now();
   const allMs = withRest(asked.context, asked.sinceMs).deadlineMs / 2;
   for (const [index, member] of members.entries()) {
@@ -80,9 +81,9 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // A member in /dev/md/ is itself an array of the same service. If it is missing, it is stopped,
-    // so our array can not be running. Any other missing member may still be in use, with only its
-    // device name gone.
+    // A member under /dev/md/ is another array of the same service. If that array is stopped, ours
+    // can not be running. A missing ordinary disk proves nothing: our array may still use it
+    // although its device name is gone.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

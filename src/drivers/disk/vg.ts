@@ -57,8 +57,7 @@ function describe(host: DriverHost, name: string, action: 'start' | 'stop'): rea
   }
   return [
     reportCommand(name).join(' '),
-    `# vgchange --deltag @NODE ${name}: for each other node of the service whose tag is on ` +
-      'the group',
+    `# if another node of the service has tagged the group: vgchange --deltag @NODE ${name}`,
     `vgchange --addtag ${tag} ${name}`,
     `vgchange -a y ${name}`,
   ];
@@ -115,7 +114,10 @@ async function readGroup(order: Order): Promise<VolumeGroup | string> {
   const result = await call({...within(order), action: 'status', argv});
   const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
   if (result.kind !== 'exited' || result.code !== 0) return sentence(asked);
-  return parseReport(result.stdout, name) ?? `${argv.join(' ')}: it printed no report of ${name}`;
+  return (
+    parseReport(result.stdout, name) ??
+    `${argv.join(' ')}: the output does not list the volume group ${name}`
+  );
 }
 
 function within(order: Order): Order {

@@ -98,7 +98,8 @@ export function activeVolumes(devices: readonly MappedDevice[], group: string): 
   return devices
     .filter(({name, uuid}) => {
       const isOurs = name.startsWith(prefix) && uuid.startsWith('LVM-');
-      // For example, `a--b-c` is volume c of group a-b, and not a volume of group a.
+      // A double dash belongs to the group's name: `a--b-c` is volume c of group a-b. It must not
+      // be taken for a volume of group a.
       return isOurs && !name.startsWith('-', prefix.length);
     })
     .map(({name}) => name.slice(prefix.length).replaceAll('--', '-'));
@@ -127,8 +128,8 @@ export function changesFor(
   if (action === 'stop') return [['-a', 'n'], ...(isOurs ? [['--deltag', own]] : [])];
   if (strange.length > 0) {
     return (
-      `is tagged ${strange.join(' ')}: no node of this service has this name, ` +
-      'so another host may be using it'
+      `is tagged ${strange.join(' ')}, which is not a node of this service, so a host ` +
+      'outside the service may be using it'
     );
   }
   return [
@@ -164,8 +165,8 @@ export function foreseenCommands(
   action: 'start' | 'stop',
   {program, name, node}: {readonly program: string; readonly name: string; readonly node: string},
 ): readonly string[] {
-  // A dry run may show a start although the group or volume is up. Before the real start, a stop
-  // would remove our tag. So the start must add the tag again.
+  // If the group or volume is up now, a real start would come after a stop, and the stop removes
+  // this node's tag. So the dry run shows the start as if the tag were already gone.
   const isLeft = action === 'start' && found.isUp;
   const tags = isLeft ? {...found.tags, isOurs: false} : found.tags;
   const changes = changesFor(tags, action, node);

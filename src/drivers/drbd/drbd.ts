@@ -45,8 +45,8 @@ export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
 function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readonly string[] {
   if (action === 'stop') return [`drbdadm secondary ${name}`];
   return [
-    `# if it is not set up: drbdadm up ${name}`,
-    '# then wait until the copies are connected and up to date: at most ' +
+    `# if the DRBD resource is not up yet: drbdadm up ${name}`,
+    '# then wait until the replicas are connected and up to date: at most ' +
       formatDuration(connectMs),
     `drbdadm primary ${name}`,
   ];
@@ -108,9 +108,9 @@ function syncText(name: string, reading: DrbdReading | null, progress: SyncProgr
 }
 
 /**
- * Sets up the resource, waits for the other copies, and makes this one primary. If the start fails
- * before the last step, nothing needs to be undone: on a passive node, the resource is also set up
- * and secondary.
+ * Brings the resource up, waits for the other replicas, and promotes this node to primary. If the
+ * start fails before the promotion, nothing has to be undone, because up and secondary is the
+ * normal state on a passive node.
  */
 async function start(order: DrbdOrder): Promise<Untimed> {
   const {name} = order.resource;
@@ -124,7 +124,7 @@ async function start(order: DrbdOrder): Promise<Untimed> {
   for (;;) {
     const reading = await lookAt(order);
     if (typeof reading === 'string') return refused(reading);
-    if (reading === null) return refused(`${name} was set up, but has disappeared`);
+    if (reading === null) return refused(`the DRBD resource ${name} disappeared during the start`);
     const tried = await tryOnce(order, reading, facts);
     if (tried.isFinal) return tried.outcome;
     const late = hindrance(order);
@@ -141,8 +141,8 @@ function factsOf({resource, context, host}: DrbdOrder): PromotionFacts {
     isProved: proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data),
     isGone({name}: DrbdPeer) {
       const meant = others.filter((node) => isSameHost(node, name));
-      // DRBD 8.4 does not name the other node. So all other nodes of the service must have stopped
-      // writing.
+      // DRBD 8.4 does not report the peer's host name. In that case, all other nodes of the service
+      // must have stopped writing.
       return (meant.length > 0 ? meant : others).every((node) => gone.includes(node));
     },
     isBehind: behind,
@@ -182,7 +182,9 @@ async function tryOnce(
   return {outcome, isFinal: outcome.fault !== refusedByPeer};
 }
 
-/** Returns why the start must not wait any longer, or null. */
+/**
+ * Returns why the start must stop waiting (cancelled or timed out), or null if it can keep waiting.
+ */
 function hindrance({resource, context, sinceMs}: DrbdOrder): string | null {
   const waitedMs = performance.now() - sinceMs;
   if (context.signal.aborted) return 'cancelled';

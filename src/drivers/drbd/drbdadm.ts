@@ -29,14 +29,16 @@ const missingCode = 10;
  */
 export async function lookAt(order: DrbdOrder): Promise<DrbdReading | null | string> {
   const version = await versionOf(order.host);
-  // If the module is not loaded, nothing is set up. drbdsetup would load the module just to report
-  // this.
+  // Without the kernel module, no resource can be up. Do not call drbdsetup, because it would load
+  // the module.
   if (version === null) return null;
   const isNine = Number.parseInt(version, 10) >= 9;
   const seen = isNine ? await ask(order, '--json') : undefined;
   const told = seen === undefined ? await ask(order, '--verbose') : seen;
   const {name} = order.resource;
-  return told === undefined ? `drbdsetup status ${name}: it printed nothing about ${name}` : told;
+  return told === undefined
+    ? `drbdsetup status ${name}: the output does not list this resource`
+    : told;
 }
 
 const parsers = {'--json': parseStatusJson, '--verbose': parseStatus} as const;

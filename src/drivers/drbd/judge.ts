@@ -8,12 +8,13 @@ export interface DrbdVerdict {
   /** True if a copy is outdated, incomplete or not connected, or if two nodes are primary. */
   readonly impaired: boolean;
   /**
-   * True if the resource is down and not set up. It then receives no data from the other copies.
+   * True if the resource is not even secondary here, because `drbdadm up` has not been run. The
+   * local replica then receives no data.
    */
   readonly adrift: boolean;
   /**
-   * True if the resource is down and not connected to any other node. DRBD marks its data as
-   * current, but another node may have newer data.
+   * True if this node is secondary and not connected to any other node. DRBD still shows the local
+   * data as up to date, although another node may have newer data.
    */
   readonly severed: boolean;
   /** True if the resource is up, but no other node has a copy with all data. */
@@ -60,7 +61,7 @@ export function isConnected({connection}: DrbdPeer): boolean {
   return connection === 'Connected';
 }
 
-/** True if no other node of the service has a connected copy. */
+/** True if this node has no DRBD connection to any other node of the service. */
 export function isAlone(peers: readonly DrbdPeer[]): boolean {
   return !peers.some((peer) => peer.part === 'node' && isConnected(peer));
 }

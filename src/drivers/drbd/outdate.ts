@@ -14,8 +14,8 @@ const fates: Readonly<Record<number, CopyFate>> = {0: 'outdated', 5: 'inconsiste
 
 export interface CopyMark {
   /**
-   * What is known about the copy on this node. If its state is unknown, this is null, and no other
-   * node may continue to write without this copy.
+   * The state of the local replica after the command. Null if it is unknown. In that case the other
+   * node is not allowed to continue writing alone.
    */
   readonly fate: CopyFate | null;
   readonly detail: string;

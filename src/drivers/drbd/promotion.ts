@@ -20,8 +20,8 @@ export interface PromotionFacts {
    */
   readonly isGone: (peer: DrbdPeer) => boolean;
   /**
-   * True if another node has run the service after this node, or if this is unknown. The copy of
-   * this node may then be outdated although DRBD reports it as up to date.
+   * True if another node has run the service more recently than this node, or might have. The local
+   * replica may then be outdated even if DRBD shows it as UpToDate.
    */
   readonly isBehind: boolean;
   /** True if an operator was told which data will be lost, and confirmed it. */
@@ -30,11 +30,13 @@ export interface PromotionFacts {
 
 export type Promotion =
   /**
-   * `force` is true if DRBD itself would refuse the promotion, because DRBD does not know that the
-   * other node has stopped writing.
+   * This node may become primary. `force` is true if `drbdadm primary` needs --force, because DRBD
+   * itself does not know that the other node has stopped writing.
    */
   | {readonly kind: 'promote'; readonly force: boolean}
-  /** The state may still improve. If it does not, `why` is the reason for the refusal. */
+  /**
+   * This node may not become primary yet. `why` is the error message to use if the wait times out.
+   */
   | {readonly kind: 'wait'; readonly why: string}
   | {readonly kind: 'refuse'; readonly why: string};
 
@@ -76,11 +78,14 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   }
   if (part === 'client' || (forced && isProved)) return ready;
   if (part === 'replica') {
-    // No node writes to the other copy now. But the other copy may have newer data, from the time
-    // when it was not connected to this one.
+    // The service never runs on this peer, so the peer is not writing. But it may have received
+    // newer data from another node while this node was disconnected.
     if (!isBehind) return ready;
-    const why = `${node} is not connected, and its copy may be newer`;
-    return {kind: 'wait', why: `${why}: connect it, or continue without it: ha start --force`};
+    const why = `${node} is not connected, and its replica may be newer`;
+    return {
+      kind: 'wait',
+      why: `${why}. Reconnect ${node}, or start without its data: ha start --force`,
+    };
   }
   if (connection === 'StandAlone') {
     const orders = `drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}`;
@@ -94,9 +99,9 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   }
   if (isProved && (isGone(peer) || (!isBehind && isMarked(peer)))) return ready;
   const why =
-    `${node} is not connected, and there is no proof that it has stopped writing, so its copy ` +
-    'may be newer';
-  const ways = 'repair the connection, or continue without that copy: ha start --force';
+    `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
+    'replica may have newer data';
+  const ways = 'repair the connection, or start without that data: ha start --force';
   return {kind: 'wait', why: `${why}: ${ways}`};
 }
 
@@ -122,8 +127,8 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
     return {kind: 'wait', why: `${what} is being synchronized${done}`};
   }
   if (passing.includes(disk)) return {kind: 'wait', why: `${what} is ${disk}`};
-  // While another node is connected, DRBD soon finds out which copy is newer. So the promotion
-  // waits.
+  // If a peer with a disk is connected, DRBD will soon find out which replica is newer, so it is
+  // worth waiting.
   const isNews = reading.peers.some((peer) => peer.part !== 'client' && isConnected(peer));
   if (disk === 'Consistent') {
     // The disk was up to date when it was last connected to another copy. But DRBD does not know
@@ -132,8 +137,8 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
     return {
       kind: 'wait',
       why:
-        `${what} is only Consistent: without a connection to the peer it is unknown ` +
-        'whether the data is current',
+        `${what} is only Consistent, not UpToDate: without a connection to the peer, DRBD ` +
+        'can not tell whether the data is current',
     };
   }
   if (disk === 'Outdated') {

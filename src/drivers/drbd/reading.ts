@@ -28,8 +28,10 @@ export interface DrbdCopy {
 }
 
 /**
- * `node`: the service can also run there. `client`: a host that intentionally has no disk (DRBD 9).
- * `replica`: a copy on a host where the service never runs.
+ * The kind of a DRBD peer:
+ * - `node`: a node that can run the service
+ * - `client`: a host that has no disk by design (DRBD 9)
+ * - `replica`: a host that keeps a replica but never runs the service
  */
 export type PeerPart = 'node' | 'client' | 'replica';
 
@@ -55,9 +57,8 @@ export interface DrbdReading {
 }
 
 /**
- * Returns the list of other copies. DRBD does not list a connection that it has given up or that
- * somebody has removed, although the other copy still exists. So if DRBD lists no connection, the
- * result has one copy that is not connected.
+ * Returns the peers, or one disconnected placeholder peer if the list is empty. DRBD omits a peer
+ * whose connection was dropped or removed, but that peer's replica still exists.
  */
 export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
   return peers.length > 0
@@ -66,9 +67,9 @@ export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
 }
 
 /**
- * Marks the copies on hosts outside of the service as `replica`, because the service never runs on
- * these hosts. `others` are the other nodes of the service. DRBD may know a node by another name.
- * So nothing is marked unless every node in `others` is found among the peers.
+ * Marks each peer that is not a node of the service as `replica`. `others` lists the service's
+ * other nodes. If one of them is not among the peers, DRBD may know it by another name, so no peer
+ * is marked.
  */
 export function withReplicas(reading: DrbdReading, others: readonly string[]): DrbdReading {
   const isOf = (node: string, {name}: DrbdPeer): boolean => isSameHost(node, name);

@@ -56,8 +56,8 @@ function suspensionOf(resource: Fields): string {
 }
 
 /**
- * The values of `quorum` if the quorum is not lost. Before drbd-utils 9.4 the value is a word. The
- * oldest versions do not have this key.
+ * The values of the key `quorum` that mean "has quorum". drbd-utils before 9.4 print `yes` instead
+ * of true, and the oldest versions omit the key.
  */
 const quorate: readonly unknown[] = [true, 'yes', undefined];
 

@@ -12,8 +12,8 @@ import type {Mount} from './mount-table.ts';
 const folder = '/sys/fs/btrfs';
 
 /**
- * Returns the device names that the mount table has for the btrfs file system. `numbers` has the
- * `MAJOR:MINOR` of at least one of its devices.
+ * Returns the device names under which a btrfs file system appears in the mount table. `numbers`
+ * identifies the file system by the `MAJOR:MINOR` of one or more of its devices.
  */
 export async function btrfsSources(
   numbers: readonly string[],

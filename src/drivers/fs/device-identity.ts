@@ -12,7 +12,10 @@ export interface Identity {
   readonly kind: 'block' | 'character' | 'file' | 'folder' | 'other';
   /** The path after all links were followed. */
   readonly path: string;
-  /** `MAJOR:MINOR` of a block device, or of the loop devices that use a file. Otherwise empty. */
+  /**
+   * Device numbers as `MAJOR:MINOR`. For a block device, its own number. For a file, the numbers of
+   * the loop devices that use it. Empty for anything else.
+   */
   readonly numbers: readonly string[];
   /** The loop devices that use the file, as /sys names them: `loop0`. */
   readonly loops: readonly string[];
@@ -59,9 +62,9 @@ export async function identifyInside(
 }
 
 /**
- * Returns the path with which a program can use the device. If an image file already has a loop
- * device, this is the loop device. For a DRBD resource it is the real device, because the link with
- * the resource's name may not exist.
+ * Returns the device path to pass to a program such as mount. Usually this is the configured path.
+ * For an image file that has a loop device, it is the loop device. For a DRBD resource, it is the
+ * real device, because the symbolic link with the resource's name may be missing.
  */
 export function presentPath(written: string, {kind, path, loops}: Identity): string {
   const [loop] = loops;

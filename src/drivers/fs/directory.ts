@@ -50,8 +50,9 @@ function commandsOf(resource: Folder): readonly (readonly string[])[] {
 }
 
 /**
- * Why the folders of a volume must not get their owner and mode. Null if they may. A container can
- * replace a folder by a link, and `chown` would then give away a folder of the host.
+ * Checks that none of a volume's folders is a symbolic link, before their owner and mode are set. A
+ * container could replace a folder with a link, and `chown` would then change a folder on the host.
+ * Returns an error message or null.
  */
 async function linkFault(order: Order): Promise<string | null> {
   const {resource, context} = order;

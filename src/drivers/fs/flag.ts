@@ -66,9 +66,9 @@ class Flags {
   }
 
   /**
-   * If the folder in the run directory exists, the copies are changed to match it, because an
-   * operator may have removed a file there. If the folder is missing, systemd has deleted it. All
-   * files are then restored from the copies.
+   * Brings the flag files and their backups back in line. If the flag folder exists, it wins,
+   * because an operator may have removed a flag on purpose. If the folder is missing, systemd has
+   * deleted it, and the flags are restored from the backups.
    */
   async #mend(): Promise<void> {
     const kept = await this.#kept.path();

@@ -14,8 +14,8 @@ import type {Mount} from './mount-table.ts';
  */
 const askMs = 5_000;
 /**
- * Translates the words that fstat(1) prints in place of a file descriptor, for example if a process
- * uses a file as its program or working directory.
+ * Maps the special values in the FD column of fstat(1) to the way in which a process uses the file
+ * system. For example, `wd` is its working directory.
  */
 const parts: Readonly<Record<string, string>> = {
   wd: 'folder',

@@ -53,8 +53,9 @@ export function createFsDriver(host: DriverHost): Driver<FsResource> {
 interface Order {
   readonly host: DriverHost;
   /**
-   * The last mount that a probe has recognized as ours, keyed by service, device and mount point.
-   * `free` means that nothing on this host uses the file system any more.
+   * The mount that the last probe found for each resource. The key consists of the service, the
+   * device and the mount point. `free` means that the file system is unmounted and no longer in use
+   * on this host.
    */
   readonly known: Map<string, Mount | 'free'>;
   readonly resource: FsResource;
@@ -81,8 +82,8 @@ interface Seen {
 }
 
 /**
- * The file system is not mounted on this host any more, but something still uses it. `how` says
- * what uses it, as text for a message.
+ * The state of a file system that is unmounted but still in use on this host. `how` describes that
+ * use for the operator.
  */
 interface Kept {
   readonly kind: 'kept';
@@ -103,13 +104,11 @@ async function see(order: Order): Promise<Seen | string> {
 }
 
 /**
- * Recognizes the mount of this service, even if the name of its device has changed since an earlier
- * probe. The name may have disappeared because a path to the disk failed, or may now lead to a
- * clone. If the mount were taken for a foreign one, it would stay mounted here while another node
- * starts the service.
- * Even after the mount has disappeared, the file system may still be in use: a container may have
- * it mounted, or somebody may have typed `umount -l`. Every probe checks for both until nothing
- * uses it any more.
+ * Corrects a probe's result with what earlier probes have found. There are two cases:
+ * - The device name has vanished after a path failure, or now leads to a clone. The mount is still
+ *   recognized as ours. Otherwise it would stay mounted while another node starts the service.
+ * - The mount is gone, but the file system is still in use, in a container or after `umount -l`.
+ *   Every probe checks for this until the file system is free.
  */
 async function recall(
   order: Order,
@@ -151,18 +150,18 @@ async function heldHow(
   const {numbers: disks = [], aliases = []} = identity ?? {};
   const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
   if (by !== null) return `still mounted in the mount namespace of process ${by}`;
-  // `aliases` are mounts of the same btrfs file system. At this point they can only be other
-  // subvolumes of this service. They keep the disk in use, but each has its own probe.
+  // `aliases` is not empty if the same btrfs file system is still mounted. Those mounts can only be
+  // other subvolumes of this service, and their own resources report them.
   if (aliases.length > 0) return null;
   const used = await usedByKernel(disks);
   if (used === null) return null;
-  // The loop device of an image file may have disappeared, or may now belong to another file. In
-  // both cases it does not matter whether the loop device is in use.
+  // For an image file, the busy loop device may by now belong to a different file. Then it is not
+  // our file system that is in use.
   const now = await identifyAt(resource, place);
   if (typeof now !== 'string' && !disks.some((one) => now.numbers.includes(one))) return null;
   return (
-    'still in use, perhaps after umount -l. To list the processes, type: ' +
-    `fuser -vm /dev/${used}`
+    'still in use, perhaps after a lazy unmount (umount -l). To list the processes that use ' +
+    `it, type: fuser -vm /dev/${used}`
   );
 }
 
@@ -224,8 +223,8 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 
 function unsureText({device, mountPoint}: FsResource, by: Mount): string {
   return (
-    `${mountPoint} is in use by ${by.source}, which may be the same disk as ${device}. ` +
-    `This can not be checked, because ${device} does not exist any more`
+    `${mountPoint} is in use by ${by.source}. The configured device ${device} does not exist ` +
+    'any more, so it is unknown whether both are the same disk'
   );
 }
 
@@ -308,7 +307,10 @@ function ownerSteps({owner, mountPoint, options}: FsResource): readonly (readonl
   return owner === undefined || options.includes('ro') ? [] : ownerCommands(owner, mountPoint);
 }
 
-/** Sets the owner of the mount point. The mount must come first, because it hides the old owner. */
+/**
+ * Sets the owner of the mount point. This must be done after mounting, because the mounted file
+ * system has its own root folder with its own owner.
+ */
 async function setOwner(within: () => Order, mounted: Untimed): Promise<Untimed> {
   for (const argv of ownerSteps(within().resource)) {
     const order = within();
@@ -324,8 +326,8 @@ async function setOwner(within: () => Order, mounted: Untimed): Promise<Untimed>
 const protectedPattern = /write-protected/;
 
 /**
- * Returns the result if the start can end at once, for example because the file system is already
- * mounted. Returns null if it must continue.
+ * Returns the result of the start if nothing has to be mounted or nothing can be, for example
+ * because the file system is already mounted. Returns null if the start should go on to mount it.
  */
 function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | null {
   const {device, mountPoint} = resource;
@@ -389,8 +391,8 @@ async function makeMountPoint(order: Order): Promise<string | null> {
   if (found === 'missing' || found.kind !== 'folder') {
     return `${at} is not a folder, so the mount point can not be used`;
   }
-  // The mount table has paths without links. So it would not show a mount under a path that
-  // contains a link.
+  // Symbolic links are refused, because the mount table lists only resolved paths. A probe would
+  // not find the mount under its configured path.
   if (found.path !== at) {
     const who = at === mountPoint ? 'it' : at;
     return (

@@ -20,8 +20,9 @@ export type MountVerdict =
   | {readonly kind: 'elsewhere'; readonly at: string};
 
 /**
- * Says where the resource is mounted. `identity` is its device, or null if it needs none (nfs,
- * tmpfs) or the device does not exist. `beside` is the result of `subvolumesBeside`.
+ * Finds out where the resource's file system is mounted. `identity` describes its device, and is
+ * null if there is no device (nfs, tmpfs) or the device is missing. `beside` lists mount points to
+ * ignore, because the service mounts other btrfs subvolumes there.
  */
 export function judgeMount(
   resource: FsResource,
@@ -83,9 +84,9 @@ function matcher(
 }
 
 /**
- * Returns the mount points where the service mounts other subvolumes of the same btrfs disk. They
- * may be mounted at the same time. A resource is left out if its state does not count for the
- * service, because the service could then be down while the disk is still mounted.
+ * Returns the mount points of the service's other subvolumes on the same btrfs disk. These mounts
+ * are no conflict for this resource. Disabled, neutral and standby resources are not included: the
+ * service could be reported as down while one of them still has the disk mounted.
  */
 export function subvolumesBeside(
   resource: FsResource,

@@ -89,7 +89,10 @@ export function isWithin(path: string, folder: string): boolean {
   return folder === '/' || path === folder || path.startsWith(`${folder}/`);
 }
 
-/** The `root` and the `numbers` that the mount table shows for a bind mount of `path`. */
+/**
+ * Predicts how a bind mount of `path` would appear in the mount table: returns its fields `root`
+ * and `numbers`.
+ */
 export function bindIdentity(
   mounts: readonly Mount[],
   path: string,

@@ -11,7 +11,10 @@ import {mountsOf, readMounts, type MountsRead} from './read-mounts.ts';
 
 export interface MountPlace {
   readonly mounts: () => Promise<MountsRead>;
-  /** The pid of a process that sees the mounts of this place. For this host it is `self`. */
+  /**
+   * The process whose mount table is read: the pid of the container's first process, or `self` for
+   * the host.
+   */
   readonly process: string;
   /**
    * The prefix with which this host reads a path in the container: `/proc/PID/root`. Empty if the

@@ -33,8 +33,8 @@ export interface Descent {
 }
 
 /**
- * How long processes may take to end after each signal, ms. This time is shorter if the time limit
- * is near.
+ * How long to wait for processes to exit after each signal, ms. The wait is cut short if the stop's
+ * timeout is close.
  */
 const patienceMs: Readonly<Record<'SIGTERM' | 'SIGKILL', number>> = {
   SIGTERM: 5_000,
@@ -78,8 +78,8 @@ export async function unmount(descent: Descent): Promise<Standing | null> {
   let silentTries = 0;
   let hasAnswered = false;
   /**
-   * True if the server of a network share does not answer. False if too little time is left to find
-   * this out, because a busy server must not count as silent.
+   * Checks whether the server of a network share has stopped responding. If too little time is left
+   * for a fair check, returns false, so that a slow server is not mistaken for a dead one.
    */
   const isSilent = async (): Promise<boolean> => {
     const leftMs = within().context.deadlineMs;

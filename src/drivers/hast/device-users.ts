@@ -58,9 +58,9 @@ function isPartOf(name: string, whole: string): boolean {
 }
 
 /**
- * Replaces the label in a name by the labelled device: `gpt/tank.eli` is `hast/disk1.eli` if
- * `gpt/tank` is a label of `hast/disk1`. That device may have a label in its name too. At most
- * `leftMax` labels are replaced.
+ * Resolves a GEOM label in a device name. For example, if `gpt/tank` is a label of `hast/disk1`,
+ * then `gpt/tank.eli` becomes `hast/disk1.eli`. Labels can be nested, so this repeats up to
+ * `leftMax` times.
  */
 function unlabelled(name: string, labels: Labels, leftMax: number): string {
   const [label] = [...labels.keys()]

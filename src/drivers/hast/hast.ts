@@ -72,7 +72,9 @@ function describe(resource: HastDisk, action: 'start' | 'stop'): readonly string
       '# wait for the secondary processes of hastd to exit: at most ' +
         formatDuration(resource.workerMs),
     ],
-    stop: ['# refused while a mount or a pool uses one of the devices'],
+    stop: [
+      '# the stop is refused while a mounted file system or a ZFS pool uses one of the devices',
+    ],
   };
   return [...waits[action], ...orders];
 }
@@ -89,8 +91,8 @@ async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
     ...answer(state, text),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
-    // During a split brain, `adrift` is not reported, because the daemon would then set the role
-    // `secondary`. That would interfere with the operator's repair, which needs the role `init`.
+    // `adrift` makes the daemon set the role `secondary`. It is not reported during a split brain,
+    // because the operator needs the role `init` for the repair.
     ...(adrift && split === null ? {adrift: true} : {}),
   };
 }
@@ -127,8 +129,8 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   const faults = await setRoles(order, 'primary', names);
   if (faults !== null) return {kind: 'failed', detail: faults};
   const {behind = false, forced = false} = order.context;
-  // If the other node has newer data, the start is only complete when both nodes are connected.
-  // Then this node can read the newer data from the other node, even before it is copied.
+  // If the other node has newer data, the start also waits for the two nodes to connect. Once they
+  // are connected, hastd reads blocks that are not synchronized yet from the other node.
   const needsOther = behind && !forced;
   const isJoined = (now: readonly HastSight[]): boolean =>
     now.every(({reading}) => reading?.status === 'complete');
@@ -159,7 +161,7 @@ async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
       return 'cancelled while waiting for the secondary processes of hastd to exit';
     if (waitedMs >= resource.workerMs || restMs(order) <= pauseMs) {
       const which = workers.join(' ');
-      const why = 'another node may still be primary and write to it';
+      const why = 'another node may still be primary and writing';
       return `${which} is still secondary after ${formatDuration(waitedMs)}: ${why}`;
     }
     await sleep(pauseMs);
@@ -185,9 +187,9 @@ async function stop(order: HastOrder): Promise<Untimed> {
 }
 
 /**
- * Called if hastd did not accept the role `secondary`. If no resource is primary and none has a
- * device, the stop still counts as successful. But a resource without the role `secondary` receives
- * no data from the other node.
+ * Decides the result of a stop after hastd has rejected the role `secondary`. The stop still
+ * succeeds if no resource is primary and no device is left. The result then warns that this node
+ * receives no data from the other node.
  */
 async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed> {
   const sights = await lookAt(order);
@@ -195,7 +197,9 @@ async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed>
   if (!isDown) return {kind: 'failed', detail: faults};
   return {
     kind: 'done',
-    detail: `no longer primary, but not receiving data from the other node: ${faults}`,
+    detail:
+      'this node is no longer primary, but it could not become secondary and receives no data ' +
+      `from the other node: ${faults}`,
   };
 }
 

@@ -43,7 +43,7 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
     const left = sights.filter(({hasDevice}) => hasDevice).map(({name}) => name);
     return left.length === 0
       ? answer('down')
-      : answer('unknown', 'no resource is primary, but a device still exists');
+      : answer('unknown', 'no HAST resource is primary, but a device still exists in /dev/hast');
   }
   if (primaries.length < sights.length)
     return answer('unknown', 'some of the resources are primary and others are not');

@@ -13,7 +13,8 @@ export interface ActionFacts {
   readonly action: 'start' | 'stop' | 'run';
   readonly deadlineMs: number;
   /**
-   * The program and its arguments, as they appear at the end of the command line of the process.
+   * The program and its arguments. The process's real command line ends with these words, but may
+   * begin with an interpreter or a wrapper.
    */
   readonly words: readonly string[];
 }
@@ -33,13 +34,15 @@ export interface FoundAction {
   readonly started: number | null;
 }
 
-/** Any field except `id` may be missing, so a reader checks each one. */
+/**
+ * One line of an action file. Only `id` is certain to exist, so the other fields must be checked
+ * before use.
+ */
 export type ActionLine = {readonly id: string} & Readonly<Record<string, unknown>>;
 
 /**
- * If the directory has more files than this, another program must have created some of them, and
- * the records are not read. The limit is high, because earlier versions of the daemon wrote one
- * file per action.
+ * Maximum number of files in the directory. If there are more, they can not all be ours, and none
+ * is read. The limit is high because older versions wrote one file per action.
  */
 const filesMax = 4 * servicesMax;
 const namePattern = /^[0-9a-f-]{36}$/;
@@ -63,8 +66,8 @@ export async function readActionLines(
 }
 
 /**
- * Parses the lines of a file, and skips incomplete ones. If no line is valid, the name of the file
- * is used as the action id, because earlier versions of the daemon wrote one file per action.
+ * Parses the lines of a file, and skips incomplete ones. A file without any valid line counts as
+ * one action whose id is the file name, because older versions wrote one file per action.
  */
 function linesOf(name: string, text: string): readonly ActionLine[] {
   if (text === '') return [];

@@ -86,9 +86,9 @@ export class ActionRecords {
   }
 
   /**
-   * Records an action before its process is created. Returns null if this failed or took longer
-   * than `boundMs`. The next daemon might then not find the process, so the caller may continue
-   * only if the action is a stop.
+   * Records an action before its process is created. Returns null if the write fails or takes
+   * longer than `boundMs`. In that case only a stop may go ahead, because the next daemon might not
+   * find the process.
    */
   async begin(facts: ActionFacts, boundMs: number): Promise<ActionRecord | null> {
     const mark = randomUUID();

@@ -12,8 +12,8 @@ import {walk} from './foreign-writer.ts';
 import {oneAtATime} from './inspection-lanes.ts';
 
 /**
- * `path` is the absolute path to run. `fault` says why the program must not or can not run.
- * `missing` means that this node has no such program.
+ * The result of checking a program. On success, `path` is the absolute path to run. On failure,
+ * `fault` is the error message, and `missing` is set if the program does not exist on this node.
  */
 export type ProgramCheck =
   | {readonly ok: true; readonly path: string}
@@ -24,9 +24,9 @@ const headBytes = 256;
 const pathCharsMax = 4_096;
 
 /**
- * Checks that other users can not change a program, and that the system can run it. Never rejects.
- * If a file system does not answer, this waits without a limit, so the caller needs a time limit.
- * `oneAtATime` prevents such waits from blocking all threads.
+ * Checks that the system can run a program, and that no other user can change it. Never rejects.
+ * The check has no timeout, so the caller needs one in case a file system hangs. `oneAtATime` keeps
+ * hung checks from using up all threads.
  */
 export async function checkProgram(name: string): Promise<ProgramCheck> {
   if (name === '' || name.includes('\0') || name.length > pathCharsMax) {
@@ -34,7 +34,10 @@ export async function checkProgram(name: string): Promise<ProgramCheck> {
   }
   if (name.startsWith('/')) return oneAtATime(name, () => inspect(name));
   if (name.includes('/'))
-    return refuse(`${name}: a program needs an absolute path, or a name without "/"`);
+    return refuse(
+      `${name}: a relative path is not allowed. Use an absolute path, or a program name ` +
+        'without "/"',
+    );
   return oneAtATime(name, () => search(name));
 }
 
@@ -111,7 +114,7 @@ export async function headFault(path: string, head: string): Promise<string | nu
   if (line.endsWith('\r'))
     return `${path}: the file has Windows line ends. To correct this: sed -i 's/\\r$//' ${path}`;
   const interpreter = line.trim().split(/[ \t]/, 1)[0]!;
-  if (interpreter === '') return `${path}: no interpreter follows the "#!" of its first line`;
+  if (interpreter === '') return `${path}: its first line names no interpreter after "#!"`;
   if (await isExecutable(interpreter)) return null;
   const isThere = await access(interpreter).then(
     () => true,

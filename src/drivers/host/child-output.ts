@@ -10,8 +10,8 @@ import type {Readable} from 'node:stream';
 
 export interface ChildOutput {
   /**
-   * True if the output is already a stream. The caller must then listen to the stream at once,
-   * because data would be lost otherwise.
+   * True if the output is already being read through a stream. The caller must then attach its
+   * listeners at once, or data is lost.
    */
   readonly isStream: boolean;
   /**
@@ -26,8 +26,8 @@ export interface ChildOutput {
 }
 
 /**
- * `readNow` stops after this many bytes, because a pipe can not hold more. If there is more output,
- * a stream is better.
+ * The most that one call of `readNow` reads, bytes. This is the capacity of a pipe. Longer output
+ * is better read through a stream.
  */
 const readBytesMax = 64 * 1_024;
 

@@ -14,8 +14,8 @@ export interface ChildOrder {
 }
 
 /**
- * How a child ended. If all fields are null, nobody knows how, because another part of this process
- * has already read the exit status.
+ * How a child process ended. All fields are null if the exit status is lost, because other code in
+ * this process collected it first.
  */
 export interface Exit {
   readonly code: number | null;

@@ -12,8 +12,10 @@ import {endGroup, signalGroup, type SignalGroup} from './process-group.ts';
 import {readProcesses, type ProcessSeen, type ProcessTable} from './process-table.ts';
 
 /**
- * `gone`: the action had already ended. `ended`: it was ended now. `lingers`: it can not be ended,
- * or it is unknown whether it still runs.
+ * The result of trying to end an action of the previous daemon:
+ * - `gone`: it had already exited
+ * - `ended`: it was still running and has now been terminated
+ * - `lingers`: it could not be terminated, or its state is unknown
  */
 export interface LeftoverEnd {
   readonly state: 'gone' | 'ended' | 'lingers';
@@ -27,8 +29,10 @@ export interface EndingPorts {
 }
 
 /**
- * `gone`: the action has ended. `pid`: the action still runs, and this is its process. `why`: the
- * reason why it is unknown whether the action still runs, or why its process can not be ended.
+ * What the process table says about an action:
+ * - `gone`: it has exited
+ * - `pid`: it is still running as this process
+ * - `why`: a message that says why it can not be identified or terminated
  */
 type Judged = 'gone' | {readonly pid: number} | {readonly why: string};
 
@@ -47,7 +51,8 @@ export async function endLeftover(
   const {pid} = judged;
   const isEnded = await endGroup({
     pgid: pid,
-    // The process is not our child, so we do not get its exit status. Only its group is checked.
+    // The process is not our child, so there is no exit status to wait for. It is enough that its
+    // process group disappears.
     leaderExited: () => true,
     graceMs: killGraceMs(found.facts?.deadlineMs ?? 0),
     unkillableMs,
@@ -87,7 +92,11 @@ function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
     if (found.started !== seen.started) return 'gone';
   } else if (seen.mark !== found.id) {
     if (seen.mark !== null || !isLeader) return 'gone';
-    return {why: `process ${seen.pid} may belong to this action: its environment can not be read`};
+    return {
+      why:
+        `process ${seen.pid} may belong to this action, but this can not be checked because its ` +
+        'environment can not be read',
+    };
   }
   return isLeader ? {pid: seen.pid} : {why: `process ${seen.pid} has left its process group`};
 }

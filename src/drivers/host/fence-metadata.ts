@@ -76,6 +76,6 @@ function faultOf({kind, code, stderr}: RunResult): string | null {
 
 function whereElse({stdout, stderr}: RunResult): string {
   return stdout.trim() === '' && stderr.trim() !== ''
-    ? ': the agent only wrote to standard error'
+    ? ': the agent printed nothing on standard output, only on standard error'
     : '';
 }

@@ -97,9 +97,9 @@ async function writerOf(
   // Devices are not checked, because the system itself sets their modes, and the daemon does not
   // rely on their contents.
   if (!stats.isDirectory() && !stats.isFile()) return null;
-  // In a sticky folder such as /tmp, only the owner of an entry can replace it, and this owner is
-  // checked in the next step. But if the checked path itself is a sticky folder, it is not safe,
-  // because everybody can add entries to it.
+  // A sticky folder such as /tmp is safe as a parent folder: only an entry's owner can replace the
+  // entry, and that owner is checked next. It is not safe as the last part of the path, because
+  // anybody can add files to it.
   if (stats.isDirectory() && !isLast && (stats.mode & stickyBit) !== 0) return null;
   if ((stats.mode & 0o002) !== 0) return openToAll(at);
   if ((stats.mode & 0o020) === 0) return null;

@@ -33,7 +33,7 @@ export async function openIcmp(): Promise<IcmpSocket | string | null> {
   const calls = await loadSocketCalls();
   if (calls === null) return null;
   const fd = calls.socket(afInet, sockRaw | closeOnExec, protocolIcmp);
-  if (fd < 0) return `a raw socket was refused (errno ${calls.errno()})`;
+  if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
   if (process.platform === 'linux') {
     const mask = Buffer.alloc(4);
     mask.writeUInt32LE(allButReplies);

@@ -15,8 +15,8 @@ export function inTime<Value, Late>(
 }
 
 /**
- * Returns the result of `work`, or `late` after `deadlineMs`. The work then continues, so the
- * caller must not begin it a second time.
+ * Waits for `work` and returns its result. After `deadlineMs`, returns the value `late` instead. A
+ * timeout does not cancel the work, so the caller must not start it again.
  */
 export async function orLate<Value, Late>(
   what: {readonly deadlineMs: number; readonly late: Late},

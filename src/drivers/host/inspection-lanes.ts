@@ -8,7 +8,7 @@
 import {Places} from '../../kernel/places.ts';
 
 const lanesCount = 2;
-/** If a check takes longer than this, ms, it counts as hanging, and another one may begin. */
+/** The time after which a check counts as hung, ms. Another check may then start in its place. */
 const hungMs = 1_000;
 /**
  * The number of threads of Node.js for calls to file systems. bin/ha and the systemd units set

@@ -7,7 +7,9 @@ import {attempt} from './faults.ts';
 import {startServant, type Servant, type ServantOptions} from './start-servant.ts';
 
 export interface KeptOptions extends Omit<ServantOptions, 'onText' | 'onEnd'> {
-  /** Called for each start. Returns the function that gets the output of the process. */
+  /**
+   * Called each time the process is started. Returns a callback that receives the process's output.
+   */
   readonly onStart: (servant: Servant) => (text: string) => void;
   /** Called when the process has ended, with the reason and the pause before the next start, ms. */
   readonly onEnd: (how: string, pauseMs: number) => void;

@@ -19,8 +19,8 @@ export class LeaderRecords {
   #last: Promise<unknown> = Promise.resolve();
 
   /**
-   * `former` is the folder that version 0.1.0 uses. Its records are read, and new ones are also
-   * written there, so that a downgrade is possible.
+   * `former` is the folder in which version 0.1.0 keeps these records. Records are also read from
+   * there and written there, so that upgrades and downgrades work.
    */
   constructor(folder: BootFolder, former: string) {
     this.#folder = folder;
@@ -110,7 +110,9 @@ async function readLeader(file: string): Promise<Leader | null> {
   }
   const leader = parse(text);
   if (leader !== null) return leader;
-  throw new Error(`${file} is damaged. When no process of the program is left, remove this file`);
+  throw new Error(
+    `${file} is damaged. Make sure that the program is not running, then remove this file`,
+  );
 }
 
 function parse(text: string): Leader | null {

@@ -138,11 +138,11 @@ function bindAll(bind: (prototype: string) => Call): LibcSpawn {
       const argv = [...order.argv, null];
       const variables = [...order.variables, null];
       const args = [pid, order.path, actions, attributes, argv, variables];
-      // If another thread creates a child, the child has copies of all open files of the daemon,
-      // including the outputs of other children. While these copies are open, the outputs of the
-      // other children do not seem to end. So posix_spawn closes the copies before it starts the
-      // program. If the C library can not do this, the child is created in the event loop. The
-      // daemon then waits until the program has started, and the copies are closed by then.
+      // A new child inherits all open files of the daemon, including the output pipes of other
+      // children. Until it closes them, the daemon sees no end of file on those pipes. So
+      // posix_spawn is told to close them, and can then run in another thread. If the C library can
+      // not do that, posix_spawn runs in the event loop. It returns only after the exec, which
+      // closes the files.
       if (libc.closeFrom === null) await spawnTurn();
       const result = await (libc.closeFrom === null
         ? libc.spawn(...args)

@@ -40,7 +40,7 @@ export async function openArp(
   if (calls === null) return null;
   const protocol = ((ethernetArp & 0xff) << 8) | (ethernetArp >> 8);
   const fd = calls.socket(afPacket, sockDgram | closeOnExec, protocol);
-  if (fd < 0) return `a packet socket was refused (errno ${calls.errno()})`;
+  if (fd < 0) return `a packet socket could not be opened (errno ${calls.errno()})`;
   const address = packetAddress(interfaceIndex, ethernetArp, everybody);
   if (calls.bind(fd, address, address.length) !== 0) {
     const fault = `the packet socket could not be bound (errno ${calls.errno()})`;
@@ -62,10 +62,10 @@ export async function openIpv4Tap(
   if (calls === null) return null;
   const index = calls.indexOf(device);
   if (index === 0) return `there is no interface ${device}`;
-  // With protocol 0 the socket receives nothing yet. Otherwise it would also store packets from
-  // before the filter was attached.
+  // Protocol 0 keeps the socket from receiving anything until it is bound. Otherwise unfiltered
+  // packets would be queued before the filter is attached.
   const fd = calls.socket(afPacket, sockDgram | closeOnExec, 0);
-  if (fd < 0) return `a packet socket was refused (errno ${calls.errno()})`;
+  if (fd < 0) return `a packet socket could not be opened (errno ${calls.errno()})`;
   const address = packetAddress(index, allProtocols);
   const member = membership(index, group);
   const isReady =
@@ -89,7 +89,7 @@ export async function openIcmpv6(
   const calls = await usable();
   if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
-  if (fd < 0) return `a raw socket was refused (errno ${calls.errno()})`;
+  if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
   // Sets the hop limit to 255. Receivers ignore an advertisement with a lower hop limit, because it
   // must have passed a router (RFC 4861, 7.1.2).
   calls.setsockopt(fd, ipprotoIpv6, multicastHops, int32(255), 4);

@@ -16,7 +16,10 @@ export interface Listened {
   attach(): void;
   /** Reads the rest of the output. Call this when the child has ended. */
   finish(): void;
-  /** True if all output of the child was read. For a stream, this is only known at its end. */
+  /**
+   * True if all of the child's output has been read. If the output is read through a stream, this
+   * becomes true only when the stream has ended.
+   */
   isRead(): boolean;
   /** Closes our end of the output. */
   drop(): void;
@@ -50,10 +53,9 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
-    // If another child is being created at this moment, it has a copy of the write end of this pipe
-    // for a short time. So this function first waits until no child is being created. Only then can
-    // it check whether another process still writes. After that, a stream needs two turns of the
-    // event loop to notice the end of the output.
+    // Find out whether another process still has this pipe open. A child that is just being created
+    // briefly inherits the pipe, so wait until no child is being created. Then wait two turns of
+    // the event loop, which a stream needs to notice the end of file.
     await spawnsSettled();
     await nextTurn().then(nextTurn);
     readNow();

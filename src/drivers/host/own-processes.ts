@@ -32,7 +32,7 @@ export interface Traits {
   readonly leader: Leader | null;
 }
 
-const noProc = '/proc of Linux can not be read: the processes of the program can not be found';
+const noProc = "the program's processes can not be found, because /proc can not be read";
 /** How many entries of /proc are read in parallel. */
 const parallelMax = 8;
 
@@ -45,7 +45,10 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
     return err(noProc);
   }
   const pids = names.filter((name) => /^\d+$/.test(name)).map(Number);
-  if (!pids.includes(process.pid)) return err('/proc does not show the processes of this system');
+  if (!pids.includes(process.pid))
+    return err(
+      "/proc does not list the daemon's own process, so it can not be used to find the program",
+    );
   const inSession = await sessionOf(traits.leader);
   const found: OwnProcess[] = [];
   const queue = pids.values();
@@ -61,12 +64,12 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
 }
 
 /**
- * Returns a function that recognizes the processes in the session of `leader`. The session id is
- * the pid of `leader`. After `leader` has exited, another process may get this pid.
- * - If a process with this pid runs, its start time shows whether it is `leader`. Another process
- * can only get the pid when the session is empty, so no process is recognized then.
- * - If no process with this pid runs, only those processes of the session are recognized that run
- * the same program as `leader`.
+ * Returns a function that tests whether a process belongs to the session of `leader`. The session
+ * id is the leader's pid, which the kernel may reuse. There are three cases:
+ * - The leader still runs: all processes in the session match.
+ * - A different process has the pid: nothing matches, because the kernel reuses a pid only after
+ *   its session is empty.
+ * - No process has the pid: only processes that run the leader's executable match.
  */
 async function sessionOf(leader: Leader | null): Promise<(pid: number) => Promise<boolean>> {
   if (leader === null) return async () => false;

@@ -28,8 +28,8 @@ export interface JointOptions {
 
 export interface JointEnd {
   /**
-   * Returns the write end of the pipe to the input of this process. Another process then gets this
-   * end as its output. Returns null if there is no pipe, or if the write end was already taken.
+   * Hands over the write end of this process's input pipe, to be used as the output of the previous
+   * process. Returns null if there is no pipe, or if it was already handed over.
    */
   take(): Writable | null;
   /** Closes the input. Call this if no process will write to it. */

@@ -20,8 +20,8 @@ export interface PoolPlace {
 }
 
 /**
- * Maximum number of labels that are read in parallel. If the pool's disks are known, this is also
- * the total, because every disk in use has the newest label.
+ * Maximum number of labels that are read in parallel. If blkid has found the pool's disks, no more
+ * than this many are read at all, because any active disk has the current label.
  */
 const labelsMax = 32;
 /** Maximum number of disks that are searched for the pool. */

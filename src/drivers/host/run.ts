@@ -52,8 +52,8 @@ export interface RunOptions {
 /** The result of a child process. */
 export interface RunResult {
   /**
-   * `spawn-failed` means that the program did not run. After `aborted` and `timed-out`, `began`
-   * says whether a process was created, and `ended` whether it has ended.
+   * How the run ended. `spawn-failed` means that the program never ran. For `aborted` and
+   * `timed-out`, see `began` and `ended` to find out what happened to the process.
    */
   readonly kind: 'exited' | 'signalled' | 'timed-out' | 'spawn-failed' | 'aborted';
   readonly code: number | null;
@@ -83,9 +83,9 @@ export interface RunResult {
  */
 const drainTurnsMax = 32;
 /**
- * If a child runs longer than this, ms, its output is read while it runs. Until then the output
- * stays in the pipe, because reading needs much CPU time if a thousand scripts run at once. A child
- * that fills the pipe must wait until this time, but this is rare.
+ * The delay before the daemon starts to read a running child's output, ms. Most children exit
+ * sooner, and their output is read in one go. This saves much CPU time when a thousand scripts run
+ * at once. In rare cases a child fills its pipe and blocks until the delay is over.
  */
 const attachAfterMs = 250;
 /** The longest timer that Node.js supports, ms. */
@@ -118,8 +118,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
       return finish(await supervise(child, options, deadline));
     }
     if (child !== 'hangs') return finish({kind: child});
-    // The process has not begun in time, but may still begin. So the result is the same as for a
-    // process that can not be ended.
+    // Creating the process hangs, so the program may still start later. Report this like a process
+    // that could not be killed.
     return finish({kind: deadline.state() ?? 'timed-out', began: true, ended: false});
   } catch (error) {
     return finish({kind: 'spawn-failed', fault: faultOf(options.argv, error)});
@@ -193,9 +193,9 @@ function watch(options: RunOptions, startedMs: number): Deadline {
 }
 
 /**
- * Creates the process and returns it as a child. Returns `timed-out` or `aborted` if the creation
- * has not begun in time. Returns `hangs` if the creation has begun, but takes too long. If the
- * process is created after that, it is ended at once.
+ * Creates the child process. Returns `timed-out` or `aborted` if the deadline passed or the run was
+ * cancelled before the attempt began. Returns `hangs` if the attempt began but did not finish in
+ * time. A process that appears after that is killed at once.
  */
 async function startInTime(
   path: string,
@@ -303,9 +303,9 @@ async function supervise(
 }
 
 /**
- * Waits until the child has ended or the time limit is exceeded. After a pause of the machine, the
- * timer may run first, although the child has ended in time. So this waits for two more turns of
- * the event loop, in which the daemon notices the end of the child.
+ * Waits for the child to exit or for the timeout. If the machine was paused, the timer may fire
+ * before the daemon sees an exit that happened in time. So after a timeout, the exit gets two more
+ * turns of the event loop to show up.
  */
 async function firstEnding(child: Child, deadline: Deadline): Promise<Ending> {
   const exited = child.exited.then(() => 'exit' as const);

@@ -24,8 +24,8 @@ const secretBytesMax = 1_024;
 const keyBytesMax = 16 * 1_024;
 
 /**
- * Reads the first line. Never rejects. If a file system hangs, this waits without a limit: see
- * readWhole.
+ * Reads a secret from the first line of a file. Never rejects. There is no timeout, so the caller
+ * needs one in case the file system hangs.
  */
 export function readSecret(path: string): Promise<Secret> {
   return firstLine(path, (at, mode) => accessFault(at, mode));
@@ -43,7 +43,10 @@ export function readPrivateKey(path: string, owner: number | null = null): Promi
   return readWhole(path, keyBytesMax, (at, mode) => accessFault(at, mode, owner));
 }
 
-/** Reads the whole value of a variable. Others may read it unless it is secret. Never rejects. */
+/**
+ * Reads a file that holds the value of an environment variable. If `isSecret` is true, other users
+ * must not be able to read the file. Never rejects.
+ */
 export function readValue(
   path: string,
   {bytesMax, isSecret}: {readonly bytesMax: number; readonly isSecret: boolean},

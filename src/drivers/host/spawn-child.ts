@@ -40,9 +40,9 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       if (settle === undefined) break;
       reap(pid, settle);
     }
-    // The loop stops at a child that Node.js has started, or that is not registered yet. The kernel
-    // would report this child again and again until its exit status is read. So each registered
-    // child is now checked directly.
+    // The loop above can not get past an exited child that is not in `running`, such as one that
+    // Node.js started. The kernel keeps reporting that child until its status is collected. So also
+    // check each of our own children directly.
     for (const [pid, settle] of running) reap(pid, settle);
   });
   return async ({path, args, environment}): Promise<Child> => {
@@ -66,7 +66,7 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       stderr: pipeOutput(stderrFd, libc.read),
       exited,
       exit: () => seen,
-      // `unref` has nothing to do. Only open outputs of the child keep Node.js running, and the
+      // Nothing to do: such a child does not keep Node.js running. Only its open pipes do, and the
       // caller closes them.
       unref: () => {},
     };

@@ -217,10 +217,7 @@ async function open(
   return opened;
 }
 
-/**
- * True if the machine may have refused the connection because it has no free session. A later try
- * can then succeed.
- */
+/** True if the error suggests that the server has no free session, so that a retry may succeed. */
 function isRefusal(error: unknown): boolean {
   const {code, level} = error as {readonly code?: string; readonly level?: string};
   return code === 'ECONNRESET' || level === 'protocol';

@@ -33,7 +33,8 @@ export async function watchdogFacts(rdev: number, sys = '/sys'): Promise<Watchdo
   const folder = watchdogFolder(rdev, sys);
   const nowayout = await textOf(`${folder}/nowayout`);
   const isFirst = folder.endsWith('/watchdog0');
-  // If /sys has no data about the first watchdog, this may be the IPMI watchdog.
+  // /sys has no data about watchdog0. It may be the IPMI watchdog, which has module parameters
+  // instead.
   if (nowayout === null && isFirst) return ipmiFacts(`${sys}/module/ipmi_watchdog/parameters`);
   const options = Number((await textOf(`${folder}/options`)) ?? 'not told');
   return {

@@ -24,8 +24,8 @@ export interface InterfaceWord {
  */
 const lookEveryMs = process.platform === 'linux' ? interfaceLookMs : 5 * interfaceLookMs;
 /**
- * If a check takes longer than this number of check intervals, the state of the interfaces counts
- * as unknown.
+ * The timeout of a check, as a number of check intervals. After it, the state of the interfaces
+ * counts as unknown.
  */
 const patienceLooks = 3;
 
@@ -68,7 +68,7 @@ export class ClientNetwork {
     const uplinks = this.#uplinks;
     this.#isLooking = true;
     this.#missed = 0;
-    apart('looking at the network of the services', async () => {
+    apart('checking the network interfaces of the services', async () => {
       try {
         const words = await wordsOf(uplinks);
         if (uplinks === this.#uplinks) this.#say(words);

@@ -23,16 +23,19 @@ export interface ConflictQuestion {
    */
   readonly isNear: boolean;
   /**
-   * True if the caller only wants to know whether there is a conflict, and does not start the
-   * address. The ARP requests then do not claim the address. If they did, another node that is just
-   * starting the address would see a conflict.
+   * True if the caller only checks for a conflict and is not about to add the address. The check
+   * then sends ordinary ARP requests instead of ARP probes. A probe would look like a conflict to
+   * another node that is adding the address at that moment.
    */
   readonly isLook: boolean;
   readonly signal: AbortSignal;
   readonly log: (line: string) => void;
 }
 
-/** Says which host has the address, as text for a message. Null if none answered. */
+/**
+ * A description of the host that already has the address, for an error message. Null if no host
+ * answered.
+ */
 export type Conflict = string | null;
 
 /**

@@ -110,8 +110,8 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Returns the prefix of the host's interface, if the address belongs to the network of this
- * interface. Otherwise returns an error message that says why the prefix is unknown.
+ * Guesses the address's prefix length from the host interface's address in the same network.
+ * Returns an error message if the interface has no such address.
  */
 async function prefixFor(address: IpAddress, {device}: Plug): Promise<number | string> {
   const interfaces = await readInterfaces();

@@ -96,8 +96,8 @@ interface Checked {
 }
 
 /**
- * Why the addresses of a service can not be started. `detail` is the whole reason. `brief` is the
- * part that OpenSVC also prints.
+ * The reason why a service's addresses can not be started. `detail` is the full error message.
+ * `brief` is the shorter message that OpenSVC prints in this case.
  */
 interface Refusal {
   readonly detail: string;
@@ -246,9 +246,9 @@ class IpDriver {
   }
 
   /**
-   * Returns the address for a start. A name keeps its address while an interface of this host has
-   * this address. If no interface has it any more, the name is looked up again, because the name
-   * may have a new address.
+   * Returns the IP address that a start should add. For a host name, the previous address is reused
+   * as long as it is still on an interface here. Otherwise the name is resolved again, because its
+   * address may have changed.
    */
   async #addressToTake(
     resource: IpResource,
@@ -358,7 +358,9 @@ class IpDriver {
     if (state === 'duplicate') {
       const held = {address, prefix, state, secondary: false} as const;
       const removed = await this.#remove(resource, context, {at: on, held});
-      const taken = `${address.text} is already up on another host: duplicate address detection`;
+      const taken =
+        `${address.text} is already up on another host (found by IPv6 duplicate address ` +
+        'detection)';
       const brief = `start aborted due to resource ${resource.rid} conflict`;
       const detail = `${brief}: ${taken}`;
       return removed.kind === 'done'
@@ -407,7 +409,7 @@ function ipv6Answer(address: IpAddress, line: Ipv6Line, resource: IpResource): P
   }
   const why =
     line.state === 'duplicate'
-      ? 'another host has it too'
+      ? 'another host has the same address'
       : 'duplicate address detection has not finished';
   return answer('unknown', `${address.text} on ${line.device} is ${line.state}: ${why}`);
 }

@@ -23,9 +23,9 @@ export function arpProbe(own: Bytes, address: Bytes): Uint8Array {
 }
 
 /**
- * Asks which host has `address`, like a host that only wants to communicate with it. The sender is
- * not 0.0.0.0, because such a request means that its sender wants to take the address. A node that
- * is just starting the address would then see a conflict.
+ * Builds an ordinary ARP request for `address`, with a real sender address. An ARP probe (sender
+ * 0.0.0.0) would announce that this node wants the address. Another node that is adding the address
+ * at that moment would take that for a conflict.
  */
 export function arpQuestion(own: Bytes, sender: Bytes, address: Bytes): Uint8Array {
   return arp({operation: request, own, sender, target: address});
@@ -59,8 +59,8 @@ export function claimant(packet: Uint8Array, own: Bytes, address: Bytes): string
 }
 
 /**
- * An unsolicited neighbour advertisement with the override flag: type, code, checksum, flags,
- * address, and our hardware address. The kernel adds the checksum.
+ * Builds an unsolicited neighbour advertisement with the override flag. Its fields are type, code,
+ * checksum, flags, address and our hardware address. The kernel fills in the checksum.
  */
 export function neighbourAdvertisement(own: Bytes, address: Bytes): Uint8Array {
   const override = 0x20;

@@ -41,8 +41,8 @@ export interface Glimpse {
   readonly device: string;
   readonly prefix: number | null;
   /**
-   * True if this is the first of several addresses in its network. Linux may remove the others
-   * together with it.
+   * True if this is the primary address of its network on the interface, and there are secondary
+   * ones. Removing it may make Linux remove those too.
    */
   readonly leads: boolean;
 }

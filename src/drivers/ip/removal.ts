@@ -61,7 +61,10 @@ export async function removalOf(found: Held, log: (line: string) => void): Promi
     log(`${file} can not be written: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
   }
   const back = [...(await addressLines(found)), ...(await routeLines(found))];
-  log(`Linux removes these addresses too, so they are added again at once: ${others.join(', ')}`);
+  log(
+    `Linux also removes ${others.join(', ')} together with ${held.address.text}, so they are ` +
+      'added again at once',
+  );
   const lines = [alone.argv.slice(1).join(' '), ...back];
   return {argv: ['ip', '-force', '-batch', '-'], input: `${lines.join('\n')}\n`};
 }

@@ -23,8 +23,8 @@ const askMsMax = 5_000;
 interface Known {
   readonly address: IpAddress;
   /**
-   * When the name was looked up, on the monotonic clock. Null if an earlier daemon did this, or if
-   * the name must be looked up again.
+   * The time of the last lookup, on the monotonic clock. Null if the entry comes from a previous
+   * daemon, or must be refreshed.
    */
   readonly atMs: number | null;
   /** True if the address was added to an interface here, and not removed yet. */

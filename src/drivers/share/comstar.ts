@@ -24,14 +24,14 @@ export const comstar: TargetServer<ComstarSeen> = {
     if (portals.length > 1)
       return 'support for several portals; set the key "portals" to the name of one portal group';
     if (chap !== null && clients.includes('ALL')) {
-      return 'support for a secret for all clients (chap_file with clients = ALL)';
+      return 'support for CHAP when all clients are allowed (chap_file with clients = ALL)';
     }
     for (const [group, members] of groups) {
       const others = members.filter((member) => !clients.includes(member));
       if (others.length === 0 || others.length === members.length) continue;
       return (
-        `way to deny access to ${others.join(' ')}: the configured clients are in the same ` +
-        `host group ${group}`
+        `way to keep out ${others.join(' ')}, because the host group ${group} also contains ` +
+        'the configured clients'
       );
     }
     return onlyNames(share);
@@ -49,8 +49,8 @@ export const comstar: TargetServer<ComstarSeen> = {
     const {serial, vendor, product} = identity;
     const named = {guid: guidOf(share), serial, vid: vendor, pid: product};
     const words = Object.entries(named).flatMap(([key, value]) => ['-p', `${key}=${value}`]);
-    // If the import fails, the disk has no metadata yet. New metadata is only written for a ZFS
-    // volume. On another device, it would overwrite the data.
+    // If `import-lu` fails, the disk has no COMSTAR metadata yet, and `create-lu` must write it.
+    // This is only safe on a ZFS volume. On any other device the metadata would overwrite data.
     const isVolume = volumeOf(device) !== null;
     const create = isVolume ? {orElse: stmf('create-lu', ...words, device)} : {};
     return [

@@ -116,8 +116,8 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
     throw new Error(`the output of ctladm has an unknown format: "${disks.slice(0, 60).trim()}"`);
   }
   const state = await at.ask(['service', 'ctld', 'onestatus'], /is not running/);
-  // If ctld is not running, ha's blocks in the file are left over from a crash. They are dropped,
-  // because otherwise starting one disk would serve all of those disks again.
+  // If ctld is not running, any blocks that ha wrote into ctl.conf are left over from a crash. Drop
+  // them. Otherwise starting ctld for one disk would also export all those other disks.
   const text = state === '' ? without(written, null) : written;
   const units = disks.split(/<lun id=/).flatMap((block) => {
     const [, lun] = valueOf(block, 'ctld_name').split(`${share.iqn},lun,`);
@@ -125,8 +125,8 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
     const naa = valueOf(block, 'naa').replace(/^0x/, '').toLowerCase();
     return [{lun: Number(lun), device: valueOf(block, 'file'), naa, isOnline: true}];
   });
-  // Somebody may have written a target with this name into the file by hand. ctld refuses a file
-  // that has the same target twice. So this target is reported as existing, and a start is refused.
+  // Check for a hand-written target with the same name in ctl.conf. ctld rejects a file that
+  // defines a target twice. So report the target as existing, which makes the start fail.
   const name = share.iqn.replaceAll('.', String.raw`\.`);
   if (new RegExp(`^\\s*target\\s+"?${name}"?\\s*\\{`, 'm').test(without(written, share.iqn))) {
     units.push({

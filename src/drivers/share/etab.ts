@@ -35,13 +35,13 @@ export interface ShareVerdict {
   readonly given: readonly string[];
   readonly missing: readonly string[];
   /**
-   * The clients whose export has the opposite of a configured option, such as `10.0.0.5 with ro` if
-   * `rw` is configured.
+   * The clients that have the export, but with a wrong option. An example is `10.0.0.5 with ro`
+   * when `rw` is configured.
    */
   readonly otherwise: readonly string[];
 }
 
-/** The options whose effect a client would notice, each with its opposite. */
+/** Maps each export option that matters to clients to its opposite. */
 const opposites: Readonly<Record<string, string>> = {
   ro: 'rw',
   rw: 'ro',

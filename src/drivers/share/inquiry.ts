@@ -18,8 +18,8 @@ export interface LunAddress {
 const headerBytes = 48;
 const opcodes = {command: 0x01, login: 0x43, answered: 0x21, loggedIn: 0x23, data: 0x25} as const;
 /**
- * All parameters for which a target may ask (RFC 7143, 13). They are sent with the login, because
- * this program does not answer later questions.
+ * The login parameters (RFC 7143, 13). All parameters that a target might want to negotiate are
+ * sent up front, because this client does not implement further negotiation.
  */
 const proposals = [
   'SessionType=Normal',

@@ -106,8 +106,8 @@ function differenceOf({device, lun, identity, clients}: IscsiShare, there: Targe
 }
 
 /**
- * True if the target has a disk other than the configured one. Such a target was created by
- * somebody else, and is not left over from an interrupted start.
+ * True if the target serves a disk other than the configured one. Somebody else must have created
+ * such a target, because an interrupted start would have left only our own disk.
  */
 function isForeign({device}: IscsiShare, {units}: Target): boolean {
   return units.some((unit) => unit.device !== device);
@@ -132,7 +132,7 @@ async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
     return answer('down', `${iqn} is no longer served: ${why}`);
   }
   if (isTried(resource, there)) {
-    return answer('down', `${iqn} serves a copy that is being tested`);
+    return answer('down', `${iqn} serves a test clone made by "ha dr test"`);
   }
   const difference = differenceOf(resource, there);
   if (difference !== null) return answer('unknown', `${iqn}: ${difference}`);
@@ -147,7 +147,9 @@ async function start(order: Order): Promise<Untimed> {
   // The target serves a clone for a test (`ha dr test`). The start of the service is more
   // important, so the test is ended.
   if (found.there !== null && isTried(resource, found.there)) {
-    context.log(`${iqn} serves a copy that is being tested. Ending the test to start the service`);
+    context.log(
+      `${iqn} serves a test clone made by "ha dr test". Ending the test to start the service`,
+    );
     await runAll(order, 'start', found.server.drop(resource, found.seen));
     found = await look(order);
     if (typeof found === 'string') return refused(found);
@@ -183,7 +185,8 @@ async function open(
 ): Promise<string | null> {
   const {resource} = order;
   const {iqn, lun, identity} = resource;
-  // The target has no CHAP secret yet, so access is limited to one random initiator name.
+  // The target has no CHAP secret during the identity check. To keep others out, it admits only one
+  // initiator, whose name is random.
   const guest = `${guestStem}${randomBytes(8).toString('hex')}`;
   const begun = await runAll(order, 'start', server.setUp(resource, seen, guest));
   if (begun !== null) return begun.text;
@@ -264,7 +267,7 @@ async function stop(order: Order): Promise<Untimed> {
   if (found.there === null) return {kind: 'done', detail: `${iqn} is not served`};
   if (isForeign(resource, found.there)) {
     if (isTried(resource, found.there)) {
-      return {kind: 'done', detail: `${iqn} serves a copy that is being tested`};
+      return {kind: 'done', detail: `${iqn} serves a test clone made by "ha dr test"`};
     }
     const all = found.there.units.map((unit) => unit.device).join(' ');
     return refused(

@@ -16,8 +16,8 @@ export interface LioSeen extends Seen {
   readonly links: readonly string[];
   readonly folders: readonly string[];
   /**
-   * The adapters of the target's disks: folders such as `core/iblock_1`. An adapter can be removed
-   * if it has no other disks.
+   * The configfs folders that contain the target's backstores, such as `core/iblock_1`. LIO calls
+   * them adapters. One can be removed only if it contains no other backstore.
    */
   readonly adapters: readonly string[];
 }
@@ -47,9 +47,8 @@ export async function readTree(root: string, share: IscsiShare): Promise<LioSeen
   const base = `${root}/sys/kernel/config/target`;
   const target = `${base}/iscsi/${share.iqn}`;
   const groups = await Promise.all((await foldersOf(target, /^tpgt_\d+$/)).map(readGroup));
-  // If somebody has created the target by hand, the folder of its disk has another name than
-  // `diskPath` returns. The links of the target lead to this folder. A stop must remove the folder
-  // too, because the disk would otherwise stay in use.
+  // Follow the target's links to find its backstore folders. In a hand-made target, their names
+  // differ from what `diskPath` returns. A stop must remove them too, or the disk stays in use.
   const linked = await Promise.all(groups.flatMap(({disks}) => disks).map((one) => realpath(one)));
   const disks = [...diskKinds.map((kind) => diskPath(base, share, kind)), ...linked];
   const others = await thereOf([target, ...disks]);

@@ -20,10 +20,13 @@ const builtIn = {vendor: 'LIO-ORG', company: '001405'} as const;
 export const lio: TargetServer<LioSeen> = {
   lacks(share) {
     const {naa} = share.identity;
-    if (!naa.startsWith('6')) return 'support for an naa that does not begin with 6';
+    if (!naa.startsWith('6')) return 'support for an NAA identifier that does not begin with 6';
     if (naaOf(naa.slice(1, 7), share.identity.serial) !== naa) {
       const serial = naa.slice(7).replace(/0+$/, '');
-      return `way to set a serial number that differs from the NAA (write serial = ${serial})`;
+      return (
+        'way to set the serial number independently of the NAA identifier ' +
+        `(set serial = ${serial})`
+      );
     }
     if (/[,\s]/.test(share.device))
       return 'support for devices with a comma or a blank in their path';

@@ -88,11 +88,10 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Ends the exports of the folder. exportfs reports an error for a client that did not have the
- * export. This error is ignored if no configured client has the export any more.
- * If a client still has the export, the stop is repeated with the configured path in place of the
- * resolved one. Older versions of exportfs need this, because they did not resolve links in the
- * path.
+ * Removes the folder's exports. An error from exportfs is ignored if no configured client has the
+ * export afterwards, because exportfs also fails for an export that did not exist. The resolved
+ * path is tried first, then the configured one. Older versions of exportfs need the second try,
+ * because they do not resolve symbolic links.
  */
 async function stop(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
@@ -138,7 +137,8 @@ async function callAll(order: Order, {action, sinceMs, path}: Calls): Promise<Un
       continue;
     }
     if (isLeftOut) return {kind: 'failed', detail: outcome.detail};
-    // If an earlier export succeeded, the whole action has had an effect, so it must be undone.
+    // The result may say `untouched` only if no earlier exportfs call has changed anything.
+    // Otherwise the failed start must be rolled back.
     const {untouched, ...touched} = outcome;
     worst = untouched === true && !hasEffect ? outcome : touched;
     hasEffect ||= untouched !== true;

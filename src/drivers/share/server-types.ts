@@ -8,8 +8,8 @@ import type {IscsiShare, LunIdentity} from '../../config/resources/share-iscsi.t
 export interface Unit {
   readonly lun: number;
   /**
-   * The path of the device, as it was given to the server. A device with two names may be listed
-   * under either.
+   * The device path as it was given to the iSCSI server. It is not resolved, so the same device can
+   * appear under different paths.
    */
   readonly device: string;
   /**
@@ -75,11 +75,14 @@ export interface Guests {
 }
 
 export interface TargetServer<Own extends Seen = Seen> {
-  /** Parts of the identity that the server creates itself. Absent if there are none. */
+  /**
+   * The identity fields that this iSCSI server chooses itself. They are not compared with the
+   * configuration.
+   */
   readonly isSilentOn?: readonly (keyof LunIdentity)[];
   /**
-   * Parts of the identity that a disk may lack if another program has created it. They are then not
-   * compared. Absent if there are none.
+   * The identity fields that may be empty on a disk that another program has created. An empty one
+   * is not compared with the configuration.
    */
   readonly mayLack?: readonly (keyof LunIdentity)[];
   /**
@@ -90,7 +93,10 @@ export interface TargetServer<Own extends Seen = Seen> {
   look(at: Look, share: IscsiShare): Promise<Own>;
   /** The address at which this host can reach the disk. */
   portal(at: Look, share: IscsiShare): Promise<Portal>;
-  /** Creates the target, to which only the client `guest` can log in, without a secret. */
+  /**
+   * Returns the commands that create the target. At first only the initiator `guest` can log in,
+   * and it needs no secret.
+   */
   setUp(share: IscsiShare, seen: Own, guest: string): readonly Command[];
   /** Gives access to the clients, and removes `guest`. */
   open(share: IscsiShare, seen: Own, guests: Guests): readonly Command[];

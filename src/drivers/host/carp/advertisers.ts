@@ -19,21 +19,23 @@ export interface Advertiser {
 }
 
 interface Known extends Advertiser {
-  /** How many advertisements other hosts have sent since the last one of this advertiser. */
+  /** The number of advertisements from other hosts since this host last sent one. */
   readonly others: number;
-  /** How often this advertiser has sent again after advertisements of other hosts. */
+  /**
+   * How often this host has sent an advertisement again after another host had sent one in between.
+   */
   readonly turns: number;
 }
 
 /**
- * Two hosts both count as masters when the `turns` counter of each has reached this value. The
- * value 1 is not enough: when an address moves, the old master may send a last advertisement after
- * the new master has begun.
+ * How often two hosts must have alternated their advertisements before both count as masters. Once
+ * is not enough: in a normal handover, the old master may send one last advertisement after the new
+ * master has started.
  */
 const turnsMin = 2;
 /**
- * A host is forgotten if other hosts have sent more than this many advertisements since its last
- * one. So two masters are still noticed if one of them sends eight times less often than the other.
+ * A host is forgotten after this many advertisements from other hosts without one of its own. The
+ * value is high enough to detect a second master that sends eight times more slowly.
  */
 const othersMax = 8;
 /**

@@ -36,8 +36,8 @@ export interface Advertisement {
 const ipHeaderBytesMin = 20;
 const advertisementBytes = 36;
 /**
- * The value of byte 3 in a CARP packet: the length of the counter and the digest in 32-bit words.
- * In a VRRP packet, this byte is the number of addresses.
+ * Byte 3 of every CARP packet has this value: the length of the counter plus the digest, in 32-bit
+ * words. VRRP uses the same byte for its number of addresses.
  */
 const authenticationWords = 7;
 /** CARP uses only this many bytes of the password, and ignores the others. */
