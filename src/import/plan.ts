@@ -9,8 +9,8 @@ import {isName} from '../kernel/ids.ts';
 import {changed, type Imported, type ImportNote} from './types.ts';
 
 /**
- * `shown`: the text that a terminal shows instead of the value, because the value may contain a
- * password.
+ * One `key = value` line. If the value may contain a password, `shown` is the text that is printed
+ * on the terminal instead.
  */
 export type Key = readonly [key: string, value: string, shown?: string];
 
@@ -20,11 +20,14 @@ export interface PlannedSection {
   /** Where the section comes from, such as `ipmi1 of Pacemaker`. */
   readonly comment?: string;
   /**
-   * What works differently here. Each remark becomes a comment in the file, and a line of the
-   * report.
+   * Remarks on how ha behaves differently from the old software. Each one becomes a comment in the
+   * file and a line in the import report.
    */
   readonly remarks?: readonly string[];
-  /** Why the user must complete the section. Until then, all its lines are comments. */
+  /**
+   * Set if the user must complete the section by hand, and says why. The section is then written
+   * commented out.
+   */
   readonly incomplete?: string;
 }
 
@@ -90,8 +93,8 @@ function sectionText(section: PlannedSection, refers: boolean): string {
 }
 
 /**
- * Returns the line for a key. If the value can not be written even with quotes, the line becomes a
- * comment, because the daemon would read another value from it.
+ * Formats a `key = value` line. If no quoting can represent the value, the line is commented out,
+ * so that the daemon does not read a wrong value.
  */
 function keyLine([key, value]: Key, refers: boolean): string {
   const line = value.replaceAll(/\s+/g, ' ').trim();

@@ -21,14 +21,19 @@ export interface ChainPoint {
 /** The starting value of the hash chain, before the first line of the first file. */
 export const chainOrigin: ChainPoint = {seq: 0, hash: '0000000000000000'};
 
-/** The fields that the journal adds to an entry besides number and hash. */
+/**
+ * The fields that the journal adds to every entry, apart from the record number and the checksum.
+ */
 export interface Stamp {
   /** RFC 3339 with ms. */
   readonly at: string;
   readonly incarnation: number;
 }
 
-/** Maximum length of a line. A verdict with the evidence of 8 nodes on 8 media has about 12 KB. */
+/**
+ * Maximum length of a line. For comparison, a large record (a takeover decision with evidence from
+ * 8 nodes over 8 links) has about 12 KB.
+ */
 export const lineCharsMax = 32 * 1_024;
 /**
  * Maximum length of the field `detail`. A longer text is probably the output of a script, which

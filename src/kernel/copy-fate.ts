@@ -1,7 +1,8 @@
 /**
- * The exit codes for DRBD's handler `fence-peer` (drbd.conf(5)). They tell DRBD what has happened
- * to the copy on the disconnected node. After a code that DRBD does not know, writes stay blocked.
- * Code 5 ("assumed dead") is not used here, because DRBD would then continue without a proof.
+ * Exit codes of DRBD's `fence-peer` handler (drbd.conf(5)). They tell DRBD the state of the
+ * disconnected peer's replica. If the handler returns an unknown code, DRBD keeps writes blocked.
+ * ha never returns 5 ("assumed dead"), because DRBD would then resume writing without proof that
+ * the peer is down.
  */
 
 export const copyFates = {inconsistent: 3, outdated: 4, primary: 6, off: 7} as const;

@@ -1,4 +1,7 @@
-/** A `sync#` resource as the status tree shows it. Such a resource is not probed by a driver. */
+/**
+ * The status of a replication resource (`sync#N`), as `ha status` shows it. It comes from the
+ * daemon, because such resources have no probe.
+ */
 
 export interface CopyView {
   readonly service: string;

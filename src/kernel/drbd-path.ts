@@ -1,6 +1,6 @@
 /**
- * Returns the symlink that udev creates for a DRBD resource's first device. It lets a service file
- * name the device without its number, which only drbd.conf knows.
+ * Returns the symlink that udev creates for a DRBD resource's first device. A service file can use
+ * this path instead of `/dev/drbdN`, whose number is only known from drbd.conf.
  */
 
 export function drbdPath(resource: string): string {

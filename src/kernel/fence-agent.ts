@@ -47,7 +47,9 @@ export function readFenceMetadata(source: string): Result<FenceMetadata, string>
   const actions = within(root, 'actions', 'action');
   if (actions.length === 0) return err('expected <actions>, found none');
   if (parameters.length > parametersMax || actions.length > actionsMax) {
-    return err(`expected at most ${parametersMax} parameters and ${actionsMax} actions`);
+    return err(
+      `the agent lists more than ${parametersMax} parameters or more than ${actionsMax} actions`,
+    );
   }
   return ok({
     parameters: parameters.map(nameOf),
@@ -84,7 +86,7 @@ function secondsOf(text: string | undefined): number | null {
   return text !== undefined && /^\d{1,6}$/.test(text.trim()) ? Number(text) : null;
 }
 
-/** Accepts the same words for "true" as the library of the fence agents. */
+/** Parses a boolean, and accepts the same spellings of "true" as the fence agents do. */
 function isTrue(text: string | undefined): boolean {
   return text !== undefined && /^(?:1|yes|on|true)$/i.test(text.trim());
 }
@@ -92,12 +94,11 @@ function isTrue(text: string | undefined): boolean {
 const fabric =
   'it only disconnects a node from its disks or its network, and the node continues to run';
 const noStatus = 'it has no action that reports the power state';
-const elsewhere = 'it manages virtual machines of OpenStack, and the node itself continues to run';
+const elsewhere = 'it only acts on OpenStack instances, and does not power off the node';
 
 /**
- * All fence agents in Debian whose "off" does not prove that the power is off. The metadata of some
- * of them does not show this. The list is part of this program, so that all nodes decide in the
- * same way.
+ * The fence agents in Debian that can not prove that a node is powered off, each with the reason.
+ * Their metadata does not always reveal this. The list is hard-coded so that all nodes agree.
  */
 const unfit: Readonly<Record<string, string>> = {
   fence_ack_manual: 'it only asks a person for confirmation; use "ha confirm-dead" for that',
@@ -107,7 +108,7 @@ const unfit: Readonly<Record<string, string>> = {
   fence_crosslink: 'it counts a node as off if it does not answer ping',
   fence_dummy: 'it is only for tests, and switches nothing off',
   fence_evacuate: elsewhere,
-  fence_heuristics_ping: 'it checks whether this node reaches others, and switches nothing off',
+  fence_heuristics_ping: 'it only runs a ping test, and switches nothing off',
   fence_ifmib: fabric,
   fence_kdump: noStatus,
   fence_mpath: fabric,
@@ -119,8 +120,10 @@ const unfit: Readonly<Record<string, string>> = {
 
 /** With these parameters, "off" does not prove that the power is off. */
 const unfitParameters: Readonly<Record<string, string>> = {
-  missing_as_off: 'it reports a virtual machine as off even if the machine runs on another host',
-  network_fencing: 'it reports a node as off that was only cut off from the network',
+  missing_as_off:
+    'it reports a virtual machine that it can not find as off, although the machine may run on ' +
+    'another host',
+  network_fencing: 'it only disconnects the node from the network, and then reports it as off',
 };
 
 /**
@@ -154,9 +157,9 @@ export function whyNoPower(agent: string, {actions, unfences}: FenceMetadata): s
 const usualSeconds: FenceSeconds = {login_timeout: 5, shell_timeout: 3, power_timeout: 20};
 
 /**
- * Default timeouts that differ from the usual ones (fence-agents 4.12). They are part of this
- * program, because two nodes that may fence each other must use the same times, even with different
- * versions of the agents.
+ * The agents whose default timeouts are unusual, as of fence-agents 4.12. The values are hard-coded
+ * instead of read from the installed agent. Two nodes that can fence each other must calculate with
+ * the same times, even if their agent versions differ.
  */
 const ownSeconds: Readonly<Record<string, FenceSeconds>> = {
   fence_aliyun: {power_timeout: 60},

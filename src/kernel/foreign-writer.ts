@@ -3,11 +3,14 @@
 import {shellWord} from './shell-word.ts';
 
 export interface ForeignWriter {
-  /** The file itself, a folder above it, or a link in its path. */
+  /**
+   * The path that has the unsafe permissions: the file itself, a parent directory, or a symlink on
+   * the way.
+   */
   readonly at: string;
-  /** Who can change `at`, as part of a message, such as `it is writable by everybody`. */
+  /** The problem, worded for an error message, such as `it is writable by everybody`. */
   readonly why: string;
-  /** The command that prevents this. The path `at` is added as its last argument. */
+  /** The command that fixes the permissions, without its last argument, which is `at`. */
   readonly command: string;
 }
 

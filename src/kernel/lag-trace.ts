@@ -1,6 +1,7 @@
 /**
- * Records a copy's age in each hour of the last days. Between two updates the age grows steadily,
- * so two values per hour are enough: the highest age, and the time of the newest copied data.
+ * Records how old a replica's data was in each hour of the last days. The age grows steadily
+ * between updates, so two values per hour are enough to plot it: the peak age, and the timestamp of
+ * the newest replicated data.
  */
 
 const hourMs = 3_600_000;
@@ -13,9 +14,11 @@ export const lagHoursMax = 168;
 export interface LagHour {
   /** Hours since 1970. */
   readonly hour: number;
-  /** The highest age that the copy had in this hour, just before an update, s. */
+  /** The replica's peak age in this hour, in seconds. The peak is reached just before an update. */
   readonly worstS: number;
-  /** The time of the newest data in the copy after this hour's last update, s since 1970. */
+  /**
+   * The timestamp of the replica's data after the last update in this hour, in seconds since 1970.
+   */
   readonly asOfS: number;
 }
 
@@ -30,7 +33,10 @@ export interface LagTrace {
   readonly hours: readonly LagHour[];
 }
 
-/** Records an update of the copy that ended at `atMs` and transferred the data as of `asOfMs`. */
+/**
+ * Records an update of the replica. `atMs` is when the transfer ended, and `asOfMs` is the
+ * timestamp of the transferred data.
+ */
 export function withCopy(
   hours: readonly LagHour[],
   {atMs, asOfMs}: {readonly atMs: number; readonly asOfMs: number},
@@ -47,7 +53,7 @@ export function withCopy(
 
 export interface LagStep {
   readonly fromMs: number;
-  /** The highest age of the copy in this time, ms. Null if nothing is known. */
+  /** The replica's peak age during this step, ms. Null if it is unknown. */
   readonly worstMs: number | null;
 }
 
@@ -55,8 +61,8 @@ export interface LagStep {
 const spans = [1, 2, 3, 4, 6, 8, 12, 24];
 
 /**
- * Divides the time since the first known update into at most `stepsMax` steps of whole hours, and
- * returns the highest age of the copy in each step.
+ * Groups the recorded hours into at most `stepsMax` equal time steps for a plot. Returns the
+ * replica's peak age in each step.
  */
 export function lagSteps(
   hours: readonly LagHour[],

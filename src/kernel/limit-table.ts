@@ -28,14 +28,18 @@ const busy = 'Refused with exit code 109. Repeat the command later.';
  */
 const cluster = table({
   nodes: {most: 8, of: 'nodes of a cluster', beyond: tooMany},
-  heartbeats: {most: 8, of: '`[hb#N]`, links and disks counted together', beyond: tooMany},
+  heartbeats: {most: 8, of: '`[hb#N]` sections (network links plus disks)', beyond: tooMany},
   services: {most: 1_024, of: 'services', beyond: tooMany},
   nameChars: {
     most: 64,
     of: 'characters in the name of a node or service',
     beyond: 'HA_CONF_BAD_NAME',
   },
-  slotBlocks: {most: 64, of: 'blocks of a slot on a disk (`slot_blocks`)', beyond: outOfRange},
+  slotBlocks: {
+    most: 64,
+    of: "blocks in one node's slot on a heartbeat disk (`slot_blocks`)",
+    beyond: outOfRange,
+  },
   slot: {most: 2 ** 40, of: 'number of a slot (`slot`)', beyond: outOfRange},
   fenceLevels: {most: 9, of: 'levels of `[fence#NODE.LEVEL]`', beyond: outOfRange},
   pingTargets: {most: 8, of: '`targets` of `[ping]`', beyond: 'HA_CONF_PING_TARGETS'},
@@ -58,7 +62,7 @@ const files = table({
   lineChars: {most: 2_048, of: 'characters in a line', beyond: 'HA_CONF_LINE_TOO_LONG'},
   valueChars: {
     most: 8_192,
-    of: 'characters in a value, with continuation lines and references',
+    of: 'characters in a value, after joining continuation lines and expanding references',
     beyond: 'HA_CONF_VALUE_TOO_LONG',
   },
   words: {most: 64, of: 'words of a command', beyond: badValue},
@@ -73,7 +77,7 @@ const files = table({
   copiedBytes: {
     most: mib,
     unit: 'bytes',
-    of: 'files of a service that `[sync#i0]` copies',
+    of: "total size of a service's files that `[sync#i0]` copies",
     beyond: 'HA_SYNC_UNREADABLE',
   },
   copiedFiles: {
@@ -119,7 +123,7 @@ const service = table({
 
 const running = table({
   orders: {most: 256, of: 'commands in progress', beyond: busy},
-  clients: {most: 64, of: 'commands that are connected to a daemon', beyond: busy},
+  clients: {most: 64, of: '`ha` commands connected to one daemon at the same time', beyond: busy},
   followers: {most: 32, of: 'commands that follow events (`ha events -f`)', beyond: busy},
   requests: {most: 16, of: 'requests in progress on one connection to the socket', beyond: busy},
   requestBytes: {
@@ -130,7 +134,7 @@ const running = table({
   },
   answerChars: {
     most: 64 * mib,
-    of: 'characters of an answer; the largest status has about ten million',
+    of: 'characters in a response from the daemon (the largest status needs about ten million)',
     beyond: 'The command fails.',
   },
   whyChars: {
@@ -150,19 +154,20 @@ const running = table({
   },
   plans: {
     most: 32,
-    of: 'services that a node starts and stops at once; at most 28 are starts',
+    of: 'parallel service starts and stops on a node; at most 28 of them can be starts',
     beyond: 'The others wait.',
   },
   tasks: {most: 4, of: 'tasks that run at once on a node', beyond: 'The others wait.'},
   alertFaults: {
     most: 500,
     of: 'faults that a node tracks for alerts',
-    beyond: 'Resolved faults are dropped first. If there are none, new faults cause no alert.',
+    beyond:
+      'Resolved faults are forgotten to make room. If none is resolved, new faults cause no alert.',
   },
   alertNotes: {
     most: 200,
-    of: 'alerts that the nodes tell each other about',
-    beyond: 'The oldest ones may be sent twice.',
+    of: 'sent alerts that the nodes report to each other to avoid duplicates',
+    beyond: 'The oldest alerts may be sent twice.',
   },
   webTokens: {most: 100, of: 'tokens in `web-tokens`', beyond: 'No token is accepted.'},
   webConnections: {
@@ -172,7 +177,7 @@ const running = table({
   },
   webRequests: {
     most: 30_000,
-    of: 'requests per minute from one address to the HTTP port, without health checks',
+    of: 'requests per minute from one address to the HTTP port, not counting health checks',
     beyond: 'Refused with status 429, and logged once a minute.',
   },
   webChecks: {

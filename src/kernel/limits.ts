@@ -22,8 +22,8 @@ export const mediaMax = limits.cluster.heartbeats.most;
  */
 export const frameBytesMax = limits.running.frameBytes.most;
 /**
- * The number of changed services that the engine handles in one turn. The others wait for the next
- * turn.
+ * Maximum number of changed services that the engine processes in one pass. The rest wait for the
+ * next pass.
  */
 export const servicesPerTurnMax = 64;
 /**
@@ -37,18 +37,18 @@ export const ordersMax = limits.running.orders.most;
  */
 export const plansParallelMax = limits.running.plans.most;
 /**
- * How many quick changes of the verdict about one node the journal records before it is
- * rate-limited (see `judgedEveryMs`).
+ * Rate limit for journal records about takeover decisions. If the decision about one peer keeps
+ * changing, this many changes are recorded at once. After that, `judgedEveryMs` applies.
  */
 export const judgedBurst = 12;
 /**
- * After `judgedBurst` quick changes, the journal records at most one further change in each
- * interval of this length, ms.
+ * Once `judgedBurst` is used up, the minimum interval between two journal records about the same
+ * peer, ms.
  */
 export const judgedEveryMs = 60_000;
 /**
- * Maximum number of services that the record of a verdict names, so that the record fits into one
- * line of the journal.
+ * Maximum number of service names in the journal record of a takeover decision. It keeps the record
+ * within the journal's line length.
  */
 export const judgedNamesMax = 64;
 /**

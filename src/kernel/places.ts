@@ -33,8 +33,8 @@ export class Places {
   }
 
   /**
-   * Starts waiting functions while the limit allows it. Each one is counted before it resumes, so
-   * that a new call can not overtake it.
+   * Starts waiting functions until the limit is reached. Each one is counted as running before it
+   * actually resumes, so that a new call can not take its place.
    */
   #letIn(): void {
     while (this.#takenCount < this.#placesMax && this.#waiting.length > 0) {

@@ -15,8 +15,9 @@ export class RateLimit {
   }
 
   /**
-   * Counts a request and says whether it is allowed. `first` is the address's first refusal in this
-   * minute, the only one that is logged.
+   * Counts a request. Returns `welcome` if it is within the limit. Otherwise returns `first` for
+   * the first excess request of this address in the current minute, and `refused` for later ones.
+   * This lets the caller log only once.
    */
   knock(address: string, nowMs: number): 'welcome' | 'first' | 'refused' {
     const count = this.count(address, nowMs) + 1;

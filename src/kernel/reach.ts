@@ -1,6 +1,6 @@
 /**
- * Whether clients can reach a service on a node. Heartbeats carry this as an index into
- * `reachWords`.
+ * Whether clients can reach a service on a node. In a heartbeat, the value is encoded as an index
+ * into `reachWords`.
  */
 
 /** How often a node checks the network interfaces that clients use, ms. */

@@ -25,12 +25,13 @@ export const reasons = {
   'arbiter-granted': 'the arbiter ended the lease of the other node and permitted the takeover',
   'operator-confirmed-dead': 'an operator confirmed that the other node is dead',
   'outside-sees-us': "the other node is silent, and this node's own links or ping targets work",
-  'silence-accepted': 'the other node is silent, and class none needs no proof',
+  'silence-accepted':
+    'the other node is silent, and a service with class = none is taken over without proof',
   'operator-order': 'an operator gave the command',
   'adopted': 'a probe found the service already running, so it is left running',
   'found-stopped': 'a probe found the service stopped',
   'unverified-boot':
-    'the service can not be probed, so its state comes from the last start or stop since the boot',
+    'the service can not be probed, so its state is assumed from its last start or stop since boot',
   'never-started':
     'the service can not be probed and no start is recorded, so it counts as stopped',
   'unverified-reboot':
@@ -49,26 +50,31 @@ export const reasons = {
   'disk-unreadable':
     'this node can not read or write the shared disk, so it can not check the disk lease',
   'ping-unanswered': 'the ping targets do not answer, so this node may be cut off from the network',
-  'quorum-granted': 'a majority of the nodes has heard nothing from the other node for long enough',
+  'quorum-granted':
+    'a majority of the nodes lost contact with the other node long enough ago to allow a takeover',
   'quorum-wait':
-    'the other node may have had a majority until recently, so it may still run services',
+    'the other node may have lost quorum only just now, so its services may not have stopped yet',
   'no-quorum': 'this node has no majority: too few nodes answer it',
   'arbiter-wait': 'the other node may still hold its lease in the arbiter',
   'arbiter-unreachable': 'the arbiter does not answer, so no lease can be checked or renewed',
   'arbiter-no-member':
-    'the other node never held a lease in this arbiter, so its missing lease is no proof',
+    'the other node never had a lease in this arbiter, so the arbiter can not prove that it ' +
+    'has stopped',
   'arbiter-back': 'the arbiter answers again, and this node holds its lease there',
   'arbiter-lost': 'this node has no lease in the arbiter',
-  'no-right': 'this node needs a lease, or answers from all other nodes, and has neither',
+  'no-right':
+    'to run the service, this node needs either a valid lease or contact with all other nodes',
   'proof-too-weak':
-    'the other node is silent, but the proof is too weak for the class of the service',
-  'peer-stop-failed': 'the other node has not stopped the service, so it may still run there',
+    "the other node is silent, but the service's class needs stronger proof that it has " +
+    'stopped there',
+  'peer-stop-failed':
+    'the other node failed to stop the service, so the service may still run there',
   'peer-state-unknown': 'the state of the service on the other node is not known yet',
   'peer-frozen': 'the service is frozen on the other node',
   'peer-maintenance':
     'the daemon of the other node was stopped for maintenance, and its services keep running',
   'auth-failing':
-    'heartbeats from the other node have a wrong signature, so that node may be alive',
+    'heartbeats still arrive from the other node, but with a wrong signature; it may be alive',
   'links-degraded': 'a heartbeat link to the other node does not work correctly',
   'one-way': 'heartbeats from the other node arrive, but that node receives none from this node',
   'frozen': 'the service is frozen here',
@@ -91,7 +97,8 @@ export const reasons = {
   'other-site': "the service moves to the other site only on an operator's command",
   'manual-takeover': 'takeover = manual: waiting for an operator',
   'not-orchestrated': 'only an operator can start the service',
-  'damping': 'this node took the service over recently, and must wait before it does so again',
+  'damping':
+    'this node took the service over recently; to prevent flapping, the next takeover is delayed',
   'hand-over-pending':
     'the service was stopped to move it to another node, which has not started it yet',
   'drill': 'this fault is part of a drill',
@@ -99,11 +106,12 @@ export const reasons = {
   'config-partial': 'a part of this daemon could not apply the new configuration',
   'state-damaged':
     'the state directory was damaged: nothing starts until an operator has checked the services',
-  'journal-refused': 'the state directory is not writable, so nothing is started or stopped',
+  'journal-refused': 'the state directory is not writable, so this node starts no service',
   'watchdog-arming': 'a service of class data starts only after the watchdog is armed',
   'watchdog-required': 'the watchdog is not armed, but [watchdog] has mode = required',
   // Reasons for a stop or a failure.
-  'lease-lost': 'this node has lost its lease, and not all other nodes answer it',
+  'lease-lost':
+    'this node has lost its lease, and has also lost contact with at least one other node',
   'self-fenced': 'this node lost its lease and could not stop the service, so it resets itself',
   'watchdog-armed': 'the watchdog is armed: it resets this node if the lease is lost',
   'watchdog-released': 'the watchdog was disarmed, because no service on this node needs it',
@@ -113,12 +121,13 @@ export const reasons = {
   'clients-elsewhere': 'the service moves because clients can reach another node, but not this one',
   'higher-epoch': 'another node also runs the service and has precedence, so that node keeps it',
   'dual-active': 'the service runs on two nodes at once',
-  'resource-failed': 'a resource is down, and its restarts are used up',
+  'resource-failed': 'a resource is down and has reached its restart limit',
   'monitor-none':
     'a resource has failed and is not restarted any more; the service is neither stopped nor moved',
   'monitor-freezestop':
-    'a resource is down, and its restarts are used up: the service is stopped and frozen',
-  'monitor-reboot': 'a resource is down, and its restarts are used up: this node resets itself',
+    'a resource is down and has reached its restart limit, so the service is stopped and frozen',
+  'monitor-reboot':
+    'a resource is down and has reached its restart limit, so this node resets itself',
   'service-down': 'the service should run, but has been down for some time',
   'resource-broken': 'a resource of a running service is broken',
   'resource-unknown': 'several probes of a resource gave no clear answer',
@@ -136,16 +145,20 @@ export const reasons = {
     "an operator stopped some of the service's resources; they stay down until they are " +
     'started again',
   'part-failed': "some of the service's resources failed to start or stop",
-  'step-begun': 'a step of a start or stop has begun (not kept in the journal)',
-  'step-running': 'a step of a start or stop is running (not kept in the journal)',
-  'copy-running': 'a transfer to another node is running (not kept in the journal)',
-  'copy-ended': 'a transfer to another node has ended (not kept in the journal)',
+  'step-begun':
+    'progress report: a start or stop has begun its next step (not saved in the journal)',
+  'step-running':
+    'progress report: a start or stop is still busy with a step (not saved in the journal)',
+  'copy-running':
+    'progress report: data is being copied to another node (not saved in the journal)',
+  'copy-ended':
+    'progress report: copying data to another node has ended (not saved in the journal)',
   'start-done': 'the service was started, and no probe has found it down',
   'stop-done': 'the service was stopped, and no probe has found it up',
   'start-failed-clean': 'a resource failed to start, and the start was undone',
   'not-possible-now':
     'the service can not start now; nothing was changed, and the start is retried later',
-  'possible-again': 'the obstacle is gone, so the service can start again',
+  'possible-again': 'the problem that blocked the start is gone, so the service can start again',
   'start-paused': 'the start failed on this node and will be retried later',
   'start-again': 'the start failed on this node and is being retried now',
   'undo-failed': 'a resource failed to start, and the start could not be undone',
@@ -155,8 +168,9 @@ export const reasons = {
   'waiting-for-probe': "the service's probes have not given a clear result yet",
   'left-running': 'a start or stop that the previous daemon began may still be running',
   'cleared': 'an operator cleared the failure',
-  'failure-forgotten': 'the time in failure_memory has passed, so the failure is forgotten',
-  'declared': 'an operator declared the state; nothing was started or stopped',
+  'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',
+  'declared':
+    "an operator set the service's recorded state by hand; nothing was started or stopped",
   'frozen-by-operator': 'an operator froze the service',
   'unfrozen': 'the freeze was ended',
 } as const;

@@ -7,8 +7,8 @@
 import {hashName, hex32} from './hash.ts';
 
 /**
- * The data from which each node's key is computed. Nodes in `fixed` use a configured key instead,
- * which contains no epoch.
+ * Everything needed to compute the reservation key of each node. A node listed in `fixed` has its
+ * key set in the configuration instead.
  */
 export interface KeyScheme {
   readonly cluster: string;
@@ -58,8 +58,8 @@ export function ownerOf(scheme: KeyScheme, key: string): KeyOwner | null {
 }
 
 /**
- * Returns two nodes whose keys would be equal. One of them needs another name, or another
- * configured key. Null if all keys differ.
+ * Looks for a key collision. Returns two nodes that would get the same key, or null if all keys
+ * differ. To fix a collision, rename one node or configure another key for it.
  */
 export function keyTwins(scheme: KeyScheme): readonly [string, string] | null {
   const seen = new Map<string, string>();

@@ -72,14 +72,16 @@ function named(text: string): Rules {
 }
 
 /**
- * Parses a zrepl grid. In zrepl `m` means minutes, but a user may write `12x1m` for twelve months.
- * If both readings are plausible, the rules keep the snapshots that either one would keep.
+ * Parses a zrepl retention grid. The unit `m` is ambiguous: zrepl reads it as minutes, but users
+ * also write `12x1m` for twelve months. If both make sense, the result has the rules for both, so
+ * that no wanted snapshot is deleted.
  */
 function grid(text: string): Rules {
   const parts = text.split('|');
   const rules = steps(parts, 'minutes');
   if (typeof rules === 'string') return rules;
-  // A span such as `15m` can only be minutes, so the reading as months ends before that step.
+  // Also parse the grid with `m` as months, but only up to the first interval that must be minutes,
+  // such as `15m`.
   const end = parts.findIndex((part) => {
     const [, span] = /x(\d+m)\b/.exec(part.replaceAll(' ', '')) ?? [];
     return span !== undefined && !mayBeMonths(span);
@@ -90,14 +92,17 @@ function grid(text: string): Rules {
   return both.filter((one, at) => !both.some((other, index) => isIn(one, other, index < at)));
 }
 
-/** True if `m` may mean months in this span: 1, 2, 3, 4, 6 or 12, which divide a year evenly. */
+/**
+ * True if an interval such as `3m` could mean months. That is assumed for 1, 2, 3, 4, 6 and 12,
+ * which divide a year evenly.
+ */
 const mayBeMonths = (span: string): boolean => /^(?:[12346]|12)m$/.test(span);
 
 const spanMs = ({period}: KeepRule): number => (period.unit === 'span' ? period.ms : Number.NaN);
 
 /**
- * True if the rule `one` is redundant, because `other` keeps the same snapshots and more. Of two
- * equal rules, the earlier one stays: `isFirst` says that `other` is the earlier one.
+ * True if the rule `one` is redundant because `other` keeps at least the same snapshots. If the
+ * rules are equal, `one` is redundant only if `other` comes first in the list (`isFirst`).
  */
 const isIn = (one: KeepRule, other: KeepRule, isFirst: boolean): boolean =>
   spanMs(one) === spanMs(other) &&
@@ -110,9 +115,10 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
   return each(parts, (part) => {
     const [, times, span = '', keep = '1'] =
       /^(\d{1,6})x(\d+[a-z]+)(?:\(keep=(all|1)\))?$/.exec(part.replaceAll(' ', '')) ?? [];
-    // Decide whether `m` means minutes or months. zrepl refuses a step that is shorter than the
-    // previous one, unless that one keeps all snapshots. So in `30x1d | 12x1m`, `m` must mean
-    // months. It also does after steps that cover more than a day, such as `1x7d(keep=all)`.
+    // Decide whether `m` means minutes or months. It means months in two cases:
+    // - Minutes would make this step shorter than an earlier one, as in `30x1d | 12x1m`. zrepl
+    //   refuses that, unless the earlier step has `keep=all`.
+    // - The earlier steps already cover more than a day, as in `1x7d(keep=all) | 12x1m`.
     const minutes = /^\d+m$/.test(span) ? (parseDuration(span) ?? 0) : 0;
     const isLate = minutes < longestMs || (mayBeMonths(span) && endMs > dayMs);
     const isMinutes = meaning === 'minutes' && minutes >= minuteMs && !isLate;
@@ -121,8 +127,8 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
     if (keep !== 'all') longestMs = Math.max(longestMs, ms);
     endMs += Number(times) * ms;
     const needed = Math.ceil(endMs / ms);
-    // `needed` also counts the periods that the earlier steps cover, which can be very many for
-    // minutes. Cap it, so that a valid grid is not refused.
+    // `needed` is the number of periods from now back to the end of this step. With periods of
+    // minutes, it can exceed `countMax` even for a valid grid, so it is capped.
     const count = isMinutes ? Math.min(needed, Math.max(Number(times), countMax)) : needed;
     const name = meaning === 'months' ? span.replace(/m$/, 'mon') : span;
     return {text: `${count} of ${name}`, period: {unit: 'span', ms}, count, all: keep === 'all'};

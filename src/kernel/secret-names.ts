@@ -3,24 +3,25 @@
 const pattern = /pass|secret|token|key|community/;
 
 /**
- * True if the value of this name is secret. The configuration checksum depends on the result, so
- * later versions must not change it for any name.
+ * True if a setting with this name holds a secret. Do not change which names match: secrets are
+ * left out of the configuration checksum, so nodes with different versions would get different
+ * checksums.
  */
 export function isSecretName(name: string): boolean {
   return pattern.test(name.toLowerCase());
 }
 
 /**
- * More names whose values are hidden. A `uuid` gives access to a storage array through its proxy,
- * and anyone who knows a `webhook` URL can post to its channel.
+ * Further names whose values are masked in output. A `uuid` works as a password for a storage
+ * array's proxy. A `webhook` URL lets anyone post to its channel.
  */
 const alsoHidden = /pwd|credential|uuid|webhook/;
 /** Names that contain the word `key`, but whose values are public. */
 const isPublic = /^(?:host_?key|pr_?key|key_?id)$/;
 
 /**
- * True if the value of this name must be hidden in output for people. Such output is often sent by
- * mail.
+ * True if the value of a setting with this name must be masked in human-readable output, which
+ * people often pass on by mail.
  */
 export function isHiddenName(name: string): boolean {
   const word = name.toLowerCase();

@@ -1,6 +1,6 @@
 /**
- * Quotes a word for a shell (POSIX sh, 2.2 Quoting). The result is for a script, or for people who
- * copy the command. This program itself runs no command in a shell.
+ * Quotes a word for a POSIX shell (section 2.2, Quoting). Used for generated scripts, and for
+ * commands that are shown to the user to copy. ha itself does not run commands through a shell.
  */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : singleQuoted(text);

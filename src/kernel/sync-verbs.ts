@@ -29,8 +29,8 @@ export type SyncVerb = (typeof syncVerbs)[number];
 export const filesRid = 'sync#i0';
 
 /**
- * Returns the subcommand for one of OpenSVC's one-word spellings, such as `syncnodes` or
- * `sync_nodes`. Null for any other word.
+ * Converts an OpenSVC command such as `syncnodes` or `sync_nodes` to the matching `ha sync`
+ * subcommand. Returns null for any other word.
  */
 export function gluedSyncVerb(word: string): SyncVerb | null {
   const verb = /^sync_?([a-z]+)$/.exec(word)?.[1] ?? '';

@@ -1,6 +1,7 @@
 /**
- * The supported iSCSI servers of each system. Each entry has the name that service files use, and a
- * command that exists if the server is installed. The first installed one is used.
+ * The supported iSCSI target implementations for each operating system. Each entry has the name
+ * used in service files, and a program whose presence shows that it is installed. The first
+ * installed one is used.
  */
 
 const known = {

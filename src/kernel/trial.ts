@@ -1,4 +1,7 @@
-/** A test of a copy (`ha dr test`). During the test, the copy still receives new data. */
+/**
+ * The steps of a disaster recovery test on a replica (`ha dr test`). Replication continues during
+ * the test.
+ */
 
 export const trialSteps = ['begin', 'move', 'end'] as const;
 

@@ -9,13 +9,14 @@ import type {NodeName} from '../kernel/ids.ts';
 import type {VirtualClock} from '../kernel/virtual-clock.ts';
 
 /**
- * - `hang`: the device can not be reached.
- * - `fed`: the device has power only while its node has power.
- * - `inband`: the device is reached over its node's first link.
- * - `lie`: the device reports that the node is off, but does nothing. The checks tolerate a service
- *   that runs twice because of this.
- * - `stranger`: the device was never connected to the node, and answers like `lie`. The daemons
- *   must detect this, so the checks tolerate nothing.
+ * How a simulated fence device can misbehave:
+ * - `hang`: it does not respond.
+ * - `fed`: it shares its node's power supply, and so dies with the node.
+ * - `inband`: it can only be reached over its node's first network link.
+ * - `lie`: it reports "off" but leaves the node running. The daemons can not detect this, so a
+ *   resulting split brain does not fail the run.
+ * - `stranger`: like `lie`, but the device never controlled this node. The daemons must detect
+ *   this, so a split brain fails the run.
  */
 export const bmcModes = [
   ...(['ok', 'slow', 'hang', 'refuse', 'lie', 'fed', 'inband'] as const),
@@ -25,8 +26,8 @@ export type BmcMode = (typeof bmcModes)[number];
 
 export type BmcAction = 'off' | 'on' | 'status';
 /**
- * `done`: the device has carried out the action `off` or `on`. `refused`: the device carries out no
- * action. `on`, `off`: the answer to the action `status`, which asks whether the node has power.
+ * A response of the fence device. `done` means that it has switched the power as requested, and
+ * `refused` that it has not. `on` and `off` are the responses to a `status` request.
  */
 export type BmcAnswer = 'done' | 'refused' | 'on' | 'off';
 

@@ -194,8 +194,8 @@ export class Daemon implements ShellProcess {
   }
 
   /**
-   * Runs one function and then the inputs that it has created. Then sets the timer for the next
-   * event.
+   * Calls `run`, processes all inputs that were queued as a result, and then sets the timer for the
+   * next event.
    */
   #turn(run: () => void): void {
     if (this.#working) {
@@ -233,9 +233,9 @@ export class Daemon implements ShellProcess {
       return;
     }
     observer.onEffects(turn);
-    // After a pause, the daemon starts no service until it has read all waiting packets. Holding
-    // back new decisions is not enough: a start may already be queued in the executor, waiting for
-    // its record to be written. So the runner is held.
+    // After a pause, no service may start until the waiting packets have been read (`drain`). A
+    // start that was decided before the pause may still be queued. So block starts in the runner,
+    // which executes them.
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#shell.runner.hold();
     this.#executor.submit(effects, done);
     for (const effect of effects) {
@@ -245,7 +245,7 @@ export class Daemon implements ShellProcess {
     }
   }
 
-  /** Allows starts again, unless the last decision has reset the node. */
+  /** Unblocks starts, unless the node has reset itself in the meantime. */
   #goOn(): void {
     if (!this.#dead) this.#release();
   }
@@ -257,8 +257,8 @@ export class Daemon implements ShellProcess {
     if (this.#armedMs <= dueMs || dueMs === Infinity) return;
     this.#armedMs = dueMs;
     const lateMs = lateness === null ? 0 : lateness.fraction() * latenessMsMax;
-    // The simulated clock and the clock of the machine round in different ways. Without
-    // `roundingMs`, a timer could be too early again and again.
+    // Converting between the machine's clock and simulated time causes rounding errors. Add
+    // `roundingMs`, or the timer could fire slightly early in an endless loop.
     clock.at(machine.virtualMs(dueMs) + roundingMs + lateMs, () => this.#onTimer(dueMs));
   }
 

@@ -17,8 +17,8 @@ const recordBytes = 512;
 const imagesMax = 32;
 
 /**
- * The content of a slot. `writtenMs` is the time when its heartbeat was written. It is null if the
- * slot has no complete heartbeat, or only one from an old copy of the disk.
+ * The content of one node's slot on the disk. `writtenMs` is when the heartbeat in it was written.
+ * It is null if that heartbeat is incomplete, or if the disk was rolled back to an older state.
  */
 export interface SlotImage {
   readonly bytes: Uint8Array;
@@ -118,8 +118,8 @@ export class SharedDisk {
     path.tearsNext = false;
     const torn = Uint8Array.from(this.slot(node).bytes);
     torn.set(bytes.subarray(0, this.#chance.between(1, bytes.length - 1)));
-    // The first record is the heartbeat, which shows that the node is alive. It may be complete
-    // even if the second record is not.
+    // A slot holds two records, and the first is the heartbeat. A torn write still counts as a sign
+    // of life if that first record is complete.
     const isAlive = torn.subarray(0, recordBytes).every((byte, at) => byte === bytes[at]);
     this.#slots.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
   }

@@ -1,6 +1,6 @@
 /**
- * Early probes in the simulation, as in failover/io. To save time, a resource is already probed
- * while the record of its start is still being written.
+ * Simulates the early probes of failover/io. Each resource is probed before it is started. To save
+ * time, the daemon runs this probe while it is still writing the start to the journal.
  */
 
 import type {PlanId, ProbeOutcome} from '../failover/types.ts';

@@ -42,8 +42,8 @@ export class SimExecutor {
   #committing = false;
   #failed = false;
   /**
-   * Data from batches that were dropped because a write failed. The engine assumes that this data
-   * is saved, so the next write includes it.
+   * Unsaved state changes from batches whose write failed. The engine does not send them again, so
+   * they are added to the next write.
    */
   #remembered: DurableEffect[] = [];
 
@@ -87,9 +87,9 @@ export class SimExecutor {
   }
 
   /**
-   * Carries out a `drain` at once, and returns the other decisions. A `drain` only reads the
-   * packets that have already arrived, so it needs no record. The engine sends no heartbeat until
-   * this is done.
+   * Executes any `drain` decision (read all waiting packets) immediately, and returns the other
+   * decisions. It need not wait for a journal write, because it only reads. It should not wait
+   * either, because the engine sends no heartbeats until it is done.
    */
   #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
     const isDrain = (effect: Effect): boolean => effect.type === 'drain';

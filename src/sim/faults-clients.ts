@@ -9,7 +9,7 @@ import type {Draw, FaultKind} from './faults.ts';
 import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';
 
-/** One cluster in four monitors its client networks. */
+/** Enables monitoring of the client networks in 25% of the random clusters. */
 export function withClientNetworks(seed: number, shape: ClusterShape): ClusterShape {
   const chance = new Chance(seed ^ 0xc11e);
   if (!chance.percent(25)) return shape;

@@ -129,8 +129,8 @@ const appear: FaultKind = (draw) => {
  */
 const moveByHand: FaultKind = (draw) => {
   const {chance, atMs} = draw;
-  // The service must have regular probes. A node that was off during the freeze has no other way to
-  // notice a service that somebody has started there.
+  // Pick a service that is probed regularly. Without such probes, a node that was off during the
+  // freeze would never notice the manually started instance.
   const service = draw.shape.services.find((one) => one.probe && one.monitorMs > 0);
   if (service === undefined) return [];
   const {name, nodes} = service;

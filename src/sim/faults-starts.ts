@@ -8,12 +8,12 @@ import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';
 
 /**
- * The longest pause between two retries in these clusters, ms. Several such pauses fit into the
- * time without faults at the end of a run.
+ * The maximum retry delay in clusters with short delays, ms. It is short enough for several retries
+ * during the fault-free end of a run.
  */
 const shortPauseMs = 20_000;
 
-/** Half of the clusters have short pauses. */
+/** Gives half of the random clusters short retry delays. */
 export function withShortPauses(seed: number, shape: ClusterShape): ClusterShape {
   if (!new Chance(seed ^ 0x9e7).percent(50)) return shape;
   const services = shape.services.map((service) =>
@@ -22,7 +22,7 @@ export function withShortPauses(seed: number, shape: ClusterShape): ClusterShape
   return {...shape, services};
 }
 
-/** In one cluster of four, a service fails wherever it runs, and can start nowhere. */
+/** In 25% of the runs, makes one service crash and then fail to start on every node. */
 export function drawStartFaults(
   seed: number,
   shape: ClusterShape,

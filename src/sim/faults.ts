@@ -199,8 +199,8 @@ const storage: FaultKind = (draw) => {
 };
 
 /**
- * The start or stop script of a service is slow, fails or hangs. If the service can not be probed,
- * its scripts never report a false success, because nobody could notice this.
+ * Makes a service's start or stop script slow, failing or hanging. The script may also falsely
+ * report success, but only if the service has a probe that can detect this.
  */
 const script: FaultKind = (draw) => {
   const {name: service, probe} = serviceOf(draw);
@@ -378,8 +378,8 @@ const pingLost: FaultKind = (draw) => {
 };
 
 /**
- * All links fail at about the time of an operator's command, so the node that fences first may not
- * know of the command.
+ * Cuts all links at about the same time as an operator gives a command. The nodes then race to
+ * fence each other, and the winner may not know of the command.
  */
 const duel: FaultKind = (draw) => {
   const {chance} = draw;

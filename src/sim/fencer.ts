@@ -74,7 +74,7 @@ export class SimFencer {
   }
 
   *#run(node: NodeName): Work<Omit<FenceReport, 'durationMs'>> {
-    let said = 'no level of fencing is configured';
+    let said = 'no fence device is configured';
     for (const fence of this.#ports.fences(node)) {
       for (let count = 0; count <= fence.retries; count += 1) {
         const outcome = yield* this.#try(fence);
@@ -91,7 +91,12 @@ export class SimFencer {
       const before = powerOf(yield* this.#ask(fence, 'status', untilMs));
       this.#seenOn.note(fence, before);
       if (!this.#seenOn.knows(fence))
-        return {off: false, detail: `status: ${before}, and it has never reported on`};
+        return {
+          off: false,
+          detail:
+            `status: ${before}; the device has never reported this node as "on", so it is not ` +
+            'trusted',
+        };
     }
     const ordered = yield* this.#ask(fence, 'off', untilMs);
     if (ordered !== 'done') return {off: false, detail: `off: ${ordered ?? 'no answer'}`};

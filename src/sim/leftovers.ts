@@ -1,8 +1,7 @@
 /**
  * Kills the scripts that the previous daemon of a simulated machine has left running. As in the
- * real daemon, no probe result is used and no start or stop begins until the first attempt to kill
- * them is over. An attempt fails, and is repeated, if a process is stuck in the kernel or its pid
- * was not recorded.
+ * real daemon, probes, starts and stops wait until the first attempt is over. A script survives an
+ * attempt if it is stuck in the kernel or its pid was not recorded. The attempt is then repeated.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -90,7 +89,7 @@ export class SimLeftovers {
     const isOver = remains.left.length === 0;
     if (isOver) this.#remains.delete(name);
     const state = !isOver ? 'lingers' : remains.wasCut ? 'ended' : 'gone';
-    const detail = isOver ? '' : 'its process hangs in the kernel, or is not known';
+    const detail = isOver ? '' : 'the script is stuck in the kernel, or its pid was not recorded';
     this.#ports.give({type: 'leftover', service: name, state, detail});
     remains.isSettled = true;
     for (const resume of this.#waiting.splice(0)) resume();

@@ -39,9 +39,10 @@ export function asVersion(bytes: Uint8Array, version: Version, auth: Authenticat
 }
 
 /**
- * Adapts a heartbeat for a receiver that simulates the previous version. That version does not ask
- * its peers for new probes after a freeze. But the simulated engine is the current one, which asks
- * and waits. So the answers that it waits for are added to the heartbeat.
+ * Adapts a heartbeat for a receiving node that pretends to run the previous version. After a
+ * freeze, the current engine asks its peers to probe the service, and waits for their replies. The
+ * previous version did not wait. To imitate that, this function inserts the replies into the
+ * heartbeat.
  */
 export function asRead(
   bytes: Uint8Array,

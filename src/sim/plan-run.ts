@@ -193,12 +193,15 @@ export class PlanRun {
     const stopMs = service.resources.find((one) => one.rid === step.rid)?.stopMs ?? 0;
     const outcome = yield* this.#stopTwice(step, stopMs, new Signal());
     this.#report(step, index, {action: 'undo', phase: outcome.kind, detail: outcome.detail});
-    if (touch?.lingering === true) return 'a process of its start can not be killed';
+    if (touch?.lingering === true) return 'its start script can not be killed';
     if (outcome.kind !== 'done') return outcome.detail;
     if (touch === undefined || touch.certain) return null;
     const seen = yield* look(this.#ports, service, step);
     const isDown = seen.verifiable && seen.state === 'down';
-    return isDown ? null : `its start ended, and its outcome is not known; ${lookText(seen)}`;
+    return isDown
+      ? null
+      : 'the result of its start is unknown, and no probe confirms that it is ' +
+          `down; ${lookText(seen)}`;
   }
 
   *#lookUntil(

@@ -54,8 +54,8 @@ const refuseMs = 5;
 /** The time until the pid of a new process is saved, ms. */
 const enteringMs = 2;
 /**
- * Where a daemon records the actions that it starts. systemd may delete the run directory when the
- * daemon ends, but not the state directory.
+ * The directory in which the daemon records its running scripts. It must be the state directory,
+ * because systemd may delete the run directory when the daemon exits.
  */
 const records: {readonly place: 'state' | 'run'} = {place: 'state'};
 
@@ -66,7 +66,7 @@ export class Resource {
   readonly #processes = new Set<Running>();
   #up = false;
   #foreignSinceMs: number | null = null;
-  /** Actions whose end the daemon has not recorded. */
+  /** The scripts that the daemon has recorded as started, but not yet as finished. */
   #entered: Entered[] = [];
   #unaskableUntilMs = -Infinity;
 
@@ -81,8 +81,8 @@ export class Resource {
   }
 
   /**
-   * When the status script of the resource began to answer again after its last failure. Infinity
-   * if it still gives no answer.
+   * The time at which the status script last recovered from giving no answer. Infinity if it has
+   * not recovered yet.
    */
   get unaskableUntilMs(): number {
     return this.#unaskableUntilMs;
@@ -153,13 +153,16 @@ export class Resource {
     this.#set(up);
   }
 
-  /** The recorded action that the next daemon finds. Null if there is none. */
+  /**
+   * The kind of script that is still recorded as running, as a restarted daemon would find it. Null
+   * if there is none.
+   */
   get entered(): 'start' | 'stop' | null {
     if (this.#entered.some(({process}) => process.action === 'start')) return 'start';
     return this.#entered.length > 0 ? 'stop' : null;
   }
 
-  /** True if a process of the recorded actions still runs. */
+  /** True if any script that is recorded as running really still runs. */
   get mayBeLeft(): boolean {
     return this.#entered.some((one) => this.#processes.has(one.process));
   }
@@ -175,16 +178,16 @@ export class Resource {
   }
 
   /**
-   * Forgets the recorded actions whose processes have ended. Call this after a later daemon has
-   * tried to end these processes.
+   * Removes the records of scripts that have exited. Call this after a new daemon has tried to kill
+   * the scripts of its predecessor.
    */
   forgetEnded(): void {
     this.#entered = this.#entered.filter(({process}) => this.#processes.has(process));
   }
 
   /**
-   * Call this when the daemon has ended. If it had just created a process, the pid was not
-   * recorded.
+   * Call this when the daemon has exited. Its running scripts become orphans. The pid of a script
+   * that it had only just started is lost.
    */
   noteDaemonEnd(): void {
     if (records.place === 'run') this.#entered = [];

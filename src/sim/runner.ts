@@ -108,7 +108,7 @@ export class SimRunner {
   #overtake(name: ServiceName): void {
     const isOvertaken = ({plan}: Job): boolean => plan.kind === 'start' && plan.service === name;
     for (const {plan} of this.#waiting.filter(isOvertaken)) {
-      this.#refuse(plan, 'the service is to be stopped');
+      this.#refuse(plan, 'cancelled by a stop of the service');
     }
     const left = this.#waiting.filter((job) => !isOvertaken(job));
     this.#waiting.splice(0, this.#waiting.length, ...left);

@@ -102,13 +102,13 @@ export class Servant {
 
   #write(round: Round, bytes: Uint8Array): void {
     const {disk, node, life, chance, nowMs, isPowered} = this.#ports;
-    // A write that is too late is skipped. But if the disk hangs after this check, the write still
-    // arrives, however late. The simulation lets this happen to half of the writes.
+    // The real process checks the deadline and then writes. If the disk hangs between these two
+    // steps, the write lands however late it is. Simulate that for half of the writes.
     const isInside = chance.percent(50);
     const work = (): string | null => {
       if (!isPowered()) return 'no power';
       if (!isInside && (this.#closed || nowMs() > round.untilMs))
-        return 'the write waited too long';
+        return 'the write timed out in the queue';
       disk.land(node, bytes);
       return null;
     };

@@ -62,7 +62,7 @@ export interface ServiceShape {
    * monitored.
    */
   readonly trackMs?: number;
-  /** Which nodes are preferred for a start. Absent for `last start`. */
+  /** The placement policy. If absent, it is `last start`. */
   readonly placement?: PlacementPolicy;
   /**
    * The other services that `parents`, `hard_affinity` and `hard_anti_affinity` name. Absent if
@@ -83,8 +83,8 @@ export interface ClusterShape {
   /** The timeout of each node's watchdog. 0 or absent if there is none. */
   readonly watchdogMs?: number;
   /**
-   * What the driver of the watchdog does when the device is closed, and when the watchdog is not
-   * fed. Absent for `magic-close`.
+   * The type of watchdog driver, which decides what closing the device and a timeout do. If absent,
+   * it is `magic-close`.
    */
   readonly watchdogKind?: WatchdogKind;
   /** True if the nodes are virtual machines, so that a watchdog stops together with its node. */
@@ -105,7 +105,7 @@ export interface ClusterShape {
    * What a node without a majority does with its services. Absent if the cluster needs no majority.
    */
   readonly quorum?: QuorumConfig['policy'];
-  /** What happens to a living node that could not stop a service. Absent for `fence`. */
+  /** What happens when a node fails to stop a service. If absent, the node is fenced. */
   readonly stopFailed?: 'latch';
   readonly services: readonly ServiceShape[];
 }
@@ -146,7 +146,7 @@ const probeLimitMs = 5_000;
 const settleLimitMs = 5_000;
 /** Time limit of one attempt to fence a node, ms. */
 const fenceMs = 5_000;
-/** 500 ppm, as in the real configuration. */
+/** The maximum clock drift: 500 ppm, as in the real configuration. */
 const clockErrorRatio = 0.0005;
 const profiles = {
   default: {beatMs: 1_000, deadMs: 5_000, ioMs: 1_000, ttlMs: 10_000},

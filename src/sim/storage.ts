@@ -41,7 +41,7 @@ export class StateDirectory {
   readonly #mine: readonly ServiceName[];
   #services = new Map<ServiceName, ServiceFacts>();
   #node: NodeFacts = noNodeFacts;
-  /** The part of the journal from which lost data is restored. */
+  /** The journal records that are needed to rebuild the saved state after it was damaged. */
   readonly #records: RecordEntry[] = [];
   /** Old copies of the saved data, at most one per second. */
   readonly #images: (DurableFacts & {readonly atMs: number; readonly incarnation: number})[] = [];
@@ -87,8 +87,9 @@ export class StateDirectory {
   }
 
   /**
-   * Replaces the saved data by an old copy. The copy also has an old incarnation number, so the
-   * next number is derived from the date.
+   * Replaces the saved state by an older copy, as a restore from backup would. This also rolls back
+   * the incarnation number (the counter of daemon starts), so the next daemon derives its number
+   * from the date.
    */
   goBack(ageMs: number): void {
     const dueMs = this.#clock.nowMs() - ageMs;

@@ -18,17 +18,17 @@ import type {ClusterShape, ServiceShape} from './shape.ts';
 /** Ten simulated minutes: eight with faults, and two without. */
 const endMs = 600_000;
 const quietFromMs = 480_000;
-/** The longest time that a daemon needs to shut down, because it first stops its services, ms. */
+/** The longest time for a daemon's shutdown, including the stop of its services, ms. */
 const leaveMs = 30_000;
 const momentsMax = 6;
 const faultsMax = 24;
-/** All faults of one moment begin within this time, ms. */
+/** Faults are injected in bursts. All faults of one burst begin within this time, ms. */
 const momentMs = 20_000;
 
 export interface SwarmOptions {
   /** The number of nodes. Null for a random number from two to five. */
   readonly nodes: number | null;
-  /** How many sets of faults are combined. Each one has its own types and moments. Default: 1. */
+  /** How many independent sets of faults are combined in one run. Default: 1. */
   readonly density?: number;
   /** True if every cluster has an etcd. Otherwise one in five has one. */
   readonly etcd?: boolean;
@@ -70,8 +70,9 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
 }
 
 /**
- * Draws further properties of the cluster, such as up to two more nodes. They have their own random
- * number generator, so adding a property does not change a seed's faults.
+ * Chooses additional random properties of the cluster, such as up to two extra nodes. It uses a
+ * separate random number generator, so that adding a property here does not change the faults that
+ * an existing seed produces.
  */
 function drawExtras(
   seed: number,
@@ -91,7 +92,7 @@ function drawExtras(
   };
 }
 
-/** In one cluster of four, the last node is the disaster site of some services. */
+/** In 25% of the clusters, makes the last node the disaster site of some services. */
 function withDisasterSites(seed: number, shape: ClusterShape): ClusterShape {
   const chance = new Chance(seed ^ 0xd15a);
   if (!chance.percent(25)) return shape;

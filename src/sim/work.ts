@@ -1,9 +1,9 @@
 /**
- * Functions that take simulated time, written as generators. With `yield* wait(arm)` such a
- * function waits until a callback is called.
+ * Coroutines for operations that take simulated time. They are written as generators, and
+ * `yield* wait(arm)` plays the role of `await`.
  */
 
-/** A function that arranges one later call of `resume`, for example by a timer. */
+/** A function that schedules a single later call of `resume`, for example with a timer. */
 export type Arm = (resume: (value: unknown) => void) => void;
 
 export type Work<Value> = Generator<Arm, Value, unknown>;

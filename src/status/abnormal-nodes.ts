@@ -71,10 +71,10 @@ function clusterItems(view: DaemonView): readonly Item[] {
 }
 
 /**
- * Returns the subject of the warning UNPROTECTED, such as `web, mail would not`. It names the
- * services that no node would take over for lack of proof. Null if there are none, or if something
- * else prevents takeovers: a freeze, a drain, or no other live node. Other items report those
- * cases.
+ * Returns the first words of the UNPROTECTED warning, such as `web, mail would not`. They name the
+ * services that could not fail over, because there would be no proof that the failed node is off.
+ * Returns null if there are no such services. Also returns null if a freeze, a drain or the lack of
+ * a live peer prevents takeovers, because those have their own warnings.
  */
 function unprovenServices(view: DaemonView): string | null {
   const own = view.nodes.find((node) => node.local);
@@ -96,9 +96,9 @@ function base(
 }
 
 /**
- * Says which services can not start because no heartbeat has arrived from a node since this daemon
- * started. Says nothing if that node is proven dead, or if all services have the class `address` or
- * `none`, which need no such proof.
+ * Returns the explanation for a peer that has sent no heartbeat since this daemon started: services
+ * of class `exclusive` or `data` wait for that peer. The result is empty if there are no such
+ * services, or if the peer is proven dead.
  */
 function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
   const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));
@@ -129,7 +129,10 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
   ];
 }
 
-/** A degraded node has no text here, because the items of its links describe the fault. */
+/**
+ * The message and suggested commands for each node state. `degraded` has none, because the faulty
+ * link is reported separately.
+ */
 const stateTexts: Readonly<
   Record<NodeState, {readonly title: string; readonly commands: readonly string[]} | null>
 > = {
@@ -162,10 +165,10 @@ function fenceItem(node: NodeView): readonly Item[] {
   return [
     {
       ...base('FENCE_UNSURE', node.name, 'warning'),
-      title: `the fence device of ${node.name} does not report it as on, although it is alive`,
+      title: `${node.name} is alive, but its fence device does not report it as on`,
       sentences: [
-        'The device may control another machine. Until this is corrected, its answer "off" ' +
-          'is not accepted as proof for a takeover.',
+        'The device may be connected to the wrong machine. Until this is corrected, fencing ' +
+          'with this device does not allow a takeover.',
       ],
       commands: ['ha check'],
     },

@@ -126,9 +126,8 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Returns the commands that allow a new start after a failure. Usually this is `ha clear`. If the
- * failure points to a configuration error, they are the remedies for that error, such as
- * `ha check`.
+ * Returns the commands to suggest after a failed start. This is normally `ha clear`. If the cause
+ * is a configuration error, it is the commands for that error, such as `ha check`.
  */
 function againCommands(service: string, local: LocalInstanceView | null): readonly string[] {
   const context = {service, node: '', peer: null};
@@ -197,8 +196,9 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Returns the peer that blocks the start of a service on this node: the one whose verdict has the
- * same reason as `waiting`. Without such a verdict, returns the first silent or dead node, or null.
+ * Returns the peer that this node is waiting for before it starts a service. It prefers the peer
+ * whose takeover decision has the same reason code as `waiting`. Otherwise it returns the first
+ * silent or dead node, or null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -206,7 +206,8 @@ export function peerOf(
   view: Pick<DaemonView, 'nodes'>,
 ): string | null {
   const judged = local.verdicts.find((entry) => entry.verdict.cause.reason === waiting.reason);
-  // A start at the other site does not wait for a dead node, so only silent nodes count for it.
+  // If the service waits for a move to the other site, a dead node is not the cause. Only a silent
+  // one can be.
   const isOut = ({state}: DaemonView['nodes'][number]): boolean =>
     state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
   const silent = view.nodes.find(isOut);
@@ -267,7 +268,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
       ? isDownThere
         ? 'it can not fail over to a node where it is frozen'
         : 'no other node takes it over'
-      : 'it is not started there, and no reachable node runs it';
+      : 'it does not start while frozen, and no reachable node runs it';
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {
@@ -321,7 +322,7 @@ function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
     kind: 'PARTIAL',
     severity: 'warning',
     subject: name,
-    title: `a part of ${name} is up on ${node}, but the service does not run there`,
+    title: `some resources of ${name} are up on ${node}, although ${name} is not started there`,
     ageMs: local?.probeAgeMs ?? null,
     sentences: up.map(({rid, detail}) => `${rid} is up. ${detail}`),
     commands: [`ha stop ${name} --rid ${rids} --node ${node}`],

@@ -1,6 +1,6 @@
 /**
- * Lists only what is abnormal, worst first, each with the one or two commands that resolve it. If
- * an item describes a condition in more detail than the engine's alarm, the alarm is left out.
+ * Lists the cluster's problems, worst first, each with one or two commands that resolve it. An
+ * alarm from the engine is left out if another entry describes the same problem in more detail.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -29,7 +29,8 @@ export function conditions(view: DaemonView): readonly Item[] {
   const alarms = view.alarms.filter((alarm) => !isChosen(view, alarm)).map(alarmItem);
   const derived = [...nodeItems(view), ...serviceItems(view)];
   const known = new Set(derived.map((item) => item.kind));
-  // The items of the links say more than the alarm `DEGRADED`, which only counts the links.
+  // Hide the `DEGRADED` alarm if the faulty links are listed individually. It only gives their
+  // number.
   if (known.has('LINK_DOWN') || known.has('LINK_FAULT')) known.add('DEGRADED');
   const isSaid = ({kind, subject}: Item): boolean =>
     subject === ''
@@ -40,8 +41,8 @@ export function conditions(view: DaemonView): readonly Item[] {
 }
 
 /**
- * True if the item replaces an alarm with this code. The item of a failed start or stop also
- * replaces the alarm `DOWN`.
+ * True if `item` already reports the problem of the alarm `code`, so that the alarm can be hidden.
+ * A failed start or stop also makes the `DOWN` alarm redundant.
  */
 function saysAll(item: Item, code: string): boolean {
   const [kind = ''] = item.kind.split(' ');

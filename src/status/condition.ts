@@ -28,8 +28,8 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha start (?<service>\S+) --force/,
     ({service}) =>
-      `Only if ${service} runs on no other node, and the other copy is lost for good. All writes ` +
-      'that only the other copy has will be lost.',
+      `Only if ${service} runs on no other node, and the other node's copy of the data is lost ` +
+      'for good. Changes that were not replicated from that copy will be lost.',
   ],
   [
     /^ha fence (?<node>\S+) --yes/,

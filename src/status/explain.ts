@@ -86,8 +86,8 @@ function whereItRuns(explanation: Explanation): string {
 }
 
 /**
- * Returns what is known about the service on `node`. The source is that node's own daemon if it
- * answered, otherwise the daemon that the command asked first.
+ * Returns the best available information about the service on `node`. It comes from that node's own
+ * daemon if it answered, otherwise from the daemon that `ha explain` is connected to.
  */
 function spoken(
   {view: asked, others, service: wanted}: Explanation,
@@ -197,7 +197,7 @@ function probeText(local: LocalInstanceView): string {
   if (local.probe === null) return 'not probed yet';
   const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
   if (!local.verified)
-    return `none; the state shown comes from the last completed start or stop${age}`;
+    return `not possible, so the state is assumed from the last completed start or stop${age}`;
   const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
   const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;
   return `${local.probe.state}${age}${each}`;

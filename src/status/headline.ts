@@ -171,8 +171,8 @@ function downReason(view: DaemonView, service: ServiceView): string {
 }
 
 /**
- * Critical alarms that the rule `criticalAlarm` leaves out, because other rules of this file report
- * the same fault.
+ * Alarm codes that `criticalAlarm` skips, because other functions in this file have their own text
+ * for them.
  */
 const worded = new Set(['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED', 'JEOPARDY']);
 
@@ -186,9 +186,9 @@ function criticalAlarm(view: DaemonView): string | null {
 }
 
 /**
- * Reports a service that runs on one node and could not be stopped on another, so that it may run
- * on both. The rule `down` reports a failed stop of a service that runs nowhere else. The last
- * report of a node that has left does not count, because it never changes.
+ * Reports a possible split brain: a service runs on one node, and its stop has failed on another.
+ * Only nodes that are still present count, because the state of a departed node is never updated.
+ * If the service runs nowhere else, `down` reports the failed stop instead.
  */
 function secondCopy({nodes, services}: DaemonView): string | null {
   const present = new Set(nodes.filter(isPresent).map(({name}) => name));
@@ -233,8 +233,9 @@ function frozen(view: DaemonView): string | null {
 }
 
 /**
- * Returns the text for the level DEGRADED: the first alarm of a service, because it says more than
- * the counts. If no service has an alarm, the text is empty, and the line shows the counts.
+ * Returns the headline text for the level DEGRADED, which is the first alarm that concerns a
+ * service. Returns an empty text if there is none. The headline then shows the numbers of working
+ * nodes and links.
  */
 function serviceWarning(view: DaemonView): string {
   const first = view.alarms.find(({service}) => service !== undefined);
@@ -262,14 +263,14 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 /**
- * A fence device should report "on" within this time after its node became alive, ms. By then, the
- * daemon has usually asked the device three times.
+ * How long after a node comes up its fence device may take to report "on" before the status warns,
+ * ms. This is usually enough for three status requests.
  */
 const fenceAskedMs = 300_000;
 
 /**
- * True if a node is alive, but its fence device has not reported it as "on". An "off" from this
- * device will then prove nothing.
+ * True if a node is alive, but its fence device has never reported it as "on". The device may
+ * control the wrong machine, so fencing with it is not trusted.
  */
 export function isFenceUnsure(node: NodeView): boolean {
   return isPresent(node) && node.fence?.seenOn === false && node.stateAgeMs > fenceAskedMs;

@@ -8,8 +8,8 @@ import {wrap} from './text.ts';
 
 export interface Item {
   /**
-   * Items of the same kind are grouped. If the item replaces an alarm, the first word of the kind
-   * is the code of this alarm, such as `DOWN`.
+   * The type of problem. Items of the same kind are grouped. If the item is shown instead of an
+   * alarm, the kind starts with that alarm's code, such as `DOWN`.
    */
   readonly kind: string;
   readonly severity: 'critical' | 'warning' | 'note';

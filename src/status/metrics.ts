@@ -35,7 +35,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_build_info',
     type: 'gauge',
-    help: 'Always 1; version, cluster, node and safety grade as labels.',
+    help:
+      "Always 1. The labels give the version, the cluster, the node and the configuration's " +
+      'safety grade (A to D).',
     samples: ({version, cluster, node, grade}) => one(1, {version, cluster, node, grade}),
   },
   {
@@ -64,8 +66,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_disaster_node',
     type: 'gauge',
     help:
-      '1 for each node on which only an operator can start the service; absent without a ' +
-      'disaster site.',
+      '1 for each disaster-site node of a service. Only an operator can start the service ' +
+      'there. Absent if the service has no disaster site.',
     samples: ({services}) =>
       services.flatMap(({name, drpnodes = []}) =>
         drpnodes.map((node) => ({labels: {service: name, node}, value: 1})),
@@ -118,7 +120,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_takeover_possible',
     type: 'gauge',
-    help: '1 if an automatic takeover would be possible if another node failed now.',
+    help: '1 if automatic takeover is currently possible after the failure of another node.',
     samples: ({takeover}) => one(flag(takeover.possible), {source: takeover.source}),
   },
   {
@@ -132,7 +134,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_age_seconds',
     type: 'gauge',
-    help: 'Age of the copy on a node; absent if no copy is known.',
+    help: 'Age of the replicated data on a node; absent if no replica is known.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, ageMs}) =>
@@ -143,7 +145,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_dataset_age_seconds',
     type: 'gauge',
-    help: 'Age of a dataset in a copy; only the 15 oldest datasets and the newest one are listed.',
+    help: 'Age of one dataset of a replica; only the 15 oldest and the newest one are listed.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, datasets = []}) =>
@@ -208,7 +210,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_watchdog_armed',
     type: 'gauge',
-    help: '1 if the watchdog of this node is armed, by state; absent if none is used.',
+    help:
+      "1 if this node's watchdog is armed. The label gives its state. Absent if no watchdog is " +
+      'used.',
     samples: ({watchdog}) =>
       watchdog === undefined || watchdog.mode === 'off'
         ? []
@@ -230,7 +234,9 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_fence_state',
     type: 'gauge',
-    help: '1 for the current fencing state of each other node; absent if it can not be fenced.',
+    help:
+      'Always 1. The labels give a peer and its fencing state. Absent for peers that can not ' +
+      'be fenced.',
     samples: ({nodes}) =>
       nodes.flatMap(({name, fence}) =>
         fence == null ? [] : [{labels: {node: name, state: fence.state}, value: 1}],
@@ -248,7 +254,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_arbiter_lease_held',
     type: 'gauge',
-    help: '1 if this node holds its lease in the arbiter; absent if none is configured.',
+    help: '1 if this node holds its lease in the arbiter; absent if no arbiter is configured.',
     samples: ({arbiter}) =>
       arbiter === undefined
         ? []

@@ -127,7 +127,10 @@ export function formatWait(waitMs: number): string {
 export interface LinkCount {
   readonly up: number;
   readonly total: number;
-  /** The number of working links to the live peer that has the fewest. Null if no peer is alive. */
+  /**
+   * The lowest number of working links that this node has to any live peer. Null if no peer is
+   * alive.
+   */
   readonly left: number | null;
 }
 
@@ -146,8 +149,8 @@ export function countLinks(view: EngineView): LinkCount {
 }
 
 /**
- * True if the peer's heartbeats arrive over the link. This includes the state `held-down`, in which
- * heartbeats arrive but no takeover relies on the link yet, because it was unstable.
+ * True if the peer's heartbeats arrive over the link. A `held-down` link counts too: it works, but
+ * is not yet trusted for takeovers because it was recently unstable.
  */
 export function peerWorks(peer: MediumPeerView): boolean {
   return peer.state === 'up' || peer.state === 'held-down';

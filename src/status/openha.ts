@@ -9,9 +9,9 @@ import {padTo, printable} from './text.ts';
 
 /** One line of OpenHA's `monitor` file as `hb -s` shows it: a sender or a receiver. */
 export interface OpenhaLine {
-  /** The node that sends on this line. Every other node receives from it. */
+  /** The node that sends these heartbeats. All other nodes receive them. */
   readonly node: string;
-  /** The id of the heartbeat in our configuration that replaces this line. */
+  /** The id of the `[hb#N]` section that corresponds to this line. */
   readonly medium: string;
   /** `eth0:239.131.50.10:1234` or `/dev/sdb:0`. */
   readonly label: string;

@@ -125,7 +125,10 @@ function underContainers(
     }));
 }
 
-/** Takes the resources from the last probe if the view has no labels for them. */
+/**
+ * Builds the list of resources from the last probe result. This is the fallback if the daemon has
+ * sent no resource labels.
+ */
 function labelsFromProbe(local: LocalInstanceView): readonly ResourceLabel[] {
   const probed = local.probe?.resources ?? [];
   return probed.map(({rid}) => ({
@@ -194,12 +197,12 @@ function unverified(detail: string, {local, running}: Seen): Said {
   const others = probes.some(({verifiable, state}) => verifiable && state !== 'n/a');
   const [why] = detail.split('; ', 1);
   if (others && why !== undefined && why !== '') return {state: 'n/a', logs: [why]};
-  return {state: running ? 'up' : 'down', logs: ['no probe: state of the last start or stop']};
+  return {state: running ? 'up' : 'down', logs: ['no probe; state assumed from last start/stop']};
 }
 
 /**
- * True for an application that can not be running, because the service is stopped and some of its
- * disks or addresses are not up. Its probe result is then shown as `n/a`, unless it is "up".
+ * True for an `app` resource of a stopped service whose disks or addresses are not all up. Its
+ * check is not meaningful without them, so any result other than "up" is shown as `n/a`.
  */
 function isBeforeItsTurn(label: ResourceLabel, {local, labels, running}: Seen): boolean {
   if (running || label.standby === true || familyOf(label.rid) !== 'app') return false;

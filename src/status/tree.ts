@@ -57,8 +57,9 @@ interface Lines {
 }
 
 /**
- * Returns the functions that format the rows of the tree. The four flags of OpenSVC 1.x always have
- * a column; S and X have one only if a resource has one of them.
+ * Returns the functions that format the rows of the tree. The flags column shows the four flags of
+ * OpenSVC 1.x. It is widened for S (standby) and X (stopped by an operator) only if a resource has
+ * one of them.
  */
 function linesOf(leaves: ServiceTree['leaves']): Lines {
   const isLong = leaves.avail.some(({flags}) => /[^.]/.test(flags.slice(shortFlags)));

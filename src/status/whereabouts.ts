@@ -9,8 +9,8 @@ import type {AlarmView, ServiceView} from '../engine/state/view.ts';
 import {runningNodes} from './model.ts';
 
 /**
- * Returns the silent nodes that may still run the service: those that are not proven to be reset
- * (P3) or off (P4). If the last owner of the service is one of them, returns only the owner.
+ * Returns the silent nodes that may still run the service, because they are not proven to be reset
+ * or off. If the node that last ran the service is among them, returns only that node.
  */
 export function mayStillRunOn(view: DaemonView, service: ServiceView): readonly string[] {
   const verdicts = service.instances.flatMap(({local}) => local?.verdicts ?? []);
@@ -30,9 +30,9 @@ export function mayStillRunOn(view: DaemonView, service: ServiceView): readonly 
 }
 
 /**
- * True if an operator has already resolved this `DUAL_ACTIVE` alarm by stopping the service on one
- * node: at most one node still runs it, and its state is known on every node. The service is still
- * frozen, but the status reports that separately.
+ * True if a `DUAL_ACTIVE` alarm is out of date, because an operator has stopped one of the two
+ * instances. That is the case if the service's state is known on all nodes and at most one runs it.
+ * The service stays frozen, which is reported separately.
  */
 export function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
   if (code !== 'DUAL_ACTIVE') return false;

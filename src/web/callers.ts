@@ -33,9 +33,7 @@ export function strangerFault(
   const site = headers['sec-fetch-site'];
   const isForeign = site !== undefined && site !== 'same-origin' && site !== 'none';
   const isFromHere = origin === undefined || origin.replace(/^https?:\/\//, '') === host;
-  return isForeign || !isFromHere
-    ? fault(403, 'requests from pages of other sites are not allowed')
-    : null;
+  return isForeign || !isFromHere ? fault(403, 'cross-site requests are not allowed') : null;
 }
 
 function nameIn(host: string): string | null {

@@ -53,8 +53,8 @@ export class Door {
   }
 
   /**
-   * Counts a wrong token. Returns `first` for the token that exceeds the address's limit; only that
-   * one is logged.
+   * Counts a request with a wrong token. Returns `first` when the address first exceeds its limit,
+   * so that the caller logs this only once.
    */
   wrongToken(address: string, nowMs: number): Verdict {
     return this.#wrongTokens.knock(address, nowMs);

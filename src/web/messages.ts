@@ -37,7 +37,10 @@ const question = z.discriminatedUnion('kind', [
 
 const message = z.union([
   z.strictObject({id: z.int().min(1), question}),
-  /** True when the first client reads the events, false when the last one has disconnected. */
+  /**
+   * Turns event forwarding on when the first client subscribes, and off when the last one
+   * disconnects.
+   */
   z.strictObject({follow: z.boolean()}),
   /** The addresses of the ports, sent when they are open. */
   z.strictObject({open: z.array(z.string().max(100)).max(limits.cluster.webAddresses.most)}),

@@ -61,7 +61,11 @@ const check = (summary: string, parameters: readonly Json[]): Json => ({
 const reading: Json = {
   '/service/{name}': check('Whether the service runs on this node without a problem', [
     nameParameter,
-    query('standby', 'string', 'Ask instead whether this node could start it'),
+    query(
+      'standby',
+      'string',
+      'If set, checks whether the service is stopped here and this node could start it',
+    ),
   ]),
   '/node': check('Whether this node can run services', []),
   '/metrics': get('Metrics for Prometheus', answer('exposition format 0.0.4', text)),
@@ -70,7 +74,8 @@ const reading: Json = {
     answer('the status', content('application/json', refTo(status))),
   ),
   '/v1/events': get(
-    'Events, the oldest first. With Accept: text/event-stream also the new ones, as they happen',
+    'Returns the stored events, oldest first. With "Accept: text/event-stream", new events ' +
+      'follow as they happen',
     answer('the events', {
       ...content('application/json', {type: 'array', items: refTo(event)}),
       ...content('text/event-stream', {type: 'string'}),
@@ -79,19 +84,23 @@ const reading: Json = {
       query('service', 'string', 'Only events of this service'),
       query('limit', 'integer', 'At most this many'),
       query('since', 'integer', 'Only events after this number'),
-      query('node', 'string', 'Events of another node, not with text/event-stream'),
+      query(
+        'node',
+        'string',
+        'The node whose events are returned. Can not be combined with text/event-stream',
+      ),
     ],
   ),
   '/v1/copies': get(
-    'The age of each copy in the last week',
+    'How far each replica lagged behind during the last week',
     answer(
-      'one entry for each copy',
+      'one entry for each replica',
       content('application/json', {type: 'array', items: refTo(trace)}),
     ),
   ),
   '/v1/services/{name}/explain': get(
     'Why the service runs or does not run on each node, as ha explain --json',
-    answer('the views of all nodes', content('application/json', refTo(explanation))),
+    answer('the status as each node reports it', content('application/json', refTo(explanation))),
     [nameParameter],
   ),
 };

@@ -157,7 +157,10 @@ const node = object({
   since: instant,
   heardAgeMs: ms.nullable(),
   configSkew: z.boolean(),
-  /** The next four fields are absent for the node that answers. */
+  /**
+   * The next four fields describe a peer. They are absent in the entry of the responding node
+   * itself.
+   */
   differences: texts.nullable().exactOptional(),
   fence: fence.nullable().exactOptional(),
   links: z
@@ -170,8 +173,8 @@ const node = object({
 const anything = z.record(z.string(), z.unknown());
 
 /**
- * Only `state` is present if the state is unknown. The fields from `reason` on are only present for
- * the node that answers.
+ * A service on one node. If its state is unknown, it has only the field `state`. `reason` and the
+ * fields after it are only present for the responding node.
  */
 const instance = object({
   state: z.enum(serviceStates),

@@ -56,7 +56,7 @@ export function readCode(typed: string): Result<Grant, string> {
     .map((part) => Buffer.from(part, 'base64url').toString('utf8'));
   const [authority = '', cert = '', key = ''] = parts.slice(3);
   if (nameFault(name) !== null || !isAddress(address)) {
-    return err('the code has no valid name or address');
+    return err('the cluster name or the witness address in this code is not valid');
   }
   return ok({
     name,
@@ -71,9 +71,8 @@ export function readCode(typed: string): Result<Grant, string> {
 }
 
 /**
- * Returns the content of the file that a node needs to connect to the witness: the password, the
- * certificate and key of the cluster, and the certificate of the authority. Each reader of the file
- * uses only the part that it needs.
+ * Returns the credentials file with which a node connects to the witness. It contains the password,
+ * the cluster's certificate and private key, and the CA certificate.
  */
 export const accessText = ({password, identity, authority}: Grant): string =>
   `${password}\n${identity.cert}${identity.key}${authority}`;

@@ -1,7 +1,7 @@
 /**
- * The witness record: the authority and the password of the witness, and the clusters that it
- * serves. The record is stored in `witness.json`. A copy of `witness.json` is enough as a backup,
- * because everything else is created from it.
+ * The state of a witness, stored in `witness.json`: its certificate authority, its etcd password,
+ * and the clusters that it serves. A backup needs only this file, because everything else is
+ * generated from it.
  */
 
 import {isIPv6} from 'node:net';
@@ -36,8 +36,8 @@ export interface WitnessRecord {
   readonly authority: PemPair;
   readonly clusters: readonly Member[];
   /**
-   * The `pass` of each cluster that was removed or has received a new code, newest last.
-   * Certificates with these names are refused.
+   * The revocation list, newest last: the common names (`pass`) of the certificates of removed
+   * clusters, and of certificates that were replaced.
    */
   readonly ended: readonly string[];
 }
@@ -46,9 +46,9 @@ export const witnessPort = 7_719;
 /** Maximum number of clusters. The limits of etcd in conf/witness are set for this number. */
 export const clustersMax = 100;
 /**
- * Maximum number of certificates that a witness issues. They are valid until 2049, so the witness
- * must remember each one that it refuses. systemd passes the list of refused certificates to
- * HAProxy, and accepts at most 1 MiB.
+ * Maximum number of certificates that a witness issues. It limits the size of the revocation list,
+ * which never shrinks because certificates are valid until 2049. systemd hands that list to
+ * HAProxy, and can not pass more than 1 MiB.
  */
 export const passesMax = 10_000;
 /** The user that manages etcd. No cluster may have this name. */

@@ -29,7 +29,9 @@ export function chooseSnapshot(
   const wallMs = timeOf(at, nowMs);
   if (wallMs !== null) {
     const before = snapshots.findLast(({createdMs}) => createdMs <= wallMs);
-    return before === undefined ? err(`no snapshot is as old as ${at}: ${there}`) : ok(before);
+    return before === undefined
+      ? err(`there is no snapshot from ${at} or earlier: ${there}`)
+      : ok(before);
   }
   const parts = snapshots.filter(({name}) => name.includes(at));
   if (parts.length === 1) return ok(parts[0]!);

@@ -19,8 +19,8 @@ export interface Transfer {
   readonly chooses: boolean;
   readonly encrypted: boolean;
   /**
-   * The service and resource that the copy belongs to. Null if the receiver runs an older `ha`,
-   * which does not allow this property.
+   * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null if the receiver runs an
+   * older `ha` that does not allow setting it.
    */
   readonly mark: string | null;
 }
@@ -59,9 +59,9 @@ export const chosenProperties: readonly string[] = [
 ];
 
 /**
- * Returns options that mark the dataset as a copy, from the first transfer on. They also leave out
- * the properties that record the starts of the original. Otherwise an incomplete copy could later
- * be mistaken for the original.
+ * Returns `zfs receive` options that mark the dataset as a replica, and that exclude the source's
+ * `ha:run` and `ha:final` properties. Without them, an incomplete replica could later be mistaken
+ * for the primary dataset.
  */
 function marks(mark: string): readonly string[] {
   return ['-o', `${markProperty}=${mark}`, '-x', runProperty, '-x', finalProperty];

@@ -11,20 +11,20 @@ export interface CopyName {
 }
 
 /**
- * User property of a copy: its service and resource. When the service starts on the copy, the
- * property is removed.
+ * The ZFS user property that marks a dataset as a replica. Its value names the service and
+ * resource. It is removed when the service starts on the replica.
  */
 export const markProperty = 'ha:copy';
 
 /**
- * Property of an original: the epoch of the last start that used it. It only counts if it was set
- * on the dataset itself (source `local` in ZFS). A received value comes from the original on
- * another node, and an inherited one from another dataset.
+ * The ZFS user property that records the service's epoch (its start counter) when the service
+ * starts on a dataset. Only a value with the source `local` is valid. A received or inherited value
+ * describes another dataset.
  */
 export const runProperty = 'ha:run';
 /**
- * Property of a copy: the epoch of the last start whose data is completely in the copy. It is set
- * when the service stops.
+ * The ZFS user property that marks a replica as complete. It is set when the service stops. Its
+ * value is the epoch (start counter) of the last run whose data has been fully replicated.
  */
 export const finalProperty = 'ha:final';
 
@@ -38,8 +38,8 @@ export function snapshotName(copy: CopyName, wallMs: number): string {
 }
 
 /**
- * Returns the tag of a hold. On the sender, `node` is the receiver that has the snapshot. On the
- * receiver itself, `node` is null.
+ * Returns the tag for `zfs hold`. On the sender, pass the receiving node as `node`, so that each
+ * receiver has its own hold. On the receiver, pass null.
  */
 export function holdTag(copy: CopyName, node: string | null): string {
   return node === null ? stem(copy) : `${stem(copy)}.to.${node}`;

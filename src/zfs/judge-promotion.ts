@@ -13,8 +13,8 @@ export interface PromotionFacts {
   readonly node: string;
   readonly dataset: string;
   /**
-   * True if this dataset is not a copy. The service may have run on it before, and another node may
-   * have written newer data since then.
+   * True if this dataset is not marked as a replica. It can still be out of date, if the service
+   * has since run on another node.
    */
   readonly wasOriginal: boolean;
   /** True if no start has used this dataset, and it has never received a transfer. */
@@ -34,9 +34,9 @@ export interface PromotionFacts {
 }
 
 /**
- * True if a dataset has all of the service's data. `epoch` belongs to the current start, and
- * `lastEpoch` to the last start whose data is in the dataset. Nothing is missing if there was no
- * other start between these two.
+ * True if a dataset has all of the service's data. An epoch is a counter that grows with each start
+ * of the service. `epoch` is that of the current start, and `lastEpoch` that of the newest data in
+ * the dataset. If an epoch lies between them, the service has run elsewhere and data is missing.
  */
 export function isWhole(epoch: number, lastEpoch: number | null): boolean {
   return lastEpoch !== null && (lastEpoch === epoch || lastEpoch + 1 === epoch);
@@ -54,7 +54,7 @@ export function judgePromotion(facts: PromotionFacts): Promotion {
   const isYoung = nowMs - asOfMs <= maxDelayMs;
   if (facts.allowed && isYoung) return {ok: true, text: `${loss}; auto_takeover allows this loss`};
   const late = facts.allowed
-    ? ` (auto_takeover accepts a copy at most ${formatAge(maxDelayMs)} old)`
+    ? ` (the copy is too old for auto_takeover, whose limit is ${formatAge(maxDelayMs)})`
     : '';
   const whole = `To keep everything: start ${service} where it ran last, then ha switch ${service}`;
   const anyway = `To continue without this data: ha start ${service} --node ${node} --force`;
@@ -70,15 +70,18 @@ export function lossText(
 ): string {
   if (isUnused) {
     return (
-      `the service has never run on ${dataset} here, and this dataset is not a copy: ` +
+      `${dataset} on this node was never used by the service and never received a replica: ` +
       'another node may have the data'
     );
   }
   if (wasOriginal)
-    return `${dataset} may lack data: another node may have run the service since it last ran here`;
+    return (
+      `${dataset} may lack data: since the service last ran on this node, it may have run on ` +
+      'another node'
+    );
   const time = new Date(asOfMs).toISOString();
   const age = formatAge(Math.max(0, nowMs - asOfMs));
-  const amount = bytes === null ? '' : `, about ${formatBytes(bytes)} at the usual rate,`;
+  const amount = bytes === null ? '' : ` (an estimated ${formatBytes(bytes)})`;
   const missing = `the data written in the last ${age}${amount} is missing`;
   return `${dataset} is a copy as of ${time}: ${missing}`;
 }

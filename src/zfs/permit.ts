@@ -24,11 +24,13 @@ export function parseWords(line: string): readonly string[] | null {
 interface Verb {
   /** Allowed flags. If a flag has a value, the value must match the pattern. */
   readonly flags: Readonly<Record<string, RegExp | null>>;
-  /** Words between the flags and the name of the target. */
+  /** Patterns for the arguments between the flags and the target, one per argument. */
   readonly middle: readonly RegExp[];
   /**
-   * What the command may change. `dataset`: a copied dataset or one below it. `above`: also the
-   * datasets that contain it. A pattern: snapshots of a copied dataset whose names match.
+   * The allowed targets of the command:
+   * - `dataset`: a replica or one of its descendants.
+   * - `above`: the same, or an ancestor of a replica.
+   * - A regular expression: the snapshots of a replica whose names match it.
    */
   readonly target: 'dataset' | 'above' | RegExp;
 }
@@ -114,8 +116,8 @@ function strayOf(target: string, meant: Verb['target'], roots: readonly string[]
 }
 
 /**
- * True if the command would also receive the source's mount point, so that the next boot would
- * mount the replica there. This is allowed only with an older ZFS, which can not exclude
+ * True for a `zfs receive` that does not exclude the source's mount point. That is risky, because
+ * the next boot would mount the replica there. It is allowed only if ZFS is too old to exclude
  * properties.
  */
 export function takesAllProperties(words: readonly string[]): boolean {

@@ -109,9 +109,9 @@ export function latestCommon(source: Dataset, target: Dataset): Point | null {
 }
 
 /**
- * Returns the steps from the last common snapshot to the wanted one. If the source only has a
- * bookmark of the common snapshot, ZFS can only send one snapshot from there. So the first step
- * sends the next snapshot, and the second step sends all others.
+ * Returns the incremental transfers from the last common snapshot to the wanted one. ZFS can not
+ * send a range of snapshots (`-I`) from a bookmark. So if the source has only a bookmark, the first
+ * transfer sends just the next snapshot, and a second one sends the rest.
  */
 function increments(
   {points}: Dataset,

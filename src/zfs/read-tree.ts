@@ -127,7 +127,10 @@ function treeOf(rows: readonly Row[], question: TreeQuestion): Result<Tree, stri
 
 const depthOf = ({path}: Dataset): number => path.split('/').length;
 
-/** Returns where the name of a snapshot or bookmark begins. -1 if it is the name of a dataset. */
+/**
+ * Returns the index of the `@` or `#` in the name of a snapshot or bookmark. Returns -1 for a
+ * dataset.
+ */
 const markIn = (name: string): number => {
   const mark = name.indexOf('@');
   return mark === -1 ? name.indexOf('#') : mark;

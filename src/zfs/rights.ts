@@ -66,8 +66,11 @@ export function rightsFault(
     ...copyRights.filter((right) => !has(right)),
     ...(exists ? [] : makerRights.filter((right) => !mayMake(right))),
   ];
-  if (lacks.length > 0) return `it lacks the rights ${[...new Set(lacks)].join(',')}`;
+  if (lacks.length > 0) return `the account lacks the rights ${[...new Set(lacks)].join(',')}`;
   const wide = onCopy.find((one) => one.dataset !== dataset && one.below.size > 0);
   if (!exists || wide === undefined) return null;
-  return `it has rights on all of ${wide.dataset}, which were only needed for the first copy`;
+  return (
+    `the account still has rights on all of ${wide.dataset}; ` +
+    'only the first transfer needed them'
+  );
 }

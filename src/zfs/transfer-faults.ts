@@ -34,7 +34,8 @@ const rules: readonly Rule[] = [
   {
     pattern: /has been modified\s+since most recent snapshot/,
     kind: 'changed',
-    remedy: 'the copy on NODE was changed: "zfs rollback DST@LAST" there discards the changes',
+    remedy:
+      'the copy on NODE was changed; to discard the changes, run "zfs rollback DST@LAST" on NODE',
   },
   {
     pattern: /does not\s+match incremental source/,
@@ -44,7 +45,9 @@ const rules: readonly Rule[] = [
   {
     pattern: /exists\s+must specify -F/,
     kind: 'strangers',
-    remedy: 'existing data is not overwritten: "zfs rename DST DST.old" on NODE makes room',
+    remedy:
+      'DST already exists on NODE and was not overwritten; to move it aside, run "zfs rename ' +
+      'DST DST.old" on NODE',
   },
   {
     pattern: /no longer exists|no longer the same snapshot|resume token is corrupt/,
@@ -54,14 +57,14 @@ const rules: readonly Rule[] = [
   {
     pattern: /partially-complete state/,
     kind: 'stale',
-    remedy: 'NODE has an incomplete transfer: "zfs receive -A DST" on NODE deletes it',
+    remedy: 'NODE has an incomplete transfer; to discard it, run "zfs receive -A DST" on NODE',
   },
   {
     pattern: /clones of previous snapshots exist|has dependent clones/,
     kind: 'busy',
     remedy:
-      'a clone uses the snapshot: "zfs list -o name,origin" on NODE shows the clone, and ' +
-      '"zfs destroy" removes it',
+      'a clone uses the snapshot; on NODE, find the clone with "zfs list -o name,origin", and ' +
+      'remove it with "zfs destroy"',
   },
   {
     pattern: /inherited key must be loaded|encryption key does not match/,

@@ -38,8 +38,8 @@ export function blocksOf(lines: readonly SourceLine[]): Blocks {
       if (token.kind === 'close' && depth > 0) return found;
       if (token.kind === 'close') faults.push({...placeOf(token), text: 'a "}" without its "{"'});
       if (token.kind === 'open') {
-        // Braces without a keyword also form a block, so that their content is not read as part of
-        // the outer one.
+        // Treat braces without a keyword as a nameless block. Otherwise their content would be read
+        // as part of the enclosing block.
         const body = read(depth + 1, token);
         if (depth < depthMax) found.push({...placeOf(token), words: [], body});
       }
@@ -94,8 +94,8 @@ function tokensOf({text, file, line}: SourceLine): readonly Token[] {
 }
 
 /**
- * True if the word contains `${NAME` without its closing brace. The next closing brace then belongs
- * to the word.
+ * True if the word contains an unclosed `${NAME`. In that case the next `}` ends the variable name,
+ * and not a block.
  */
 function isOpen(word: string | null): boolean {
   return word !== null && word.lastIndexOf('${') > word.lastIndexOf('}');

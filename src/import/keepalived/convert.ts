@@ -65,10 +65,10 @@ const numbers = 'priority advert_int down_timer_adverts interval timeout fall'.s
 
 const scriptWords: ReadonlyMap<string, string> = new Map([
   ['rise', 'in ha, one successful check is enough'],
-  ['init_fail', 'a service starts only after a good check'],
-  ['delay', 'ha acts on the next check, without a delay'],
-  ['terminate_delay', 'ha acts on the next check, without a delay'],
-  ['fork_delay', 'ha acts on the next check, without a delay'],
+  ['init_fail', 'in ha, a service always waits for a successful check before it starts'],
+  ['delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
+  ['terminate_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
+  ['fork_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
   ['quorum', 'in ha, one running process is enough'],
   ['quorum_max', 'in ha, one running process is enough'],
   ['param_match', 'ha matches only the process name'],
@@ -120,7 +120,11 @@ function unitsOf(
   const names = new ServiceNames();
   const free = new Map(instances.map((one) => [one.words[1] ?? '', one]));
   for (const one of instances.filter((own) => free.get(own.words[1] ?? '') !== own)) {
-    notes.missing(one, `${one.words.join(' ')}: only the last block of this name is converted`);
+    notes.missing(
+      one,
+      `${one.words.join(' ')}: this name is used twice; only the last block of this name is ` +
+        'converted',
+    );
   }
   const groups = new Map(
     views.flatMap(({statements}) =>

@@ -1,13 +1,14 @@
 /**
- * One keepalived.conf can have lines for single nodes, such as `@node2 interval 5`. Most values are
- * taken from the lines for this node. So the lines that another node reads differently get a note.
+ * Reports settings that differ between nodes. A keepalived.conf can have lines for a single node,
+ * such as `@node2 interval 5`. The importer takes most values from the local node's lines, so it
+ * warns about each line that differs on another node.
  */
 
 import type {Statement} from './blocks.ts';
 import {ownView, type KeepalivedSource} from './view.ts';
 import {needless} from './words.ts';
 
-/** Keywords that are read for each node. */
+/** Keywords that are imported separately for each node, so a difference needs no warning. */
 const forEachNode = [
   'state',
   'priority',
@@ -24,22 +25,29 @@ export function nameDifferences(source: KeepalivedSource): void {
   const ownTree = treeOf(own.statements);
   for (const {node, statements} of source.views) {
     for (const one of onlyIn(statements, ownTree)) {
-      const text = `this line is for ${node}, but all nodes get the values of ${own.node}`;
+      const text =
+        `this line is for ${node} and was not imported, so all nodes ` +
+        `get the values of ${own.node}`;
       source.notes.missing(one, `${text}. Write KEY@${node} where they differ`);
     }
-    // A service only gets the nodes that have its vrrp_instance.
+    // A missing vrrp_instance needs no warning: that node is simply left out of the service.
     const lacking = onlyIn(own.statements, treeOf(statements)).filter(
       ({words}) => words[0] !== 'vrrp_instance',
     );
     for (const one of lacking) {
-      source.notes.missing(one, `this line excludes ${node}, but in ha it applies to all nodes`);
+      source.notes.missing(
+        one,
+        `keepalived skips this line on ${node}, but the imported setting applies to all nodes`,
+      );
     }
   }
 }
 
 const textOf = ({words}: Statement): string => words.join(' ');
 
-/** For the text of each statement, the statements in its block. */
+/**
+ * Nested statements as a lookup tree. Maps the text of a statement to the statements in its block.
+ */
 type Tree = Map<string, Tree>;
 
 function treeOf(statements: readonly Statement[], tree: Tree = new Map()): Tree {
@@ -48,7 +56,7 @@ function treeOf(statements: readonly Statement[], tree: Tree = new Map()): Tree 
   return tree;
 }
 
-/** Returns the statements, and those in their blocks, that `other` does not have. */
+/** Returns the statements that are missing from `other`. Nested blocks are compared too. */
 function onlyIn(statements: readonly Statement[], other: Tree): readonly Statement[] {
   return statements.flatMap((one) => {
     const word = one.words[0] ?? '';

@@ -18,11 +18,11 @@ import {
 } from './view.ts';
 
 const weightRemark =
-  'In keepalived, this check only changed the priority. In ha, the service moves if the check ' +
-  'fails and another node ' +
-  'can run it.';
+  'In keepalived, this check only changed the priority of the node. In ha, a failed check ' +
+  'moves the service, provided that another node can run it.';
 const codesRemark =
-  'Exit codes that are not in the key "retcodes" count as unknown, and do not move the service.';
+  'If the check exits with a code that is not listed in "retcodes", its result counts as ' +
+  'unknown and the service does not move.';
 /** The usual exit codes of `curl` for a server that is down. */
 const curlCodes = ' 6:down 7:down 22:down 28:down 35:down 52:down 56:down';
 
@@ -32,7 +32,10 @@ export interface Health {
   readonly intervalMs: number | null;
 }
 
-/** Converts the checks that the instances and the group of one service (`blocks`) track. */
+/**
+ * Converts the health checks of one service. `blocks` are its vrrp_instance and vrrp_sync_group
+ * blocks.
+ */
 export function healthOf(source: KeepalivedSource, blocks: readonly Statement[]): Health {
   const {notes} = source;
   const {statements} = ownView(source);
@@ -56,7 +59,10 @@ export function healthOf(source: KeepalivedSource, blocks: readonly Statement[])
     intervals.push(intervalMs);
     const weight = entry.words.includes('weight') ? entry.words[2] : valueOf(block.body, 'weight');
     if (entry.words.includes('reverse') || named(block.body, 'weight')[0]?.words[2] === 'reverse') {
-      notes.missing(entry, `${name} reverse: write a check that succeeds on a healthy node`);
+      notes.missing(
+        entry,
+        `${name} reverse: ha can not invert a check; write a check that succeeds on a healthy node`,
+      );
       continue;
     }
     const isWeighed = Number(weight ?? 0) !== 0;
@@ -93,7 +99,8 @@ function checkOf(
   );
   const more = checks.some(([, one]) => /(?:^|[/'"])curl /.test(one)) ? curlCodes : '';
   const keys: Key[] = [
-    // The `sleep` process shows whether the resource is started. A successful check alone does not.
+    // A check can succeed whether or not the resource was started. So the resource runs a dummy
+    // `sleep` process, which marks it as started.
     ['type', 'simple'],
     ['start', '/bin/sleep infinity'],
     ...checks,
@@ -108,8 +115,8 @@ function checkOf(
 }
 
 /**
- * Returns the command of a script: a quoted text, or a path. The words after the command name the
- * user.
+ * Returns the command of a script statement, which is its first argument. Any further arguments are
+ * the user and group.
  */
 export function scriptOf(statement: Statement | undefined): string | null {
   const command = statement?.words[1] ?? '';

@@ -1,6 +1,6 @@
 /**
- * The lines of keepalived.conf as one node reads them: without comments, with its conditions
- * (`@node1`), definitions (`$NAME=...`) and sequences (`~SEQ`, `~LST`) resolved.
+ * Preprocesses keepalived.conf for one node. Removes comments, evaluates conditions (`@node1`),
+ * substitutes definitions (`$NAME=...`) and expands sequences (`~SEQ`, `~LST`).
  */
 
 import type {Place} from '../../config/place.ts';
@@ -49,7 +49,10 @@ export function withoutComment(text: string): string {
   return text.trim();
 }
 
-/** Replaces keepalived's escapes for `#` and `!`, which would otherwise begin a comment. */
+/**
+ * Turns `${_HASH}` and `${_BANG}` into `#` and `!`. keepalived has these escapes because both
+ * characters start a comment.
+ */
 const withSigns = (text: string): string =>
   text.replaceAll('${_HASH}', '#').replaceAll('${_BANG}', '!');
 

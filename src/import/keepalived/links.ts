@@ -71,7 +71,7 @@ function addressKeys(source: KeepalivedSource, instance: Statement): readonly Ke
   if (lacking.length === 0) return views.map(({node}) => [`address@${node}`, found.get(node)!]);
   const text =
     `unicast_peer: the address of ${lacking.join(' and ')} is unknown, so the heartbeat uses ` +
-    'multicast; write type = unicast, and address@NODE for each node';
+    'multicast. To use unicast, set type = unicast in [hb#N] and add address@NODE for each node';
   notes.missing(named(instance.body, 'unicast_peer')[0] ?? instance, text);
   return [];
 }

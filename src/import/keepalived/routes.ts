@@ -7,9 +7,7 @@ import type {PlannedSection} from '../plan.ts';
 import type {Statement} from './blocks.ts';
 import {named, type KeepalivedSource} from './view.ts';
 
-/**
- * Options of `ip route` with one argument. They have the same name and meaning in keepalived.conf.
- */
+/** Route options that take one argument and are the same in keepalived.conf and in `ip route`. */
 const shared = ['via', 'dev', 'src', 'table', 'metric', 'scope', 'proto', 'mtu'];
 const renamed: Readonly<Record<string, string>> = {gw: 'via', protocol: 'proto'};
 
@@ -24,7 +22,9 @@ export function routesOf(
   const routes = entries.flatMap((entry) => {
     const route = routeOf(entry.words);
     if (route !== null) return [route];
-    const text = `virtual_routes ${entry.words.join(' ')}: write an [app#N] with ip route`;
+    const text =
+      `virtual_routes ${entry.words.join(' ')}: this route was not imported; add an [app#N] ` +
+      'section that runs "ip route"';
     notes.missing(entry, text);
     return [];
   });

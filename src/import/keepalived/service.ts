@@ -34,9 +34,9 @@ const classRemark =
   'other node is off. If the network is split, both nodes may have them. With class = ' +
   'exclusive, a takeover needs a proof.';
 const scriptedRemark =
-  'class = exclusive, because scripts run when the service moves. Two nodes never run the ' +
-  'scripts at once, but a takeover needs a proof. If the scripts only notify somebody, write ' +
-  'class = address.';
+  'class = exclusive was chosen because this service runs scripts when it moves. With this ' +
+  'class, a node takes over only with proof that the other node has stopped the service. If ' +
+  'the scripts only send notifications, set class = address.';
 const orderRemark =
   'The order of "nodes" was guessed from the VRRP state and priority of this node. Check it.';
 const preemptRemark =
@@ -75,8 +75,8 @@ export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService 
 }
 
 /**
- * Returns the nodes with the preferred one first. The file of a single node only shows whether that
- * node is preferred.
+ * Sorts the nodes by preference. If the file describes only the local node, the other priorities
+ * are unknown. The local node then goes first if it looks like the master, and last otherwise.
  */
 function inOrder(
   {ownNode, isForAll}: KeepalivedSource,
@@ -117,7 +117,11 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
       };
       const isLabelKept = views.every((view) => deviceOn(view) === label);
       for (const option of lostOptions(words, isLabelKept)) {
-        notes.missing(entry, `${option}: add this address with an [app#N]`);
+        notes.missing(
+          entry,
+          `${option}: [ip#N] does not support this option; if you need it, add the address ` +
+            'with an [app#N] script',
+        );
       }
       const keys: readonly Key[] = [
         ['ipname', address],
@@ -132,10 +136,12 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
 }
 
 const withValue = 'dev label scope peer brd broadcast preferred_lft track_group'.split(' ');
-/** Options of an address that are converted, or that ask for what happens anyway. */
+/**
+ * Address options that need no warning: they are either imported or match ha's default behaviour.
+ */
 const plainOption = /^(?:dev .*|use_vmac|scope global|preferred_lft forever)$/;
 
-/** Returns the options of an address that `[ip#N]` does not have, each with its value. */
+/** Returns the address options that `[ip#N]` does not support, each with its value. */
 function lostOptions(words: readonly string[], isLabelKept: boolean): readonly string[] {
   const options: string[] = [];
   for (let at = 0; at < words.length; at += 1) {
@@ -147,13 +153,16 @@ function lostOptions(words: readonly string[], isLabelKept: boolean): readonly s
   );
 }
 
-/** In keepalived, an interface with a weight only changes the priority of its node. */
+/**
+ * Warns about tracked interfaces with a weight. If such an interface fails, keepalived only adjusts
+ * the node's priority, but ha moves the service.
+ */
 function nameWeights({notes}: KeepalivedSource, blocks: readonly Statement[]): void {
   const lists = blocks.flatMap(({body}) => named(body, 'track_interface'));
   for (const entry of lists.flatMap(({body}) => body ?? [])) {
     const {words} = entry;
     if (!words.includes('weight') || Number(words[words.indexOf('weight') + 1]) === 0) continue;
-    const way = 'ha has no weights: the service moves if this interface is down';
+    const way = 'ha ignores the weight, and moves the service if this interface is down';
     notes.missing(entry, `track_interface ${words.join(' ')}: ${way}`);
   }
 }
@@ -166,9 +175,9 @@ export function interfaceOn(view: NodeView, instance: Statement): string {
 }
 
 /**
- * Returns the key for the interfaces through which clients reach the service. These are the
- * interfaces of its addresses, and other interfaces that keepalived tracked. Empty if the default
- * is right.
+ * Returns the `track` or `track_interface` key, which says which interfaces ha monitors for the
+ * service. Returns no key if ha's default, the interfaces of the service's addresses, is what
+ * keepalived tracked.
  */
 function trackKeys(
   blocks: readonly Statement[],
@@ -196,15 +205,19 @@ function namesIn(words: readonly string[]): readonly string[] {
 const notifyWords = ['notify', 'notify_master', 'notify_backup'];
 
 /**
- * Scripts for the state MASTER run after the start of the service, and scripts for BACKUP after its
- * stop.
+ * Converts the notify scripts. Those for MASTER become `post_start`, and those for BACKUP become
+ * `post_stop`.
  */
 function notifiesOf({notes}: KeepalivedSource, blocks: readonly Statement[]): readonly Key[] {
   for (const one of blocks.flatMap(({body}) => named(body, ...notifyWords))) {
     const [word = '', , user = 'root', group] = one.words;
     if (user === 'root') continue;
     const way = `runuser -u ${user}${group === undefined ? '' : ` -g ${group}`} --`;
-    notes.missing(one, `${word} as ${user}: ha runs it as root. Write ${way} before the command`);
+    notes.missing(
+      one,
+      `${word} as ${user}: ha runs this script as root. To keep the user, put "${way}" before ` +
+        'the command',
+    );
   }
   const commandsFor = (word: string, state: string): readonly string[] =>
     blocks.flatMap((block) => {

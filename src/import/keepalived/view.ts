@@ -1,4 +1,6 @@
-/** keepalived.conf as each node reads it, with functions that return its values. */
+/**
+ * The parsed keepalived.conf from each node's point of view, and helpers to look up values in it.
+ */
 
 import type {Notes} from '../notes.ts';
 import type {Key} from '../plan.ts';
@@ -14,8 +16,8 @@ export interface KeepalivedSource {
   readonly views: readonly NodeView[];
   readonly ownNode: string;
   /**
-   * True if keepalived.conf has conditional lines (`@node1 ...`). Then all nodes share this file,
-   * and it has the settings of each.
+   * True if keepalived.conf has conditional lines (`@node1 ...`). Such a file is shared by all
+   * nodes and contains every node's settings.
    */
   readonly isForAll: boolean;
   /** The node to which each address in `unicast_peer` belongs, if it is known. */
@@ -66,7 +68,7 @@ export function blockOn(view: NodeView, {words}: Statement): Statement | null {
   return named(view.statements, words[0]!).find((one) => one.words[1] === words[1]) ?? null;
 }
 
-/** Returns one key if all nodes have the same value. Otherwise returns one key for each node. */
+/** Returns a single `KEY` if all nodes have the same value, otherwise one `KEY@NODE` per node. */
 export function keysFor(
   key: string,
   views: readonly NodeView[],

@@ -1,8 +1,8 @@
 /** Notes about keywords of keepalived.conf that do not become a key of our configuration. */
 
 const vrrp = 'understudy does not use VRRP';
-const announce = 'an address is always announced five times within 5 s';
-const process = 'settings of the old daemon';
+const announce = 'ha always announces a new address to the network five times within 5 s';
+const process = 'these settings only concern the keepalived daemon itself';
 
 /** For each keyword, why understudy does not need it. */
 export const needless: ReadonlyMap<string, string> = new Map([
@@ -147,7 +147,9 @@ export const needless: ReadonlyMap<string, string> = new Map([
 ]);
 
 const network = 'put this setting into the network configuration of each node';
-const balancing = 'keep keepalived for load balancing alone, without vrrp_instance, or use haproxy';
+const balancing =
+  'ha does no load balancing: use haproxy, or keep keepalived for it and remove its ' +
+  'vrrp_instance blocks';
 const events = 'read events with "ha events -f", or write an [alert#N] with a command';
 
 /** For each keyword, what to use instead. */
@@ -174,21 +176,35 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
     'lvs_netlink_monitor_rcv_bufs',
     'lvs_netlink_monitor_rcv_bufs_force',
   ].map((word) => [word, balancing] as const),
-  ['script_user', 'scripts run as root: write the key "user" into each [app#N]'],
+  ['script_user', 'ha runs scripts as root; to use another user, set "user" in each [app#N]'],
   ['vrrp_down_timer_adverts', 'see the key "dead" of [cluster]'],
-  ['use_vmac_addr', 'ha adds the address directly to the interface'],
+  ['use_vmac_addr', 'not supported; ha adds the address directly to the interface'],
   ['static_ipaddress', network],
   ['static_routes', network],
   ['static_rules', network],
   ['track_group', network],
-  ['virtual_rules', 'add and delete the rules with the start and stop of an [app#N]'],
+  [
+    'virtual_rules',
+    'write an [app#N] whose start command adds the rules and whose stop command deletes them',
+  ],
   [
     'bfd_instance',
-    'heartbeats detect a silent node, and [ping] detects a broken path to the gateway',
+    'ha has no BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
   ],
-  ['track_bfd', 'heartbeats detect a silent node, and [ping] detects a broken path to the gateway'],
-  ['track_file', 'write an [app#N] with standby = yes, whose check reads the file'],
-  ['vrrp_track_file', 'write an [app#N] with standby = yes, whose check reads the file'],
+  [
+    'track_bfd',
+    'ha has no BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
+  ],
+  [
+    'track_file',
+    'ha does not track files: add an [app#N] with standby = yes and a check command that reads ' +
+      'the file',
+  ],
+  [
+    'vrrp_track_file',
+    'ha does not track files: add an [app#N] with standby = yes and a check command that reads ' +
+      'the file',
+  ],
   ['notify_fifo', events],
   ['vrrp_notify_fifo', events],
   ['lvs_notify_fifo', events],
@@ -197,14 +213,14 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['notify_deleted', 'use the key "post_stop" of the service, which runs after each stop'],
   ['notify_master_rx_lower_pri', 'nodes have no priorities in ha'],
   ['preempt_delay', 'a running service never moves back by itself: use ha switch'],
-  ['startup_script', 'write a systemd unit that starts before ha'],
-  ['shutdown_script', 'write a systemd unit that starts before ha'],
-  ['net_namespace', 'start ha daemon in that namespace'],
+  ['startup_script', 'run this script from a systemd unit of its own, ordered before ha.service'],
+  ['shutdown_script', 'run this script from a systemd unit of its own, ordered before ha.service'],
+  ['net_namespace', 'run the command "ha daemon" inside that network namespace'],
   ['net_namespace_ipvs', balancing],
   [
     'interface_up_down_delays',
-    'use the key "track_delay": how long clients must be cut off before the service moves',
+    'use "track_delay", which sets how long a service may be unreachable before it moves',
   ],
-  ['use_ipvlan', 'ha adds the address directly to the interface'],
-  ['vrf', 'ha adds the address directly to the interface'],
+  ['use_ipvlan', 'not supported; ha adds the address directly to the interface'],
+  ['vrf', 'not supported; ha adds the address directly to the interface'],
 ]);

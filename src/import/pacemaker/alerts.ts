@@ -12,8 +12,8 @@ import {durationOf} from './sections.ts';
 import {attribute, below, type Element} from './xml.ts';
 
 const faultsRemark =
-  'ha sends alerts for lasting faults, not for every operation. The program runs as root. ' +
-  'Under Pacemaker, it ran as hacluster. Test it with ha alert test.';
+  'ha sends alerts for lasting faults, not for every operation. The alert agent now runs as ' +
+  'root instead of hacluster. Test it with ha alert test.';
 const shortestMs = 1_000;
 const longestMs = 300_000;
 
@@ -37,7 +37,8 @@ function sectionOf(
     new Map(sources.flatMap((one) => [...cib.setsOf(one, set).all]));
   const meta = valuesIn('meta_attributes');
   for (const [name, value] of meta) {
-    if (name === 'timestamp-format') notes.needless(name, 'the time is in RFC 3339');
+    if (name === 'timestamp-format')
+      notes.needless(name, 'ha always passes timestamps in RFC 3339 format');
     else if (!['timeout', 'enabled'].includes(name)) {
       notes.missing(
         cib.placeOf(alert),

@@ -1,7 +1,7 @@
 /**
- * Adds a note for each element and attribute of a CIB that the importer does not convert. So the
- * user also learns of words that only a newer Pacemaker knows. Values that are not understood are
- * reported by the functions that read them.
+ * Warns about every element and attribute in the CIB that the importer does not convert, including
+ * any that a newer Pacemaker has added. Unsupported values are not checked here; the code that
+ * reads a value reports it.
  */
 
 import type {Place} from '../../config/place.ts';
@@ -68,9 +68,15 @@ const elements: Readonly<Record<string, readonly [read: string, idle?: string]>>
   'obj_ref': ['id'],
 };
 
-const container = 'write [container#1] into a service, with its address as [ip#1]';
-const rights = 'only root may change the cluster; for others allow single commands with sudo';
-const capacity = 'ha ignores node capacity: give each service only nodes that can carry its load';
+const container =
+  "create a service with a [container#1] section, and an [ip#1] section for the container's " +
+  'address';
+const rights =
+  'ha has no ACLs, and only root may change the cluster; use sudo to allow other users ' +
+  'specific commands';
+const capacity =
+  'ha ignores node capacity: in the "nodes" key of each service, list only nodes that are big ' +
+  'enough for it';
 
 /** The hint for each element that has no counterpart. Its child elements are not reported. */
 const elementWays: Readonly<Record<string, string>> = {
@@ -84,36 +90,45 @@ const elementWays: Readonly<Record<string, string>> = {
   'rsc_ticket': 'ha has no tickets: use "drpnodes" for a disaster site',
   'member': 'no resource has this name',
   'quorum-device': 'set up a witness with ha witness',
-  'defaults': 'crm does not say whether these are for resources or operations: import cib.xml',
-  'sets': 'pcs prints only the first of several sets of values: import cib.xml',
-  'lifetime': 'constraints do not expire in ha: delete the key when you no longer need it',
+  'defaults':
+    'the crm output does not show whether these defaults are for resources or operations; ' +
+    'import cib.xml instead',
+  'sets':
+    'values may be missing, because pcs prints only the first of several attribute sets; ' +
+    'import cib.xml instead',
+  'lifetime':
+    'constraints do not expire in ha: remove the imported setting by hand when you no longer ' +
+    'need it',
   'select':
-    'ha sends all alerts: filter them with the keys severity, services and nodes of [alert#N]',
+    'this filter was not imported; to filter alerts, set "severity", "services" or "nodes" in ' +
+    '[alert#N]',
 };
 
 const byAttribute = 'ha has no node attributes: list the nodes by name';
 const bothOrders = 'ha always stops resources in the reverse of their start order';
 
 /**
- * What to do instead of attributes that have no counterpart. A value that matches `plain` changes
- * nothing, so it needs no note.
+ * Advice for each unsupported attribute. `way` is the advice. `plain` matches the harmless values,
+ * which cause no warning.
  */
 const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegExp]>> = {
   'node type': ['ha has no remote nodes: install understudy on this node', /^(?:normal|member)$/],
   'op start-delay': ['write settle_timeout', /^0\w*$/],
   'op enabled': [
-    'ha checks every resource: if a failure must not move the service, write ' +
-      'monitor_action = none',
+    'monitoring can not be disabled for one resource; if a failure must not move the service, ' +
+      'set monitor_action = none',
     /^(?:true|yes|on|1)$/i,
   ],
   'op role': [
-    'only ha status --check probes a stopped resource',
+    'ha has no separate monitor operation for stopped resources',
     /^(?:started|master|slave|promoted|unpromoted)$/i,
   ],
   'rule role': ['ha runs a service on one node only', /^(?:started|master|promoted)$/i],
-  'expression value-source': ['only plain values are read', /^literal$/],
+  'expression value-source': ['only literal values are supported in a rule', /^literal$/],
   'rsc_location role': ['ha runs a service on one node only', /^(?:started|master|promoted)$/i],
-  'rsc_location rsc-pattern': ['write the nodes into each service'],
+  'rsc_location rsc-pattern': [
+    'resource patterns are not supported; set "nodes" in each matching service',
+  ],
   'rsc_colocation node-attribute': [byAttribute],
   'rsc_colocation score-attribute': [byAttribute],
   'rsc_colocation score-attribute-mangle': [byAttribute],
@@ -122,15 +137,24 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
   'rsc_order first-instance': ['ha runs a service on one node only'],
   'rsc_order then-instance': ['ha runs a service on one node only'],
   'rsc_order symmetrical': [bothOrders, /^(?:true|yes|on|1)$/i],
-  'rsc_order require-all': ['ha always waits until all parents are up', /^(?:true|yes|on|1)$/i],
-  'resource_set require-all': ['ha always waits until all parents are up', /^(?:true|yes|on|1)$/i],
-  'fencing-level target-pattern': ['in ha, this level applies to all nodes'],
-  'fencing-level target-attribute': [`${byAttribute}. This level now applies to all`],
-  'fencing-level target-value': [`${byAttribute}. This level now applies to all`],
+  'rsc_order require-all': [
+    'in ha, a service always waits for all of the services that it depends on',
+    /^(?:true|yes|on|1)$/i,
+  ],
+  'resource_set require-all': [
+    'in ha, a service always waits for all of the services that it depends on',
+    /^(?:true|yes|on|1)$/i,
+  ],
+  'fencing-level target-pattern': [
+    'ha has no node patterns, so this fencing level now applies to all nodes',
+  ],
+  'fencing-level target-attribute': [`${byAttribute}. This fencing level now applies to all nodes`],
+  'fencing-level target-value': [`${byAttribute}. This fencing level now applies to all nodes`],
 };
 
 const lostReference = [
-  'nothing has this id, or the reference is inside another referenced element',
+  'the reference can not be resolved: either no element has this id, or references are nested, ' +
+    'which is not supported',
 ] as const;
 
 /** True if the importer knows the attribute, and the attribute has no effect in understudy. */

@@ -1,4 +1,4 @@
-/** Reads the resources in cib.xml. The line of each one is kept for messages. */
+/** Reads the resources in cib.xml, and keeps their line numbers for error messages. */
 
 import type {Place} from '../../config/place.ts';
 import type {Notes} from '../notes.ts';
@@ -50,7 +50,10 @@ export function scoreOf(text: string): number {
   return Number.isNaN(number) ? 0 : Math.max(-infinity, Math.min(infinity, number));
 }
 
-/** Returns the priority of a set: its score, but `cib-bootstrap-options` always comes first. */
+/**
+ * Returns the priority of an attribute set, which is its score. The set `cib-bootstrap-options`
+ * always has the highest priority.
+ */
 function rankOf(set: Element): number {
   if (attribute(set, 'id') === 'cib-bootstrap-options') return infinity + 1;
   return scoreOf(attribute(set, 'score') || '0');
@@ -81,7 +84,10 @@ export class Cib {
     for (const node of below(this.root, 'node')) {
       for (const [name, value] of this.setsOf(node, 'instance_attributes').all) {
         if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
-        const way = name === 'standby' ? 'type ha drain' : 'name the nodes of each service';
+        const way =
+          name === 'standby'
+            ? 'type ha drain'
+            : 'ha has no node attributes; choose nodes with the "nodes" key of each service';
         notes.missing(this.placeOf(node), `${attribute(node, 'uname')} ${name}=${value}: ${way}`);
       }
     }
@@ -110,8 +116,8 @@ export class Cib {
   }
 
   /**
-   * Returns the resources that a constraint means with this id: a single one, all members of a tag,
-   * or all that use a template.
+   * Resolves an id in a constraint to resource ids. The id may name one resource, a tag (all its
+   * members) or a template (all resources that use it).
    */
   named(id: string): readonly string[] {
     const tag = below(this.root, 'tag').find((one) => attribute(one, 'id') === id);
@@ -145,7 +151,7 @@ export class Cib {
     };
   }
 
-  /** `outer`: the group and the clone that contain the primitive. Their values also apply to it. */
+  /** Reads a primitive. It inherits values from `outer`, the group and clone that contain it. */
   #primitive(element: Element, outer: readonly Element[]): Primitive {
     const template = below(this.root, 'template').find(
       (one) => attribute(one, 'id') === attribute(element, 'template'),
@@ -195,7 +201,7 @@ export class Cib {
       if (read.includes(name)) continue;
       this.#notes.missing(
         this.placeOf(pair),
-        `${text}: use the keys of each resource section instead`,
+        `${text}: not imported; use the options of each resource's section instead`,
       );
     }
   }
@@ -224,7 +230,10 @@ export class Cib {
     return {all, on: [...on].map(([node, values]) => ({node, values}))};
   }
 
-  /** Reads one set of values. A rule may limit it to one node; any other rule gets a note. */
+  /**
+   * Reads one attribute set. The only supported rule is one that limits the set to one node. A set
+   * with any other rule is skipped with a warning.
+   */
   #read(set: Element): Values {
     const pairs = set.children.filter((one) => one.name === 'nvpair' && one.attributes.has('name'));
     const values = new Map(pairs.map((one) => [attribute(one, 'name'), attribute(one, 'value')]));
@@ -232,7 +241,10 @@ export class Cib {
     if (rule === undefined) return {all: values, on: []};
     const node = nodeOfRule(rule);
     if (node !== null) return {all: new Map(), on: [{node, values}]};
-    this.#notes.missing(this.placeOf(rule), 'values with a rule: ha supports only #uname eq NODE');
+    this.#notes.missing(
+      this.placeOf(rule),
+      'these values were not imported, because the only supported rule is "#uname eq NODE"',
+    );
     return {all: new Map(), on: []};
   }
 }

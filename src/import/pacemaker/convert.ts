@@ -70,12 +70,14 @@ const needless: ReadonlyMap<string, string> = new Map(
     'dc-deadtime',
     'default-resource-stickiness',
     'resource-stickiness',
-  ].map((name) => [name, 'settings of the old daemons']),
+  ].map((name) => [name, "these settings only concern Pacemaker's own daemons"]),
 );
 const readProperties = ['cluster-name', 'no-quorum-policy', 'symmetric-cluster'];
 
 const ways: Readonly<Record<string, string>> = {
-  'stonith-enabled': 'a service moves only with the proof that its class needs',
+  'stonith-enabled':
+    'in ha, the key "class" of each service decides whether a takeover needs fencing or other ' +
+    'proof',
   'stonith-action': 'write the key "action" into [fence#NODE]',
   'stonith-timeout': 'write the key "timeout" into [fence#NODE]',
   'stonith-watchdog-timeout': 'write [watchdog]',
@@ -134,7 +136,7 @@ export function planOf(source: PacemakerSource): Plan {
 }
 
 /**
- * Converts the targets of the agent `ping`. Every node pings them, as with a clone of this agent.
+ * Converts Pacemaker's `ping` resources to a `[ping]` section. In ha, every node pings the targets.
  */
 function pingsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
   const pings = cib.resources.flatMap(({members}) => members).filter(isPing);
@@ -182,8 +184,8 @@ function sectionsOf(unit: Unit, notes: Notes): readonly PlannedSection[] {
 }
 
 /**
- * Returns the section DEFAULT of the service that is made from `unit`. `units` has everything that
- * becomes a service.
+ * Builds the `[DEFAULT]` section of the service for `unit`. `units` lists all imported services, so
+ * that dependencies between them can be resolved.
  */
 function headOf(
   {nodes}: PacemakerSource,
@@ -198,13 +200,22 @@ function headOf(
   const isUnmanaged = primitives.some(({meta}) => isFalse(meta.get('is-managed') ?? ''));
   const remarks = [
     ...(allowed.length === 0
-      ? ['In Pacemaker, no node may run this service. So it only starts on command.']
+      ? [
+          'The Pacemaker constraints allow this service on no node. So ha will not start it ' +
+            'automatically.',
+        ]
       : []),
     ...(isStopped
-      ? ['In Pacemaker, this service was stopped (target-role). So it only starts on command.']
+      ? [
+          'In Pacemaker, this service was stopped (target-role). So ha will not start it ' +
+            'automatically.',
+        ]
       : []),
     ...(isUnmanaged
-      ? ['In Pacemaker, this service was not managed. As soon as the daemon runs, type ha freeze.']
+      ? [
+          'This service was unmanaged in Pacemaker. To keep it that way, freeze it with "ha ' +
+            'freeze" as soon as the ha daemon runs.',
+        ]
       : []),
   ];
   const interfaces = primitives.flatMap(({parameters}) => parameters.all.get('nic') ?? []);
@@ -235,7 +246,10 @@ function memberOf(
   }
   const isOcf = primitive.standard === 'ocf';
   if (clone === 'plain' && isOcf) {
-    notes.missing(primitive, `${id}: an OCF agent can not run on all nodes: use a systemd unit`);
+    notes.missing(
+      primitive,
+      `${id}: clones of OCF agents are not supported; use a systemd unit instead`,
+    );
     return null;
   }
   const section = sectionOf(primitive, notes);

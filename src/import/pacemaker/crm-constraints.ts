@@ -6,12 +6,12 @@ import type {Element} from './xml.ts';
 interface Kind {
   readonly name: string;
   /**
-   * Names of XML attributes. `sides`: for the two resources. `doing`: for the action or role of
-   * each resource.
+   * The XML attribute names for this kind of constraint. `sides` names the attributes that hold the
+   * two resources, and `doing` those that hold their actions or roles.
    */
   readonly sides: readonly [string, string];
   readonly doing: readonly [string, string];
-  /** In a resource set, the attribute for the action or role of all members. */
+  /** The XML attribute of a resource set that holds the action or role of its members. */
   readonly together: string;
 }
 

@@ -4,13 +4,13 @@ import {ruleOf} from './crm-constraints.ts';
 import {element, operationOf, pairsIn, type Attributes} from './shell-text.ts';
 import type {Element} from './xml.ts';
 
-/** Words that begin another part of a statement. */
+/** Keywords that start a clause of a crm statement. */
 export const parts = 'params meta op utilization operations attributes select to'.split(' ');
 const partsOfOperation = ['op_params', 'op_meta'];
 
 /**
- * Returns the words that belong to the part `wanted`, such as `params`. There is one list for each
- * time that the part appears, because `op` may appear several times.
+ * Returns the words of each clause that starts with the keyword `wanted`, such as `params`. The
+ * result has one list per clause, because a keyword such as `op` can occur several times.
  */
 export function partsOf(
   words: readonly string[],
@@ -28,7 +28,7 @@ export function partsOf(
   return found;
 }
 
-/** Returns the words before the first part. */
+/** Returns the words before the first clause. */
 export function headOf(words: readonly string[], all = parts): readonly string[] {
   const end = words.findIndex((one) => all.includes(one));
   return end < 0 ? words : words.slice(0, end);
@@ -52,8 +52,8 @@ export function valueSet(name: string, line: number, words: readonly string[]): 
 }
 
 /**
- * `$ID:NAME=VALUE` and `$NAME=VALUE` give the value an id. Another resource takes this value with
- * `@ID`, or under a name of its own with `@ID:NAME`.
+ * Parses one parameter. crm lets resources share a value: `$ID:NAME=VALUE` or `$NAME=VALUE` defines
+ * it with an id. `@ID` refers to that value, and `@ID:NAME` does so under another parameter name.
  */
 function valueOf(line: number, word: string): readonly Element[] {
   if (word.startsWith('@')) {
@@ -78,7 +78,10 @@ export function setsIn(line: number, words: readonly string[]): readonly Element
   ];
 }
 
-/** Reads each `op` of a statement. With `operations $id-ref=ID` they are those of another one. */
+/**
+ * Reads the `op` clauses of a statement. `operations $id-ref=ID` refers to the operations of
+ * another resource.
+ */
 export function operationsIn(line: number, words: readonly string[]): Element {
   const operations = partsOf(words, 'op').map(([name = '', ...own]) => {
     const plain = headOf(own, partsOfOperation).filter((one) => !isId(one));

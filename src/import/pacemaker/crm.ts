@@ -132,7 +132,7 @@ function otherOf({line, words}: Statement): Element | null {
 function statementsOf(text: string): readonly Statement[] {
   const found: Statement[] = [];
   let open: {readonly line: number; readonly text: string} | null = null;
-  // The added line ends the last statement, even if the text ends with a backslash.
+  // Append an empty line, so that the last statement is completed even if it ends with a backslash.
   for (const [at, written] of `${text}\n`.split(/\r?\n/).entries()) {
     const plain = /^\s*#/.test(written) ? '' : written.trimEnd();
     const line: number = open?.line ?? at + 1;

@@ -73,8 +73,8 @@ export function withOldNames(
   if (isFixed || !knownProviders.includes(provider)) {
     const text =
       `${id}: ocf:${agent} may look for a process or a file that has the name ${id}. In ha the ` +
-      'resource has a different name, so the agent may not find what already runs. Stop the ' +
-      'resource before ha daemon starts.';
+      'resource has a different name, so the agent may miss the running instance. Stop the ' +
+      'resource in Pacemaker before you start the ha daemon.';
     notes.missing(place, text);
   }
   const old = Object.hasOwn(defaults, agent) ? defaults[agent]!(id) : [];

@@ -7,11 +7,11 @@ import type {Element} from './xml.ts';
 interface Kind {
   readonly title: RegExp;
   readonly name: string;
-  /** The word between two resources. */
+  /** The word that pcs prints between the two resources of the constraint. */
   readonly between: string;
   /**
-   * Names of XML attributes. `sides`: for the two resources. `doing`: for the action or role of
-   * each resource.
+   * The XML attribute names for this kind of constraint. `sides` names the attributes that hold the
+   * two resources, and `doing` those that hold their actions or roles.
    */
   readonly sides: readonly [string, string];
   readonly doing: readonly [string, string];
@@ -35,7 +35,7 @@ const kinds: readonly Kind[] = [
 ];
 const locations = /^Location Constraints:/;
 
-/** True for the title of a list of constraints that `constraintsIn` reads. */
+/** True if the text is the heading of a constraint section that `constraintsIn` can parse. */
 export const isConstraints = (title: string): boolean =>
   locations.test(title) || kinds.some((kind) => kind.title.test(title));
 

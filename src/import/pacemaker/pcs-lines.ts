@@ -31,7 +31,7 @@ export function wholeText({text, items}: Item): string {
 }
 
 /**
- * Converts a line that was not understood to an element with an unknown name. So `audit` reports
- * the line.
+ * Wraps a line that could not be parsed in a dummy `<line>` element. `audit` does not know this
+ * element, so it warns about the line.
  */
 export const unread = ({line, text}: Item): Element => element('line', line, [['id', text]]);

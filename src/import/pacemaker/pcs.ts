@@ -128,8 +128,8 @@ function resourceOf(item: Item): Element | null {
 }
 
 /**
- * Reads a set of values. Old versions of pcs print the values behind the title. New versions print
- * the id and the score there, and the values and a rule in the lines below.
+ * Reads an attribute set. Old versions of pcs print the values on the heading line. New versions
+ * print only the id and score on that line, and put the values and any rule on the following lines.
  */
 function valuesOf(name: string, item: Item): readonly Element[] {
   const head = item.text.replace(/^[^:]*:\s*/, '');

@@ -11,7 +11,7 @@ import {attribute, below, type Element} from './xml.ts';
 
 export interface Unit {
   readonly name: string;
-  /** In the order of their start. */
+  /** The resources of the service, in start order. */
   readonly resources: readonly Resource[];
 }
 
@@ -79,8 +79,8 @@ function pairsInSets(cib: Cib, element: Element, score: number): readonly Pair[]
 }
 
 /**
- * In a chain, each member depends on the one before it. If the members must not run together, each
- * one is kept apart from all members before it.
+ * Returns the dependencies within one resource set. In a sequential set, each member is paired with
+ * the previous one. With a negative score (anti-colocation), it is paired with all earlier members.
  */
 function pairsInSet({members, isChain, score}: ResourceSet, line: number): readonly Pair[] {
   if (!isChain) return [];
@@ -124,7 +124,7 @@ export class Placement {
       for (const id of ids.filter((own) => has(devices, own))) {
         this.#notes.needless(
           `constraints on ${id}`,
-          'in ha, any peer can use the fence device of a node',
+          'in ha, fence devices need no placement: every node can use them',
         );
       }
     }
@@ -145,7 +145,7 @@ export class Placement {
     const isOptional = /^(?:optional|serialize)$/i.test(attribute(element, 'kind'));
     const score = isOptional ? 0 : scoreOf(attribute(element, 'score'));
     if (/^serialize$/i.test(attribute(element, 'kind'))) {
-      const text = 'kind=Serialize: in ha, services may start at the same time';
+      const text = 'kind=Serialize: not supported, so these services may start at the same time';
       this.#notes.missing(this.#cib.placeOf(element), text);
     }
     const sides = names.map((name) => this.#cib.named(attribute(element, name)));
@@ -180,7 +180,7 @@ export class Placement {
     const left = [...resources];
     const sorted: Resource[] = [];
     while (left.length > 0) {
-      // An order may name a group, or one of its members.
+      // An order constraint may name a group, or one of its members.
       const isLater = (own: Resource): boolean =>
         this.#orders.some(
           ({first, second}) => has([own], second) && !has([own], first) && has(left, first),
@@ -223,7 +223,9 @@ export class Placement {
         else if (isOnPing) this.#nameRuleOnPing();
         else {
           const isTimed = below(rule, 'date_expression').length > 0;
-          const way = isTimed ? 'run ha switch from a systemd timer' : 'see the key "constraints"';
+          const way = isTimed
+            ? 'ha has no time-based rules; run "ha switch" from a systemd timer instead'
+            : 'see the key "constraints"';
           const text = `a rule for ${named.filter((id) => id !== '').join(', ')}: ${way}`;
           this.#notes.missing(this.#cib.placeOf(rule), text);
         }
@@ -238,13 +240,16 @@ export class Placement {
   }
 
   #nameRuleOnPing(): void {
-    this.#notes.needless('a rule on pingd', 'the key "track" and the section [ping] do this');
+    this.#notes.needless(
+      'a rule on pingd',
+      'ha checks connectivity itself; see the key "track" and the section [ping]',
+    );
   }
 
   /**
-   * Returns the keys for the other services on which a service depends, such as `parents`. `units`
-   * has all services. If the service depends on a resource that belongs to none of them, a note
-   * reports this.
+   * Returns the keys that express a service's dependencies on other services, such as `parents`.
+   * `units` lists all imported services. Warns about a dependency on a resource that was not
+   * imported.
    */
   relations(unit: Unit, units: readonly Unit[]): readonly Key[] {
     const found = new Map<string, Set<string>>();
@@ -281,7 +286,10 @@ export class Placement {
     if (!isInside && score <= 0)
       name('ha has no optional start order: use "parents" for a mandatory one');
     if (isInside && has(disks, second) && !has(disks, first)) {
-      name('DRBD starts before all agents and units. Write what DRBD needs as a [disk#N]');
+      name(
+        'ha always starts DRBD before OCF agents and systemd units. If DRBD depends on a ' +
+          'device, define that device in a [disk#N] section',
+      );
     }
   }
 }

@@ -27,28 +27,67 @@ const metaWays: ReadonlyMap<string, string> = new Map([
     'multiple-active',
     'ha raises an alarm if a service runs twice; ha explain then says what to do',
   ],
-  ['maintenance', 'write orchestrate = no until the maintenance is over'],
-  ['remote-node', 'install understudy in the guest, as on the other nodes'],
-  ['remote-addr', 'install understudy in the guest, as on the other nodes'],
-  ['container', 'install understudy in the guest, as on the other nodes'],
-  ['requires', 'a service starts with the proof that its class needs'],
+  ['maintenance', 'set orchestrate = no in the service, and remove it after the maintenance'],
+  [
+    'remote-node',
+    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+  ],
+  [
+    'remote-addr',
+    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+  ],
+  [
+    'container',
+    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+  ],
+  ['requires', 'use the key "class" of the service, which sets the proof that a takeover needs'],
 ]);
 /** Meta attributes that are not needed here. */
 const needlessMeta: ReadonlyMap<string, string> = new Map([
   ['resource-stickiness', 'a running service never moves back by itself'],
-  ['interleave', 'each node starts and checks its own resources'],
-  ['notify', 'each node starts and checks its own resources'],
-  ['clone-max', 'each node starts and checks its own resources'],
-  ['clone-node-max', 'each node starts and checks its own resources'],
-  ['ordered', 'each node starts and checks its own resources'],
-  ['globally-unique', 'each node starts and checks its own resources'],
-  ['promotable', 'each node starts and checks its own resources'],
-  ['promoted-max', 'each node starts and checks its own resources'],
-  ['promoted-node-max', 'each node starts and checks its own resources'],
-  ['master-max', 'each node starts and checks its own resources'],
-  ['master-node-max', 'each node starts and checks its own resources'],
-  ['clone-min', 'each node starts and checks its own resources'],
-  ['priority', 'no service stops to make room for another one'],
+  [
+    'interleave',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  ['notify', 'ha does not coordinate clone instances across nodes, so it needs no clone options'],
+  [
+    'clone-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'clone-node-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  ['ordered', 'ha does not coordinate clone instances across nodes, so it needs no clone options'],
+  [
+    'globally-unique',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'promotable',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'promoted-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'promoted-node-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'master-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'master-node-max',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  [
+    'clone-min',
+    'ha does not coordinate clone instances across nodes, so it needs no clone options',
+  ],
+  ['priority', 'ha has no service priorities: it never stops one service in favour of another'],
   ['critical', 'use the key "optional" instead'],
 ]);
 
@@ -99,13 +138,16 @@ export function sectionOf(
     const levels = levelOf(primitive, notes);
     for (const [name, value] of primitive.parameters.all) {
       if (!/^\*{6}$/.test(value)) continue;
-      notes.missing(primitive, `${id}: crm hides the value of ${name}. Write it into the file`);
+      notes.missing(
+        primitive,
+        `${id}: crm hides the value of ${name}. Enter the real value in the imported service file`,
+      );
     }
     return with_('ocf', [['type', `ocf:${agent}`], ...parameters, ...levels]);
   }
   const why =
     standard === ''
-      ? 'expected an agent, or a template that exists'
+      ? 'this resource names neither an agent nor an existing template'
       : `resources of class ${standard} are not supported`;
   notes.missing(primitive, `${id}: ${why}`);
   return null;
@@ -123,14 +165,18 @@ function levelOf({id, operations}: Primitive, notes: Notes): readonly Key[] {
     const own = other.values.get('OCF_CHECK_LEVEL');
     if (own === undefined || own === level) continue;
     const text = `${id} monitor OCF_CHECK_LEVEL=${own}`;
-    notes.missing(other, `${text}: only the most frequent check is kept, see check_level`);
+    notes.missing(
+      other,
+      `${text}: ha has one monitor per resource, so check_level was taken from the monitor ` +
+        'with the shortest interval',
+    );
   }
   return level === undefined ? [] : [['check_level', level]];
 }
 
 /**
- * Units, init scripts and DRBD take no parameters here. Adds a note for each parameter that they
- * have in Pacemaker, except the name of the DRBD resource.
+ * Warns about parameters that are dropped. In ha, systemd units and init scripts take no
+ * parameters, and DRBD takes only the name of its resource.
  */
 function nameParameters({id, parameters, ...place}: Primitive, notes: Notes): void {
   for (const [name, value] of parameters.all) {
@@ -157,8 +203,8 @@ function parametersOf({all, on}: Values): readonly Key[] {
     const own = paramsOf(values);
     return [
       ...keys.map(([name, value]) => [`${name}@${node}`, value] as const),
-      // On this node, `params@NODE` replaces `params`. So it must also contain the parameters for
-      // all nodes.
+      // `params@NODE` replaces `params` instead of adding to it. So repeat the common parameters in
+      // it.
       ...(own.length === 0 ? [] : [[`params@${node}`, [...params, ...own].join(' ')] as const]),
     ];
   });
@@ -210,7 +256,8 @@ function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly K
     if (reaction !== 'restart') {
       notes.missing(
         operation,
-        `${id} ${name} on-fail=${reaction}: see the keys "monitor_action" and "optional"`,
+        `${id} ${name} on-fail=${reaction}: not imported; see the keys "monitor_action" and ` +
+          '"optional"',
       );
     }
   }

@@ -83,8 +83,8 @@ const operationWords =
   /^(?:interval|timeout|on-fail|start-delay|enabled|role|record-pending|requires)$/;
 
 /**
- * Creates an operation. Settings that do not belong to the operation itself, such as
- * OCF_CHECK_LEVEL, are parameters for the agent.
+ * Creates an `<op>` element. Pairs that are not attributes of an operation, such as
+ * OCF_CHECK_LEVEL, become parameters for the agent.
  */
 export function operationOf(name: string, line: number, pairs: Attributes): Element {
   const own = pairs.filter(([key]) => operationWords.test(key));

@@ -45,14 +45,17 @@ export function readXml(text: string): Result<Element, string> {
     at += whole.length;
     if (closing === '/') {
       if (open.length < 2 || open.pop()!.name !== name)
-        return err(`line ${line}: expected another end tag, found "${found}"`);
+        return err(`line ${line}: the end tag in "${found}" does not match the open element`);
       continue;
     }
     const element: Open = {name, line, attributes: attributesOf(attributes), children: []};
     open.at(-1)!.children.push(element);
     if (isEmpty !== '/') open.push(element);
     if (open.length > depthMax || count > elementsMax) {
-      return err(`line ${line}: expected at most ${elementsMax} elements, nested ${depthMax} deep`);
+      return err(
+        `line ${line}: the XML has more than ${elementsMax} elements or more than ${depthMax} ` +
+          'levels of nesting',
+      );
     }
   }
   const [first] = root.children;
@@ -95,8 +98,8 @@ export const attribute = ({attributes}: Element, name: string): string =>
   attributes.get(name) ?? '';
 
 /**
- * Replaces each element that has an `id-ref` by the element with this id. References inside of that
- * element are not replaced, so that a small file never becomes a large tree.
+ * Resolves references: replaces each element that has an `id-ref` by the element with that id.
+ * Nested references are not resolved, because they could blow up a small file into a huge tree.
  */
 export function withoutReferences(root: Element): Element {
   const byId = new Map<string, Element>();
@@ -109,7 +112,7 @@ export function withoutReferences(root: Element): Element {
   const resolved = (one: Element): Element => {
     const other = byId.get(`${one.name} ${attribute(one, 'id-ref')}`);
     if (other === undefined) return {...one, children: one.children.map(resolved)};
-    // A reference to a value may give it another name.
+    // If the reference has its own `name` attribute, that name overrides the original one.
     const renamed = [...one.attributes].filter(([name]) => name === 'name');
     return {...other, line: one.line, attributes: new Map([...other.attributes, ...renamed])};
   };

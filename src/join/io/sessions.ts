@@ -54,14 +54,14 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   if (done?.kind === 'done') return {node: guest.node};
   return {
     why:
-      `${whyEnded(done, guest.node)}. ${guest.node} is already ` +
-      `in the list of nodes: repeat ha join on ${guest.node}`,
+      `${whyEnded(done, guest.node)}. ${guest.node} has already been added to the cluster's ` +
+      `nodes. To finish, repeat ha join on ${guest.node}`,
   };
 }
 
 /**
- * Receives the files of the cluster from the other node. Returns what that node has reported about
- * itself.
+ * Runs the join on the new node: receives the cluster's files from the inviting node. Returns the
+ * inviting node's description of itself.
  */
 export async function accept(
   channel: Channel,

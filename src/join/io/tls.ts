@@ -124,7 +124,10 @@ export interface Line {
   readonly channel: Channel;
   end(): void;
   cut(): void;
-  /** Why ssh did not start. Null if it did, and always null for TLS. */
+  /**
+   * Returns the error message if ssh could not be started, otherwise null. Always null for a TLS
+   * connection.
+   */
   fault(): string | null;
 }
 
@@ -189,13 +192,17 @@ function otherProgram(host: string, port: number): string {
 }
 
 function whyNot({code = '', message}: NodeJS.ErrnoException, host: string, port: number): string {
-  if (code === 'ECONNREFUSED') return `ha invite is not running on ${host}. Type there: ha invite`;
+  if (code === 'ECONNREFUSED')
+    return `ha invite is not running on ${host}. Run "ha invite" on ${host} first.`;
   if (['ENOTFOUND', 'EAI_AGAIN'].includes(code)) {
     return `can not resolve the name ${host}. Add it to /etc/hosts, or use the IP address.`;
   }
   if (['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code)) return noAnswer(host, port);
   if (code.includes('BAD_RECORD_MAC') || code.includes('DECRYPT')) {
-    return `${host} has refused the code. Compare it with the one that ha invite shows there.`;
+    return (
+      `${host} has refused the code. Check that you typed the code that "ha invite" shows on ` +
+      `${host}.`
+    );
   }
   return code === 'ECONNRESET' || code.startsWith('ERR_SSL')
     ? otherProgram(host, port)

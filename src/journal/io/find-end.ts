@@ -1,6 +1,6 @@
 /**
- * Finds the end of an existing journal: the last record, an incomplete line after it, and faults.
- * Only the end of the journal is read, so that the daemon starts fast.
+ * Finds the last record of an existing journal, and any damaged or incomplete lines after it. Only
+ * the end of the journal is read, so that the daemon starts fast.
  */
 
 import {chainOrigin, parseLine} from '../chain.ts';
@@ -34,8 +34,8 @@ export async function findEnd(parts: readonly JournalPart[]): Promise<JournalEnd
       const last = lastRecord(piece.lines);
       badCount += last.badCount;
       if (last.record === null) continue;
-      // Each damaged line uses up a record number. `verifyText` counts them in the same way, and
-      // would otherwise report a gap.
+      // Skip one record number for each damaged line. `verifyText` expects this, and would
+      // otherwise report missing records.
       const point = {seq: last.record.seq + badCount, hash: last.record.hash};
       return {point, tornBytes, faults: faultsOf(point.seq, tornBytes, badCount)};
     }
@@ -45,8 +45,8 @@ export async function findEnd(parts: readonly JournalPart[]): Promise<JournalEnd
 }
 
 /**
- * Finds the newest record. The newest line comes first in `lines`. `badCount` is the number of
- * lines that are newer than this record and can not be read.
+ * Finds the newest valid record in `lines`, which are sorted newest first. `badCount` is the number
+ * of damaged lines that were skipped to reach it.
  */
 function lastRecord(lines: readonly string[]): {record: JournalRecord | null; badCount: number} {
   for (const [badCount, line] of lines.entries()) {
@@ -60,7 +60,7 @@ function faultsOf(lastSeq: number, tornBytes: number, badCount: number): readonl
   const faults: JournalFault[] = [];
   if (badCount > 0) {
     const expectedSeq = lastSeq - badCount + 1;
-    const text = `the last ${badCount} lines, from record ${expectedSeq}, are damaged`;
+    const text = `the last ${badCount} lines are damaged, starting at record ${expectedSeq}`;
     faults.push({kind: 'corrupt', line: 0, expectedSeq, text});
   }
   if (tornBytes > 0) {

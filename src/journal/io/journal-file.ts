@@ -189,8 +189,8 @@ export class JournalFile {
   }
 
   /**
-   * Returns the newest file, or a new one if it is full. Old files are removed BEFORE the new one
-   * needs space.
+   * Returns the file to append to, and starts a new one if the current file is full. Old files are
+   * deleted first, to free space for the new one.
    */
   async #writable(): Promise<FileHandle> {
     if (this.#handle !== null && this.#goodBytes < this.#fileBytesMax) return this.#handle;
@@ -204,8 +204,8 @@ export class JournalFile {
     await this.#handle?.close();
     this.#handle = handle;
     this.#goodBytes = 0;
-    // The file may already exist from an interrupted attempt to create it. The next write then
-    // empties it.
+    // An interrupted earlier attempt may have left this file behind. Make the next write truncate
+    // it.
     this.#doubtful = true;
     this.#parts.push({path, name, firstSeq: this.#point.seq + 1});
     this.#nameDoubtful = true;

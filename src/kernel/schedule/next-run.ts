@@ -16,8 +16,8 @@ export interface RunQuestion {
   /** When the last run began, on any node. Null if there was none. */
   readonly lastMs: number | null;
   /**
-   * The names of the node and the task. If the schedule contains `~`, the time of the run within a
-   * window depends on these names.
+   * The node name and task name, used as a seed. If the schedule contains `~`, the seed picks a
+   * pseudo-random start time within the window.
    */
   readonly spread: string;
 }
@@ -41,7 +41,7 @@ export function nextRun(schedule: Schedule, question: RunQuestion): number | nul
   if (entries.length === 0) return null;
   const today = clock.dayOf(fromMs);
   let firstMs = Infinity;
-  // The search begins one day earlier, because the last window of that day may include midnight.
+  // Start with yesterday, because one of its windows may extend past midnight into today.
   for (let day = today - 1; day <= today + aheadDaysMax; day += 1) {
     if (firstMs !== Infinity && clock.momentOf(day, 0) > firstMs) break;
     const ranges = entries.filter((entry) => fits(entry, day)).flatMap((entry) => entry.ranges);
@@ -53,8 +53,8 @@ export function nextRun(schedule: Schedule, question: RunQuestion): number | nul
 }
 
 /**
- * The first moment at which a run may begin in the window that `range` defines on `day`. Null if
- * there is none.
+ * Returns the earliest allowed start time within the time range `range` on `day`, or null if there
+ * is none.
  */
 function momentIn(
   range: TimeRange,

@@ -116,7 +116,10 @@ function parseRange(text: string, isExclusion: boolean): Result<TimeRange, Sched
     return err(`expected times such as 02:00, 02:00-04:00 or *@10, found ${shown(text)}`);
   }
   if (isExclusion && (isSpread || interval !== undefined)) {
-    return err(`expected times without "~" or "@" after "!", found ${shown(text)}`);
+    return err(
+      'an exclusion (an entry that starts with "!") can not contain "~" or "@", ' +
+        `found ${shown(text)}`,
+    );
   }
   const {beginS, endS} = ends;
   const lengthS = (endS - beginS + secondsPerDay) % secondsPerDay;

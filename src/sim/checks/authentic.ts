@@ -1,6 +1,6 @@
 /**
- * S8: data that no member of the cluster has sent must not affect any decision. This compares what
- * the engine knows about the other nodes before and after it has received such data.
+ * Safety rule S8: forged packets must not affect any decision. The check compares the engine's
+ * knowledge of its peers before and after it receives a forged packet.
  */
 
 import {view} from '../../engine/index.ts';

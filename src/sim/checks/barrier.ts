@@ -23,8 +23,8 @@ export class StallBarrier implements Observer {
     if (event === 'down') this.#barred.delete(node);
     if (event !== 'resumed') return;
     const {beatMs, stallMs} = this.#ledger.world.config.timing;
-    // The engine runs at every beat, and notices a pause only if it delays a run by more than
-    // `stallMs`. So the rule applies only to such pauses.
+    // Apply the rule only to pauses that the engine can detect. It runs once per heartbeat
+    // interval, and detects a pause if it runs more than `stallMs` late.
     if (atMs - this.#ledger.blind(node).sinceMs > (beatMs + stallMs) * 1.01) this.#barred.add(node);
   }
 
@@ -34,7 +34,7 @@ export class StallBarrier implements Observer {
     for (const effect of effects) {
       if (effect.type !== 'run-plan') continue;
       const {id, service} = effect.plan;
-      const text = `${id} is issued before the daemon has read the waiting packets`;
+      const text = `action ${id} was issued after a pause, before waiting packets were read`;
       this.#report({rule: 'S4', node, service, text});
     }
   }
@@ -46,7 +46,9 @@ export class StallBarrier implements Observer {
     if (this.#begun.has(key)) return;
     this.#begun.add(key);
     if (!this.#barred.has(node)) return;
-    const text = `${plan.id} begins before the daemon has read the waiting packets`;
+    const text =
+      `after a pause, the daemon began action ${plan.id} before it ` +
+      'had read the waiting packets';
     this.#report({rule: 'S4', node, service: plan.service, text});
   }
 }

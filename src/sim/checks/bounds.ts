@@ -6,7 +6,8 @@ import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
 /**
- * Maximum number of decisions in one turn: a few for each service, and heartbeats for all nodes.
+ * Maximum number of decisions from one engine step. It allows a few per service, plus the
+ * heartbeats.
  */
 const effectsMax = servicesPerTurnMax * 16;
 /**

@@ -1,9 +1,10 @@
 /**
- * Rule S1 says that at most one node runs a service. If somebody starts the service by hand, it may
- * run twice in two cases without breaking S1:
- * - The daemons have not had time yet to notice the manual start and stop one instance.
- * - A freeze forbids them to stop the service.
- * S1 is still broken if a daemon starts the service when it could have known of the manual start.
+ * Exceptions to rule S1 ("at most one node runs a service") for services that somebody starts
+ * outside of ha. A second instance is tolerated in two cases:
+ * - The daemons have not yet had time to notice it and stop one instance.
+ * - The service is frozen, so the daemons must not stop it.
+ * It is not tolerated if a daemon starts the service although it could have known of the manual
+ * start.
  */
 
 import type {Effect} from '../../engine/state/types.ts';
@@ -12,21 +13,21 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 
-/** A stopped service is probed less often than a running one, by this factor. */
+/** The probe interval of a stopped service is this many times longer than that of a running one. */
 const restingFactor = 6;
 
 export class ByHand implements Observer {
   readonly #ledger: Ledger;
   /**
-   * The time at which the last freeze of a service on a node ended, by `node/service`. A freeze of
-   * the whole node counts too.
+   * Maps `node/service` to the time when the service was last unfrozen on that node. Unfreezing the
+   * whole node updates all its services.
    */
   readonly #liftedMs = new Map<string, number>();
   /** The frozen or drained nodes as `node`, and the frozen services as `node/service`. */
   readonly #frozen = new Set<string>();
   /**
-   * Manual starts that a daemon has ignored by starting the service on another node, although it
-   * could have known of them. The entries are `node/service`, with the node of the manual start.
+   * Manually started instances that no longer excuse a split brain, as `node/service`. An instance
+   * is added when a daemon could have known of it, but still starts the service on another node.
    */
   readonly #ignored = new Set<string>();
 
@@ -49,8 +50,8 @@ export class ByHand implements Observer {
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
-      // After the end of a freeze, this node must ask the other nodes for a new probe before it
-      // starts anything. So this node can know of the manual start before the next regular probe.
+      // When a freeze ends, a node must ask its peers to probe the service before it starts it. In
+      // that case it learns of the manual start at once, without waiting for a regular probe.
       const hasAsked = (this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity) >= sinceMs;
       const fromMs = this.#visibleMs(other, service, sinceMs);
       const isKnown = atMs >= (hasAsked ? fromMs : this.#seenMs(other, service, sinceMs));
@@ -108,7 +109,9 @@ export class ByHand implements Observer {
     return resources.find((one) => one.foreignSinceMs !== null)?.foreignSinceMs ?? null;
   }
 
-  /** The earliest time at which a probe on that node finds the service. */
+  /**
+   * Returns the earliest time at which a probe on `node` could detect the manually started service.
+   */
   #visibleMs(node: NodeName, {name}: ServiceConfig, sinceMs: number): number {
     const resources = this.#ledger.world.machine(node).resourcesOf(name);
     const muteMs = Math.max(...resources.map((one) => one.unaskableUntilMs));
@@ -116,8 +119,8 @@ export class ByHand implements Observer {
   }
 
   /**
-   * The latest time at which a probe on that node must have found the service. The nodes probe it
-   * when a freeze ends, and at regular intervals.
+   * Returns the time by which a probe on `node` must have detected the manually started service.
+   * Probes run at regular intervals, and when a freeze ends.
    */
   #seenMs(node: NodeName, service: ServiceConfig, sinceMs: number): number {
     const fromMs = this.#visibleMs(node, service, sinceMs);

@@ -87,14 +87,14 @@ export class BySite implements Observer {
     if (!isThere) this.#away.delete(service.name);
   }
 
-  /** A service only belongs to the disaster site after a successful start there. */
+  /** Records the services that have started successfully at the disaster site. */
   onEffects({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service: name, data} = effect.entry;
       const service = this.#ledger.world.config.services.find((one) => one.name === name);
-      // Only a real start counts. If somebody has started the service there by hand, it still
-      // belongs to the main site.
+      // Count only starts by a daemon. A service that was started outside of ha has not moved to
+      // the disaster site.
       const isStarted = data['from'] === 'STARTING' && data['to'] === 'STARTED';
       if (isStarted && service?.drpnodes.includes(node) === true) this.#away.add(service.name);
     }

@@ -22,7 +22,7 @@ import type {Report} from './rule.ts';
 interface Way {
   isOpen: boolean;
   sinceMs: number;
-  /** When `isOpen` last had the other value. -Infinity if never. */
+  /** The last time at which `isOpen` had the opposite value. -Infinity if it has never changed. */
   otherMs: number;
 }
 
@@ -84,8 +84,8 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the last time at which clients could reach the node. With `isOpen = false`, returns the
-   * last time at which they could not reach it. The result is `atMs` if this is the present state.
+   * Returns the last time, up to `atMs`, at which the node was reachable for clients (`isOpen`
+   * true) or unreachable (`isOpen` false).
    */
   #lastMs(node: NodeName, isOpen: boolean, atMs: number): number {
     const way = this.#ways.get(node);
@@ -106,20 +106,24 @@ export class Clients implements Observer {
       this.#complain(
         'S13',
         {node, name},
-        'moved away as unreachable, although clients can reach this node',
+        'the service was moved because this node seemed unreachable, but clients can reach ' +
+          'this node',
       );
     }
     if (atMs - this.#lastMs(to, true, atMs) > wordMs) {
       this.#complain(
         'S13',
         {node, name},
-        `moves to ${to} to become reachable, although clients can not reach ${to}`,
+        `the service was moved to ${to} so that clients can reach it, but clients can not ` +
+          `reach ${to}`,
       );
     }
     const last = this.#moves.get(name);
     const leastMs = Math.max(service.track.delayMs, timing.deadMs) * clockShare;
     if (last !== undefined && atMs - last.atMs < leastMs) {
-      const text = `follows its clients again only ${Math.round(atMs - last.atMs)} ms after a move`;
+      const text =
+        `the service was moved for being unreachable only ${Math.round(atMs - last.atMs)} ms ` +
+        'after the last such move';
       this.#complain('L10', {node, name}, text);
     }
     this.#moves.set(name, {count: (last?.count ?? 0) + 1, atMs});
@@ -159,10 +163,9 @@ export class Clients implements Observer {
   }
 
   /**
-   * The longest time for which clients may be unable to reach the service. After this time, it must
-   * have moved.
-   * The service waits for its `track_delay`, which is doubled with each move. A repaired network
-   * must also work for some time before it counts.
+   * Returns the deadline for moving a service that clients can not reach, ms. It includes the
+   * service's `track_delay`, which doubles with each move, and the hold-down time of a repaired
+   * network.
    */
   #boundMs({name, track}: ServiceConfig): number {
     const {deadMs, graceMs, holdDownMsMax} = this.#world.config.timing;

@@ -8,7 +8,7 @@ import type {Heard, Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {PairMap} from './pair-map.ts';
 
-/** The greatest age of a heartbeat that arrives over a good connection, ms. */
+/** A connection counts as good only if its heartbeats arrive within this time, ms. */
 const freshMs = 100;
 
 export class Contact implements Observer {

@@ -1,10 +1,11 @@
 /**
- * S7: a node may start a service with the reason "fenced" only after its own call of the fence
- * agent has reported that the other node is off.
- * - The decision to fence must be saved before the agent is called.
- * - The other node must not have sent a heartbeat after the report.
- * If the fence device falsely reports a node as off, the engine can not know this. S1 excuses a
- * start for this reason.
+ * Checks safety rule S7, which covers takeovers after fencing. Three things must happen in
+ * sequence:
+ * 1. The node saves its decision to fence the peer.
+ * 2. It calls the fence agent, and the agent reports that the peer is off.
+ * 3. It takes over, but only if it has seen no heartbeat that the peer sent after that report.
+ * A fence device that falsely reports "off" does not violate S7, because the engine can not detect
+ * it.
  */
 
 import type {RecordEntry} from '../../engine/state/types.ts';
@@ -44,8 +45,8 @@ export class FenceFirst implements Observer {
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
     this.#shots.delete(`${node}/${over}`);
-    // A saved decision allows only one call of the agent, so it is deleted here. After a restart,
-    // the daemon uses the same attempt numbers again, and must save each decision again.
+    // Each call of the agent uses up one saved decision. Deleting the entry matters because a
+    // restarted daemon reuses attempt numbers, and must not pass the check with an old entry.
     if (this.#ordered.delete(`${node}/${over}/${attempt}`)) return;
     this.#fail(
       node,
@@ -68,12 +69,15 @@ export class FenceFirst implements Observer {
     const over = String(data['over']) as NodeName;
     const shot = this.#shots.get(`${node}/${over}`);
     if (shot?.off !== true) {
-      this.#fail(node, `took over from ${over} as fenced, but no fence agent reported it as off`);
+      this.#fail(
+        node,
+        `this node treated ${over} as fenced and took over, but no fence agent reported ` +
+          `${over} as off`,
+      );
       return;
     }
-    // A heartbeat may still arrive after the power of its sender was cut. So the check uses the
-    // time at which the heartbeat was created. A heartbeat that arrives at the time of this
-    // decision does not count, because the daemon reads it only after the decision.
+    // Check whether the peer sent a heartbeat after it was reported off. Compare the creation time,
+    // because an older heartbeat may still be in transit when the power is cut.
     const spoke = this.#ledger.heardMade(node, over).atMs > shot.atMs;
     if (spoke && this.#ledger.heardMs(node, over) > shot.atMs)
       this.#fail(node, `took over from ${over}, which sent a heartbeat after it was fenced`);

@@ -70,11 +70,11 @@ export class FrozenSilence implements Observer {
     const isRest = this.#unfinished.delete(key);
     const meant = kind === 'stop' && (isRest || stopVerbs.has(verb ?? 'probe'));
     if (this.#frozen.has(key) && !meant) {
-      const text = `${id} is issued although the service is frozen`;
+      const text = `the daemon issued action ${id} although the service is frozen`;
       this.#report({rule: 'S6', node, service, text});
     }
     if (kind === 'start' && this.#frozen.has(node)) {
-      const text = `${id} is issued although the node is frozen`;
+      const text = `the daemon issued action ${id} although the node is frozen`;
       this.#report({rule: 'S6', node, service, text});
     }
   }

@@ -81,11 +81,20 @@ export class Grants implements Observer {
       // If the record can not be written, the daemon may still stop the service, but must not start
       // it.
       if (plan.kind === 'start')
-        this.#fail('S2', start, 'its plan was not saved before the first script');
-    } else if (record.cause.detail === '') this.#fail('S2', start, 'the plan gives no reason');
+        this.#fail(
+          'S2',
+          start,
+          'the first start script ran before the decision to start was saved',
+        );
+    } else if (record.cause.detail === '')
+      this.#fail('S2', start, 'the journal record of this action gives no reason');
     const isStart = plan.kind === 'start' && record?.data['repair'] !== true;
     if (isStart && (this.#ledger.facts(node, plan.service)?.epoch ?? 0) < plan.epoch) {
-      this.#fail('S2', start, `epoch ${plan.epoch} was not saved before the first script`);
+      this.#fail(
+        'S2',
+        start,
+        `the first start script ran before the new epoch ${plan.epoch} was saved`,
+      );
     }
     if (isStart) this.#checkEpoch(start);
   }
@@ -98,7 +107,11 @@ export class Grants implements Observer {
       if (other === start.node) continue;
       this.#checkPeer(start, service, {other, verdict: verdictOver(other, start.plan, effects)});
       if (reason === 'handed-over' && world.machine(other).isActive(service.name)) {
-        this.#fail('S9', start, `handed over while it is still active on ${other}`);
+        this.#fail(
+          'S9',
+          start,
+          `the service was started after a handover, but is still active on ${other}`,
+        );
       }
     }
   }
@@ -117,7 +130,7 @@ export class Grants implements Observer {
     const proof = verdict?.data['proof'] as ProofClass | undefined;
     const latched = this.#latched.get(`${other}/${service.name}`) ?? Infinity;
     if (this.#ledger.heardMade(start.node, other).turn >= latched && proof !== 'P4') {
-      this.#fail('S10', start, `starts though ${other} could not stop it`);
+      this.#fail('S10', start, `the service was started although ${other} could not stop it`);
     }
     if (verdict === undefined || proof === undefined) {
       // The main site needs no verdict about the disaster site, because the disaster site starts
@@ -128,17 +141,27 @@ export class Grants implements Observer {
       this.#fail(
         'S2',
         start,
-        `${other} is silent for ${Math.round(unseenMs)} ms, but no proof was recorded`,
+        `the service was started without a recorded proof, although ${other} has been silent ` +
+          `for ${Math.round(unseenMs)} ms`,
       );
       return;
     }
     if (proofRank(proof) < proofRank(proofNeeded[service.serviceClass])) {
-      this.#fail('S2', start, `only proof ${proof} for class ${service.serviceClass}`);
+      this.#fail(
+        'S2',
+        start,
+        `proof ${proof} is too weak for a takeover of class ${service.serviceClass}`,
+      );
     }
     const heard = silentMs < Math.min(...media.map((one) => one.deadMs)) * 0.999 - slackMs;
     const {reason} = verdict.cause;
     if (heard && reason !== 'clean-leave' && reason !== 'operator-confirmed-dead') {
-      this.#fail('S2', start, `starts though ${other} was heard ${Math.round(silentMs)} ms ago`);
+      this.#fail(
+        'S2',
+        start,
+        `the service was taken over although a heartbeat from ${other} arrived ` +
+          `${Math.round(silentMs)} ms ago`,
+      );
     }
   }
 
@@ -160,15 +183,15 @@ export class Grants implements Observer {
           : newestMs > earlier.atMs + slackMs && epoch <= (decided?.epochs.highest ?? Infinity);
       if (!isKnown || plan.epoch > epoch) continue;
       const before = `epoch ${epoch} of ${earlier.node}`;
-      const text = `start with epoch ${plan.epoch} after ${before}`;
+      const text = `the new epoch ${plan.epoch} is not higher than the earlier ${before}`;
       this.#report({rule: 'S3', node, service: plan.service, text});
     }
     this.#starts.set(plan.service, [...known, {node, plan, atMs}].slice(-startsKept));
   }
 
   /**
-   * The epoch of the service in the node's state directory. It may be too low if an older copy of
-   * the directory was restored.
+   * Returns the service's epoch as saved in the node's state directory. It can be out of date if
+   * the directory was restored from a backup.
    */
   #durableEpoch(node: NodeName, service: ServiceName): number {
     const {services} = this.#ledger.world.machine(node).storage.facts();
@@ -198,8 +221,8 @@ interface Start {
 /** What was known when the start was decided. */
 interface Known {
   /**
-   * For each other node, the time at which that node created the newest heartbeat that had arrived
-   * here.
+   * For each peer, the creation time of the newest heartbeat that the starting node had received
+   * from it.
    */
   readonly heardMs: ReadonlyMap<NodeName, number>;
   /**

@@ -27,7 +27,10 @@ export class Idle implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
   readonly #report: Report;
-  /** Since when a node could start a service that runs nowhere. */
+  /**
+   * For each `node/service`, the time since which the service has been down although that node
+   * could start it.
+   */
   readonly #ableMs = new Map<string, number>();
   readonly #boundMs: number;
   #nextMs = 0;
@@ -38,9 +41,9 @@ export class Idle implements Observer {
     this.#contact = contact;
     this.#report = report;
     const {deadMs, graceMs} = ledger.world.config.timing;
-    // The longest time until a service starts. A node that had to stop a service because of a lost
-    // lease must hold the lease for four dead times before it starts the service again. Each
-    // further step takes some time.
+    // The deadline for starting a service. After losing its lease, a node must hold a new one for
+    // four dead times before it restarts the service. Three grace periods are added for the start
+    // itself.
     this.#boundMs = 4 * deadMs + 3 * graceMs;
   }
 
@@ -103,9 +106,9 @@ export class Idle implements Observer {
     if (isLeased && !this.#hasMajority(node)) return false;
     const daemon = world.daemon(node);
     if (daemon === null) return false;
-    // After a freeze, this node asks the other nodes for a new probe of the service. A node with an
-    // older version does not answer. Then L7 is not checked, because only an operator may be able
-    // to start the service.
+    // Skip the check if this node is waiting for a peer with an older version. After a freeze, a
+    // node asks its peers to probe the service, and older versions never answer. The start may then
+    // need an operator.
     const hasOlder = others.some((other) => world.version(other) === 'older');
     const isAsking = daemon.engine.byName.get(service.name)?.look.question !== 0;
     if (hasOlder && isAsking) return false;
@@ -120,7 +123,10 @@ export class Idle implements Observer {
     return drpnodes.some((node) => this.#ledger.facts(node, name)?.owner === true);
   }
 
-  /** False if a start has failed, and the next one needs an operator or a repaired script. */
+  /**
+   * False if the service has failed to start on this node, and can not succeed until an operator
+   * clears the failure or the script is repaired.
+   */
   #canStart(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): boolean {
     const {world} = this.#ledger;
     const tries = this.#ledger.facts(node, name)?.tries;
@@ -157,7 +163,9 @@ export class Idle implements Observer {
       ({name}) => name === service.name,
     );
     const why = seen?.instances.find((one) => one.node === node)?.local?.waiting?.detail ?? '-';
-    const text = `runs nowhere for ${Math.round(idleMs)} ms, though this node could run it: ${why}`;
+    const text =
+      `the service has been down for ${Math.round(idleMs)} ms, although this node could run ` +
+      `it: ${why}`;
     this.#report({rule: 'L7', node, service: service.name, text});
   }
 }

@@ -1,7 +1,8 @@
 /**
- * S5: if a node starts a service because another node's lease has expired, that lease must really
- * have ended (I5 in docs/safety.md). The two clocks run at different speeds. The lease holder's
- * clock counts, because it stops its services by that clock.
+ * Checks safety rule S5: a node may take over on the grounds of an expired lease only if that lease
+ * has really expired (inequality I5 in docs/safety.md). The nodes' clocks drift apart. Expiry is
+ * judged by the lease holder's clock, because that clock tells the holder when to stop its
+ * services.
  */
 
 import {isLeased, Rights} from '../../engine/proof/rights.ts';
@@ -45,8 +46,8 @@ export class LeaseMonotony implements Observer {
     if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
     const state = this.#ledger.state(holder, call.plan.service)?.state;
     if (state !== 'STARTED' && state !== 'STARTING') return;
-    // Skip the check if the lease holder was recently paused or restarted: it has about one lease
-    // time to write its slot. S1 has a similar exception (see SingleEffect).
+    // Skip the check if the holder's daemon was recently paused or restarted. It then gets about
+    // one lease time to renew its lease. Rule S1 has a similar exception (see SingleEffect).
     if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;
@@ -54,7 +55,9 @@ export class LeaseMonotony implements Observer {
       rule: 'S5',
       node: call.node,
       service: call.plan.service,
-      text: `${call.plan.id}: ${holder} is still allowed to run it for ${Math.round(restMs)} ms`,
+      text:
+        `start ${call.plan.id} came too early: ${holder} is still allowed to run the service ` +
+        `for ${Math.round(restMs)} ms`,
     });
   }
 }

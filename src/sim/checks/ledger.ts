@@ -35,20 +35,21 @@ interface HeardRun {
 interface Ear {
   run: HeardRun | null;
   /**
-   * When this node last received a heartbeat of the other one. Unlike `run`, this includes a
-   * heartbeat that was already on a disk when its slot was first read. -Infinity if there was none.
+   * The last time a heartbeat from the sender was seen, or -Infinity. Unlike `run`, this also
+   * counts a possibly old heartbeat found on the first read of a shared disk.
    */
   seenMs: number;
   /**
-   * For each link or disk, the newest heartbeat that arrived over it, as its position in
-   * `frameOrder`. The value is kept when the daemon of the receiving node restarts.
+   * Maps each link or disk to the sequence position (see `frameOrder`) of the newest heartbeat
+   * received over it. It survives restarts of the receiving daemon.
    */
   readonly newest: Map<string, number>;
 }
 
 /**
- * When a heartbeat was created, and in which turn (see `Ledger.turn`). The heartbeat contains what
- * its sender knew at this time. A slow disk may delay the sending for a long time.
+ * The moment at which a heartbeat was created: the time, and the value of `Ledger.turn`. The
+ * heartbeat shows its sender's state at that moment, even if a slow disk makes it go out much
+ * later.
  */
 interface Made {
   readonly atMs: number;
@@ -58,7 +59,10 @@ interface Made {
 export interface KnownState {
   readonly state: ServiceState;
   readonly sinceMs: number;
-  /** The turn in which this state began. Heartbeats of the same turn already contain it. */
+  /**
+   * The value of `Ledger.turn` when this state began. Heartbeats created in that turn or later
+   * report the new state.
+   */
   readonly turn: number;
 }
 
@@ -91,7 +95,10 @@ export class Ledger implements Observer {
   readonly #liedAbout = new Set<NodeName>();
   readonly #verdicts = new Map<string, KnownVerdict[]>();
 
-  /** How many turns of all daemons have led to decisions so far. */
+  /**
+   * A logical clock for the whole cluster. It counts the engine steps, on any node, that produced a
+   * decision.
+   */
   turn = 0;
 
   constructor(world: World) {
@@ -99,7 +106,7 @@ export class Ledger implements Observer {
     this.#gapMs = 2.5 * world.config.timing.beatMs;
   }
 
-  /** When `to` last received a heartbeat of `from` that was certainly new. -Infinity if never. */
+  /** Returns when node `to` last received a fresh heartbeat from node `from`, or -Infinity. */
   heardMs(to: NodeName, from: NodeName): number {
     const run = this.#ears.of(to, from).run;
     if (run === null) return -Infinity;
@@ -109,14 +116,16 @@ export class Ledger implements Observer {
   }
 
   /**
-   * When `to` last received a heartbeat of `from`. Unlike `heardMs`, this includes a heartbeat that
-   * was already on a disk when `to` first read this disk.
+   * Like `heardMs`, but also counts a possibly old heartbeat that node `to` found on its first read
+   * of a shared disk.
    */
   seenMs(to: NodeName, from: NodeName): number {
     return this.#ears.of(to, from).seenMs;
   }
 
-  /** When `from` created the newest heartbeat that `to` has received. */
+  /**
+   * Returns the creation time of the newest heartbeat that node `to` has received from node `from`.
+   */
   heardMade(to: NodeName, from: NodeName): Made {
     const run = this.#ears.of(to, from).run;
     if (run === null) return neverMade;
@@ -149,7 +158,10 @@ export class Ledger implements Observer {
     return this.#states.get(`${node}/${service}`);
   }
 
-  /** Since when an interrupted action of the service is being undone. Null if none is. */
+  /**
+   * Returns when the node began to roll back an interrupted action of the service. Null if no
+   * rollback is in progress.
+   */
   undoingMs(node: NodeName, service: ServiceName): number | null {
     return this.#undoing.get(`${node}/${service}`) ?? null;
   }
@@ -209,8 +221,9 @@ export class Ledger implements Observer {
   }
 
   /**
-   * True if a fence device has reported `node` as off although it was on. A device that was never
-   * connected to the node does not count, because the nodes must notice this themselves.
+   * True if a fence device falsely reported `node` as off, in a way that the daemons could not
+   * detect. False reports in the mode `stranger` are excluded, because the daemons are expected to
+   * detect those.
    */
   isLiedAbout(node: NodeName): boolean {
     return this.#liedAbout.has(node);

@@ -23,7 +23,12 @@ export function checkLiveness(world: World, report: Report): void {
     // node is not checked.
     if (!world.machine(node).powered && world.config.fences.length > 0) continue;
     if (daemon === null) {
-      report({rule: 'L4', node, service: null, text: 'a daemon does not run at the end'});
+      report({
+        rule: 'L4',
+        node,
+        service: null,
+        text: "this node's daemon is not running at the end of the simulation",
+      });
       return;
     }
     views.set(node, view(daemon.engine, daemon.nowMs()));
@@ -77,7 +82,9 @@ function checkConverged(views: Views, service: ServiceConfig, report: Report): v
         believed.epoch === true_.epoch &&
         believed.owner === true_.owner;
       if (same) continue;
-      const text = `sees ${other} as ${describe(believed)}, but it reports ${describe(true_)}`;
+      const text =
+        `this node sees the service on ${other} as ${describe(believed)}, ` +
+        `but ${other} reports ${describe(true_)}`;
       report({rule: 'L4', node, service: service.name, text});
     }
   }
@@ -101,14 +108,16 @@ function checkTrue(
       (state === 'STARTED' && !active && !frozen) ||
       ((state === 'STOPPED' || state === 'START_FAILED' || state === 'START_READY') && active);
     if (!wrong) continue;
-    const text = `${state} though its resources are ${active ? 'active' : 'down'}`;
+    const text =
+      `the daemon reports the service as ${state}, ` +
+      `but its resources are ${active ? 'active' : 'down'}`;
     report({rule: 'L4', node, service: service.name, text});
   }
 }
 
 function checkRuns(views: Views, service: ServiceConfig, report: Report): void {
-  // A node outside of the service's `nodes` only has the service if somebody has started it there
-  // by hand.
+  // Include nodes that are not configured for the service if they report an instance of it. That
+  // happens after a manual start.
   const instances = [...views]
     .map(([node, seen]) => ({node, seen, own: instance(seen, service, node)}))
     .filter(({node, own}) => own !== undefined || service.nodes.includes(node));

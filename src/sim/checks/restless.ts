@@ -1,9 +1,8 @@
 /**
- * L8: a service does not restart again and again without a reason. After each fault, repair or
- * command, only a few starts are allowed.
- * Two kinds of starts are left to other rules. L9 checks the retries after a failed start. L3
- * checks the classes `address` and `none`, whose services may move repeatedly when packets are
- * lost.
+ * Checks rule L8: a service must not keep restarting without a cause. Each fault, repair or command
+ * may lead to only a few starts.
+ * This rule ignores retries after a failed start (see L9). It also ignores services of class
+ * `address` or `none`, which may move repeatedly when packets are lost (see L3).
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';
@@ -13,8 +12,8 @@ import type {Observer, Turn} from '../observer.ts';
 import type {Report} from './rule.ts';
 
 /**
- * The number of starts that one event may cause: on the old node and on the new one, and once more
- * on each.
+ * Maximum number of starts after one fault, repair or command: two on the old node and two on the
+ * new one.
  */
 const startsMax = 4;
 

@@ -17,7 +17,8 @@ import type {Report} from './rule.ts';
 interface Taken {
   readonly atMs: number;
   /**
-   * The other nodes that have started the service since this takeover, and the turn of each start.
+   * The other nodes that have started the service since this takeover, each with the value of
+   * `Ledger.turn` at its start.
    */
   readonly since: Map<NodeName, number>;
 }
@@ -60,7 +61,7 @@ export class Restraint implements Observer {
 
   #checkMute(node: NodeName, effect: Effect): void {
     if (effect.type !== 'send' && effect.type !== 'write-slot') return;
-    const text = `${effect.type} after the node has decided to reset itself`;
+    const text = `the node still issued ${effect.type} after it had decided to reset itself`;
     this.#report({rule: 'S11', node, service: null, text});
   }
 
@@ -77,7 +78,7 @@ export class Restraint implements Observer {
       this.#checkDamping(node, service, atMs);
     } else if (kind === 'transition') {
       if (cause.reason === 'lease-lost') this.#checkLease(node, service);
-      // If a new daemon finds a service running, this is no new start.
+      // A restarted daemon may find the service already running. That does not count as a start.
       const isFound = data['from'] !== 'STARTING' && data['to'] === 'STARTED';
       if (!isFound) this.#noteState(node, service, {to: String(data['to']), atMs});
     }
@@ -114,15 +115,15 @@ export class Restraint implements Observer {
     const taken = this.#taken.get(key);
     if (taken === undefined) return;
     const sinceMs = atMs - taken.atMs;
-    // This is a second takeover only if another node ran the service in between. This node must
-    // also have heard of that.
+    // It counts as a repeated takeover only if another node ran the service in between, and this
+    // node has learned that from a heartbeat.
     const isMove = [...taken.since].some(
       ([other, turn]) => this.#ledger.heardMade(node, other).turn >= turn,
     );
     // A small tolerance, because the clocks of two nodes differ.
     const {dampingMs} = this.#ledger.world.config.timing;
     if (!isMove || sinceMs >= dampingMs * 0.998) return;
-    const text = `taken over again after ${Math.round(sinceMs)} ms`;
+    const text = `the service was taken over again after only ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});
   }
 
@@ -132,7 +133,8 @@ export class Restraint implements Observer {
     const others = service?.nodes.filter((other) => other !== node) ?? [];
     const contactMs = this.#contact.contactMs(node, others);
     if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
-    const text = 'its lease is lost though all nodes hear each other';
+    const text =
+      'the service was stopped because of a lost lease, although all nodes hear each other';
     this.#report({rule: 'L6', node, service: name, text});
   }
 }

@@ -69,9 +69,9 @@ function triesWithin(memoryMs: number): number {
 }
 
 /**
- * Returns how many failed starts the retry delays allow in ten minutes. The result is doubled for
- * two reasons: the delays start again from the shortest one after a time without failures, and
- * refused starts have their own delays.
+ * Returns the maximum number of failed starts in ten minutes, given the retry delays. The number is
+ * doubled as a margin: the backoff resets after a period without failures, and refused starts have
+ * a separate backoff.
  */
 function pausesWithin({startRetries, retryDelayMs, retryDelayMaxMs}: StartRetries): number {
   let pauses = 0;

@@ -38,8 +38,8 @@ export interface Violation {
   readonly service: ServiceName | null;
   readonly text: string;
   /**
-   * If set, `isSameDefect` compares this instead of `text`. Needed if the same defect can produce
-   * different texts, for example in a shorter run.
+   * An identifier for the defect. If it is set, `isSameDefect` compares it instead of `text`. Set
+   * it if one defect can produce different messages.
    */
   readonly kind?: string;
 }

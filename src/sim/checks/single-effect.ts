@@ -1,15 +1,17 @@
 /**
- * S1: at most one node runs a service, as far as its class requires this. A service counts as
- * running from the first call of its start to the end of its stop, whatever the daemons report.
- * A second instance is tolerated only in these cases (see also docs/simulator.md):
- * - All classes: a fence device has falsely reported a node as off. Or somebody has started the
- *   service by hand, and the daemons can not prevent it (`by-hand.ts`).
- * - data: no further cases.
- * - exclusive: the daemon is paused or not running, or was so a moment ago. A stop that began in
- *   time (I4) is slow or fails. The state directory is full. Or the other nodes have not learned
- *   that the service is frozen.
- * - address, none: the two nodes do not hear each other. Once they do again, one of them must soon
- *   begin to stop the service.
+ * Checks safety rule S1: at most one node runs a service. A service counts as running from the call
+ * of its start script to the end of its stop script, whatever the daemons report.
+ * A second instance is tolerated only in the cases below (see also docs/simulator.md).
+ * For every class (class `data` has no other exceptions):
+ * - A fence device has falsely reported a node as off.
+ * - Somebody has started the service by hand (see `by-hand.ts`).
+ * For class `exclusive`:
+ * - The daemon is paused or not running, or has only just come back.
+ * - The stop began in time, but is slow or has failed.
+ * - The state directory is full.
+ * - The service is frozen, and the other nodes have not learned of the freeze.
+ * For the classes `address` and `none`:
+ * - The two nodes have no contact. Soon after contact returns, one must begin to stop the service.
  */
 
 import {leasesOf} from '../../config/inequalities.ts';
@@ -28,8 +30,8 @@ const commitMsMax = 5_000;
 interface Dual {
   readonly sinceMs: number;
   /**
-   * Nodes on which the service is frozen and running, while another node that missed the freeze
-   * also runs it.
+   * Nodes whose instance is tolerated because it is frozen, and the other node that runs the
+   * service had not learned of the freeze.
    */
   readonly frozen: Set<NodeName>;
 }
@@ -57,7 +59,7 @@ export class SingleEffect implements Observer {
   onScript({node, plan, action, rid}: ScriptCall): void {
     const resource = this.#ledger.world.machine(node).resource(plan.service, rid);
     if (action !== 'start' || resource.running('start') === 0) return;
-    const text = `${plan.id}: ${rid} is started while a start of it still runs`;
+    const text = `${plan.id}: ${rid} was started again before its last start had finished`;
     this.#report({rule: 'S1', node, service: plan.service, text});
   }
 
@@ -98,8 +100,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the nodes in `bare`, which run the service without a tolerated reason, break S1. For
-   * the classes `address` and `none`, two of them must also have heard each other for some time.
+   * True if the service violates S1. `bare` lists the nodes that run it and are not covered by an
+   * exception. Two such nodes are a violation. For the classes `address` and `none`, the two must
+   * also have been in contact for some time.
    */
   #clash(service: ServiceConfig, bare: readonly NodeName[]): boolean {
     if (service.serviceClass === 'data' || service.serviceClass === 'exclusive') {
@@ -182,8 +185,8 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the node has begun to stop the service early enough (I4) but has not finished, or if
-   * the stop has failed.
+   * True if the service still runs on this node only because its stop is slow or has failed. A slow
+   * stop must have begun in time (inequality I4 in docs/safety.md).
    */
   #stopsTooLong(service: ServiceConfig, node: NodeName, dual: Dual): boolean {
     const known = this.#ledger.state(node, service.name);
@@ -216,7 +219,8 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if a script is still running after the end of its daemon, and can not be ended or found.
+   * True if an earlier daemon has left a script running that the current daemon can not find or
+   * kill.
    */
   #cannotBeEnded(service: ServiceConfig, node: NodeName): boolean {
     const resources = this.#ledger.world.machine(node).resourcesOf(service.name);

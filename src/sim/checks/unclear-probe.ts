@@ -1,7 +1,7 @@
 /**
- * True if a probe gives no clear answer. The result of the status script may be unclear, or its
- * process may hang in the kernel. So nobody knows whether the service runs on this node. After a
- * freeze, an operator must find this out before another node starts the service.
+ * True if a probe could not determine whether the service runs, because the status script gave an
+ * unclear result or hangs. If that is the case when a freeze ends, no other node starts the service
+ * until an operator has checked.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';

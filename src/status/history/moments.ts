@@ -24,8 +24,8 @@ type Told = Pick<Moment, 'tone' | 'title'> | null;
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
   /**
-   * Maps "service node" to the index in `moments` of the latest decision to start that service
-   * there. The proof for the decision comes in later records, and `withProof` adds it.
+   * Maps "service node" to the index in `moments` of the latest start of that service on that node.
+   * `withProof` uses it to attach the proof, which comes in later journal records.
    */
   const starts = new Map<string, number>();
   for (const record of records) {
@@ -161,8 +161,8 @@ function tellTransition({node, service, data}: EventRecord): Told {
     case 'STOPPING':
       return {tone: 'plain', title: `${node} stops ${name}`};
     case 'STOPPED':
-      // A daemon that has just started records which services it found stopped. Nothing happened to
-      // them.
+      // Skip the change from UNKNOWN. It only means that a new daemon has found the service
+      // stopped.
       return from === 'UNKNOWN' ? null : {tone: 'plain', title: `${name} is stopped on ${node}`};
     case 'START_FAILED':
       return {tone: 'bad', title: `${name} did not start on ${node}`};

@@ -38,7 +38,7 @@ export interface AnswererPorts {
 const checkMs = 1_000;
 const readMs = 5_000;
 /**
- * A name that no service can have. Asking about it makes the daemon return a view without services.
+ * An invalid service name. It is used as a filter to get the daemon's status without any services.
  */
 const nothing = '-';
 

@@ -104,8 +104,8 @@ export class Front {
       return;
     }
     const isMetrics = route.kind === 'ask' && route.question.kind === 'metrics';
-    // The files of the page contain nothing about the cluster. So they are also sent to a user who
-    // has followed a link on another site.
+    // The static files reveal nothing about the cluster, so only the Host header is checked for
+    // them. This lets users open the page from a link on another site.
     const shown = route.kind === 'file' ? {host: headers.host} : headers;
     const refusal = isForAll || isMetrics ? null : strangerFault(shown, this.#settings);
     if (refusal === null) await this.#follow(route, talk);

@@ -91,7 +91,7 @@ export class Gate {
     }
     this.#openCount += 1;
     const answer = await settled(
-      'answering a request of the HTTP process',
+      'answering a request from the HTTP process',
       () => this.#ports.answer(question),
       (why) => fault(500, why),
     );

@@ -17,8 +17,9 @@ const unsentBytesMax = 1_024 * 1_024;
 /** Maximum number of new records that are kept while the stored ones are read. */
 const heldMax = 1_000;
 /**
- * How long new records are kept for clients that connect later, ms. Such a client may get a cached
- * response that lacks them, so this must be longer than the cache time.
+ * How long new records are buffered for clients that connect later, ms. A new client may get its
+ * history from the cache, which lacks the latest records. So this time must exceed the cache
+ * lifetime.
  */
 const recentMs = 2_000;
 /**
@@ -54,18 +55,18 @@ export class Streams {
   }
 
   /**
-   * Sends the stored records to a client, and then the new ones. New records are buffered while the
-   * stored ones are read, so that none is missed.
-   * For the first client, `stored` bypasses the cache. Nobody was collecting new records before
-   * that client, so those written after a cached response would be missed.
+   * Sends the stored records to a client, and then streams new ones. Records that arrive while the
+   * stored ones are being read are buffered.
+   * The first client bypasses the cache. Records are buffered only while a client is connected, so
+   * it would miss any that are newer than the cached response.
    */
   async open(
     response: ServerResponse,
     {service, since}: EventsQuestion,
     stored: (isFresh: boolean) => Promise<Answer>,
   ): Promise<void> {
-    // The client may have disconnected while its token was checked. Its `close` event is then
-    // already over, so the listener below would never be called.
+    // The client may have disconnected while its token was checked. In that case `close` has
+    // already fired, and the listener below would never run.
     if (response.destroyed) return;
     const isFirst = this.#streams.size === 0;
     if (isFirst) this.#recent = [];

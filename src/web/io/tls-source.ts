@@ -58,8 +58,8 @@ export function watchTls(
   {renew, say}: {readonly renew: (tls: TlsTexts) => void; readonly say: (text: string) => void},
 ): NodeJS.Timeout {
   let used = first;
-  // The time when the certificate was made, by the clock of this machine. If the clock was wrong,
-  // the certificate has wrong dates. It is renewed as soon as its age is negative or too high.
+  // When the certificate was created, by the system clock. If the clock jumps, the certificate's
+  // dates may be wrong. So it is also renewed if its age becomes negative.
   let sinceMs = Date.now();
   const look = async (): Promise<void> => {
     const ageMs = Date.now() - sinceMs;

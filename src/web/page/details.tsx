@@ -38,7 +38,7 @@ const namesMax = 20;
 
 const proofs: Readonly<Record<string, string>> = {
   P0: 'silence only',
-  P1: 'the links of the node that takes over work',
+  P1: 'the node that takes over has a working network',
   P2: 'the other node is no longer allowed to run the service',
   P3: 'the other node was reset or has stopped the service',
   P4: 'the other node is off, has shut down cleanly, or has agreed to the move',

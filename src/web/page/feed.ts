@@ -100,8 +100,8 @@ export class Feed {
   }
 
   /**
-   * Waits until the next request is due. An event ends the wait early. If answers take long, as
-   * with a thousand services and a slow connection, the wait is longer.
+   * Waits until the next status request is due, or until a cluster event arrives. The minimum wait
+   * grows with the duration of the last request (`tookMs`), so that a slow server is not flooded.
    */
   async #pause(tookMs: number): Promise<void> {
     const leastMs = Math.min(leastMsMax, 250 + 4 * tookMs);

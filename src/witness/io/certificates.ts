@@ -20,9 +20,8 @@ const {oids, der, sequence, octets, extension} = x509;
 const dayMs = 86_400_000;
 const portDays = 397;
 /**
- * The certificates of the authority and of the clusters are valid until this date. The certificate
- * of a removed cluster does not expire earlier, so the witness keeps a list of refused
- * certificates.
+ * The expiry date of the CA certificate and of all cluster certificates. Removing a cluster does
+ * not make its certificate expire, so the witness keeps a revocation list.
  */
 const authorityUntilMs = Date.UTC(2049, 11, 31);
 const issuer = 'understudy witness';
@@ -104,9 +103,8 @@ export function portIdentity(authority: PemPair, address: string, nowMs: number)
 }
 
 /**
- * Issues the certificate for the nodes of one cluster. `pass` is the common name of the
- * certificate. The witness refuses the certificate as soon as the list `ended` of the witness
- * record contains `pass`.
+ * Issues the client certificate that all nodes of one cluster share. `pass` is its common name.
+ * Adding that name to `WitnessRecord.ended` revokes the certificate.
  */
 export function clusterIdentity(authority: PemPair, pass: string, nowMs: number): PemPair {
   const extensions = [extension(oids.extendedUsage, false, sequence(oids.forClients))];

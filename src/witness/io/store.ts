@@ -124,8 +124,8 @@ export class WitnessStore {
   }
 
   /**
-   * Sends a request to etcd. Returns the answer, or throws an error. An error message that contains
-   * `harmless` is no failure, because etcd is already in the wanted state.
+   * Sends a request to etcd and returns the response, or throws on an error. An error whose message
+   * contains the text `harmless`, such as "already exists", is ignored.
    */
   async #must(path: string, body: object, harmless?: string): Promise<unknown> {
     const asked = await this.#ask(path, body);
