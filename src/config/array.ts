@@ -1,7 +1,7 @@
 /**
- * `[array#NAME]` of cluster.conf: how the nodes access a storage array. Resources refer to the
- * array by NAME. NAME must also be the target name in the remote copy groups of the arrays that
- * replicate to it.
+ * Reads `[array#NAME]` of cluster.conf, which says how the nodes access a storage array. Resources
+ * refer to the array by NAME. Other arrays that replicate to this array must use the same NAME as
+ * the target in their remote copy groups.
  */
 
 import {quote, type Report} from './findings.ts';
@@ -74,7 +74,7 @@ export type ArrayAccess =
 const questionMsDefault = 10 * secondMs;
 const arraysMax = limits.cluster.arrays.most;
 const hostKeyPattern = /^(?:ssh-ed25519|ssh-rsa|ssh-dss|ecdsa-sha2-\S+) [A-Za-z0-9+/]+=*$/;
-/** The name must consist of safe characters, because it becomes an argument of commands. */
+/** A valid array name. Only safe characters are allowed, because the name is used in commands. */
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export interface ArrayOptions {
@@ -108,7 +108,7 @@ function readOne(section: IniSection, options: ArrayOptions): ArrayConfig | null
   }
   const name = section.name.slice(section.name.indexOf('#') + 1);
   if (!namePattern.test(name)) {
-    const message = `[${section.name}] expected a name of letters, digits, dots and dashes`;
+    const message = `[${section.name}]: the name may only have letters, digits, ".", "_" and "-"`;
     report('HA_CONF_BAD_NAME', section, message);
     return null;
   }
@@ -124,7 +124,7 @@ type ArraySection = Section<typeof arrayKeys>;
 type Key = keyof typeof arrayKeys;
 
 function missing(values: ArraySection, key: Key, hint: string, report: Report): void {
-  report('HA_CONF_MISSING_KEY', values.place, `expected the key "${key}", found none`, hint);
+  report('HA_CONF_MISSING_KEY', values.place, `the key "${key}" is missing`, hint);
 }
 
 /** The keys of each method, besides `type`, `method` and `timeout`. */

@@ -1,7 +1,7 @@
 /**
- * The files of one service, as nodes copy them to each other (`sync#i0`): `NAME.conf` or
- * `NAME.env`, and `NAME.d`, which may be a folder or a link to one. The receiver must check them
- * with `parseBundle` before it uses them.
+ * A bundle holds the configuration files of one service, for transfer to another node. These are
+ * `NAME.conf` or `NAME.env`, and the folder `NAME.d` (or a link with that name). The receiver must
+ * validate a bundle with `parseBundle` before it uses the files.
  */
 
 import {isName} from '../kernel/ids.ts';
@@ -75,7 +75,7 @@ export function bytesOf(content: string): number {
 export function parseBundle(value: unknown, service: string): Result<Bundle> {
   const list = isObject(value) && value['service'] === service ? value['entries'] : null;
   if (!isName(service) || !Array.isArray(list))
-    return err(bad('no files of the requested service'));
+    return err(bad('they are not for the requested service'));
   if (list.length === 0 || list.length > bundleEntriesMax) {
     return err(bad(`expected 1 to ${bundleEntriesMax} files, found ${list.length}`));
   }
@@ -93,7 +93,7 @@ export function parseBundle(value: unknown, service: string): Result<Bundle> {
   if (bytes > bundleBytesMax) return err(bad(`expected at most ${bundleBytesMax} bytes`));
   const bundle = {service, entries};
   if (definingFile(bundle) === null) {
-    return err(bad(`expected either ${service}.conf or ${service}.env`));
+    return err(bad(`they must include exactly one of ${service}.conf and ${service}.env`));
   }
   return ok(bundle);
 }
@@ -112,7 +112,8 @@ function misplaced(
   const [root = ''] = parts;
   if (!isPlain || path.length > pathCharsMax || kinds.has(path)) return `an invalid path`;
   if (!rootNames(service).includes(root)) return `${root} does not belong to ${service}`;
-  if (parts.length > bundleDepthMax + 1) return `folders nested more than ${bundleDepthMax} deep`;
+  if (parts.length > bundleDepthMax + 1)
+    return `folders are nested more than ${bundleDepthMax} deep`;
   if (parts.length === 1) {
     const isFolder = root.endsWith('.d');
     return isFolder === (kind === 'file') ? `${root} must not be a ${kind}` : null;
@@ -154,11 +155,11 @@ export interface HeldFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum of the local files at their last transfer, in either direction. If it differs from
-   * `sum`, they have been edited since. Null if unknown.
+   * The checksum that the local files had when they were last sent or received. If it differs from
+   * `sum`, somebody has edited them since. Null if unknown.
    */
   readonly base: string | null;
-  /** True unless the service is known to be down on this node. */
+  /** True if the service runs on this node, or if its state is unknown. */
   readonly runs: boolean;
 }
 
@@ -166,8 +167,8 @@ export interface OfferedFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum of the peer's files at their last transfer, in either direction. If the local
-   * files still have this checksum, only the peer has edited its files. Null if unknown.
+   * The checksum that the peer's files had when they were last sent or received. Null if unknown.
+   * If the local files still have this checksum, nobody has edited them, so they can be replaced.
    */
   readonly base: string | null;
   readonly force: boolean;

@@ -55,7 +55,10 @@ export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Repo
   }
 }
 
-/** The resources of each service that run on the host, not inside a container. */
+/**
+ * Returns the resources of each service that may run on `node`. Resources inside a container are
+ * left out.
+ */
 function resourcesOn(draft: ClusterDraft, node: NodeName): readonly (readonly ResourceConfig[])[] {
   return draft.config.services
     .filter((service) => service.nodes.includes(node))
@@ -77,7 +80,7 @@ function checkAddresses(
       report('HA_CONF_MISSING_KEY', place, lacks, 'Write password_file = /etc/ha/carp.password.');
     }
     if (interfaces === null || interfaces.includes(device)) continue;
-    const message = `${rid} expected an interface of this host, found ${quote(device)}`;
+    const message = `${rid} uses the interface ${quote(device)}, which this host does not have`;
     report('HA_CONF_IPDEV_MISSING', place, message, interfaceHint(device, interfaces));
   }
 }
@@ -108,7 +111,7 @@ export function checkSecret(secret: HostFacts['secret'], report: Report): void {
     return;
   }
   if (secret.isLink) {
-    report('HA_CONF_SECRET_LINK', place, 'expected a regular file, found a link or a special file');
+    report('HA_CONF_SECRET_LINK', place, 'this is a link or special file, not a regular file');
   }
   if ((secret.mode & 0o077) !== 0) {
     const found = (secret.mode & 0o777).toString(8).padStart(4, '0');
@@ -118,13 +121,13 @@ export function checkSecret(secret: HostFacts['secret'], report: Report): void {
     const message = `the file can not be read: ${secret.fault}`;
     report('HA_CONF_FILE_UNREADABLE', place, message);
   } else if (secret.bytes < secretBytesMin) {
-    const message = `expected at least ${secretBytesMin} bytes, found ${secret.bytes}`;
+    const message = `the file is too short: ${secret.bytes} bytes (minimum: ${secretBytesMin})`;
     report('HA_CONF_SECRET_SHORT', place, message);
   } else if (secret.isSample === true) {
-    report('HA_CONF_SECRET_SAMPLE', place, 'expected a random key, found a public sample');
+    report('HA_CONF_SECRET_SAMPLE', place, 'the key is a public sample, or is not random');
   } else if (secret.isMalformed === true) {
     const message =
-      'expected one or two lines with a key id and 64 hexadecimal digits, found other content';
+      'wrong format: the file must have one or two lines, each a key id and 64 hexadecimal digits';
     report('HA_CONF_SECRET_FORMAT', place, message);
   }
 }
@@ -142,7 +145,7 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
   const blocks = Math.max(1, device.blockBytes / blockBytes);
   const why = `the device has logical blocks of ${device.blockBytes} bytes`;
   if (slotBlocks % blocks !== 0) {
-    const message = `${id} expected slots of a multiple of ${blocks} blocks, found ${slotBlocks}`;
+    const message = `${id}: slot size must be a multiple of ${blocks} blocks, not ${slotBlocks}`;
     const hint =
       'Make the distance between the slots a multiple of ' +
       `${blocks} blocks of 512 bytes: ${why}.`;
@@ -151,7 +154,7 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
   for (const [node, slot] of disk.config.slotBlock) {
     const slotPlace = disk.places.get(node) ?? place;
     if (slot % blocks !== 0) {
-      const message = `slot of ${node} expected a multiple of ${blocks}, found ${slot}`;
+      const message = `${node}'s slot must begin at a multiple of ${blocks} blocks, not at ${slot}`;
       const hint = `Write ${Math.ceil(slot / blocks) * blocks}: ${why}.`;
       report('HA_CONF_SLOT_UNALIGNED', slotPlace, message, hint);
     }
@@ -170,14 +173,14 @@ function checkInterfaces(draft: ClusterDraft, own: NodeName, {facts, report}: Ju
     const iface = link.config.ends.get(own)?.iface ?? null;
     if (iface === null || interfaces.includes(iface)) continue;
     const hint = interfaceHint(iface, interfaces);
-    const message = `${link.config.id} expected an interface of this host, found ${quote(iface)}`;
+    const message = `${link.config.id} uses the interface ${quote(iface)}, which this host lacks`;
     report('HA_CONF_INTERFACE_MISSING', link.places.get(own) ?? link.config.place, message, hint);
   }
 }
 
 /**
- * Checks each script and program only once. If several resources need the same script or program, a
- * fault is reported for the last one.
+ * Checks that this host has the scripts and programs that the resources need. If several resources
+ * need the same one, a problem with it is reported only once, for the last of them.
  */
 function* checkNeeds(
   services: readonly (readonly ResourceConfig[])[],
@@ -273,7 +276,8 @@ function checkScript(
   const code = isThere ? 'HA_CONF_SCRIPT_NOT_EXECUTABLE' : 'HA_CONF_SCRIPT_MISSING';
   const message = `the script ${path} is ${problem}`;
   const split = /\s/.test(path)
-    ? 'The whole text is read as one path. For arguments, write start = COMMAND and stop = COMMAND.'
+    ? 'ha reads the whole value as the path, including its blanks. To pass arguments, write ' +
+      'start = COMMAND and stop = COMMAND instead.'
     : undefined;
   report(code, place, message, isThere ? `Type "chmod +x ${path}".` : split);
 }

@@ -18,9 +18,9 @@ function checkCount(draft: ClusterDraft, report: Report): void {
   if (draft.config.nodes.length < 2 || links.length + disks.length > 1) return;
   const only = links[0] ?? disks[0];
   if (only === undefined) {
-    report('HA_CONF_NO_LINK', draft.place, 'expected at least two heartbeats, found none');
+    report('HA_CONF_NO_LINK', draft.place, 'no heartbeat is configured; configure at least two');
   } else {
-    const message = `expected at least two heartbeats, found only ${only.config.id}`;
+    const message = `${only.config.id} is the only heartbeat; configure at least two`;
     report('HA_CONF_SINGLE_LINK', only.config.place, message);
   }
 }
@@ -32,9 +32,7 @@ interface Use {
   readonly name: string;
 }
 
-/**
- * Reports links that use the same socket, because each would receive the heartbeats of the other.
- */
+/** Reports two links with the same address and port. Each would receive the other's heartbeats. */
 function checkEndpoints(links: readonly LinkDraft[], report: Report): void {
   const owners = new Map<string, string>();
   const told = new Set<string>();
@@ -53,8 +51,9 @@ function checkEndpoints(links: readonly LinkDraft[], report: Report): void {
 }
 
 /**
- * Reports a unicast link with the address and port of a multicast link. A multicast link also opens
- * its port on the address of its interface, so one of the two links would not work.
+ * Reports a unicast link that may conflict with a multicast link. A multicast link binds its port
+ * not only on the group address, but also on its interface's own address. If a unicast link binds
+ * the same address and port, one of the two links does not work.
  */
 function checkCopies(links: readonly LinkDraft[], report: Report): void {
   const groups = links.filter(({config}) => config.kind === 'multicast' && !config.loopback);

@@ -24,8 +24,8 @@ export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequ
     if (inequality.holds || code === undefined) continue;
     const {id, subject, formula, leftMs, rightMs, remedy} = inequality;
     const message =
-      `${subject} breaks timing rule ${id} (${formula}): ` +
-      `${leftMs} ms is less than ${rightMs} ms`;
+      `the times configured for ${subject} break the rule ${formula} (${id} in docs/safety.md): ` +
+      `the left side is ${leftMs} ms, but must be at least ${rightMs} ms`;
     report(code, inequality.place, message, remedy);
   }
   if (config.nodes.length > 1) {
@@ -44,15 +44,15 @@ function checkFences({config}: ClusterDraft, report: Report): void {
   if (first === undefined) return;
   const without = config.nodes.filter((node) => !config.fences.some((one) => one.node === node));
   if (without.length === 0) return;
-  const found = `found none for ${listNames(without)}`;
-  const message = `expected a section [fence#NODE] for every node, ${found}`;
+  const found = `${listNames(without)} can not be fenced`;
+  const message = `not every node has a section [fence#NODE], so ${found}`;
   report('HA_CONF_FENCE_PARTIAL', first.place, message);
 }
 
 /**
- * Reports each class of services that needs a proof which this configuration can not give. Also
- * reports class `none`, because it needs no proof. There is one finding per class, at the first
- * service of the class.
+ * Warns about services that can not fail over, because this configuration can not give the proof
+ * that their class requires. Also warns about class `none`, which fails over without any proof.
+ * Each class gets one finding, at its first service.
  */
 function checkProofs({config}: ClusterDraft, report: Report): void {
   for (const serviceClass of ['none', 'exclusive', 'data'] as const) {
@@ -64,22 +64,24 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     const names = listNames(services.map((service) => service.name));
     if (serviceClass === 'none') {
       const message =
-        `class none: another node takes over ${names} without proof ` +
-        `that the silent node has stopped`;
+        `with class none, a node takes over ${names} as soon as its peer is silent, ` +
+        `without proof that the peer has stopped its services`;
       report('HA_CONF_CLASS_NONE', first.place, message);
       continue;
     }
     const {proofNeeded, proof, possible} = takeoverOf(config, serviceClass);
     if (possible || config.takeover === 'manual') continue;
-    const expected = `needs proof ${proofNeeded}, but this configuration gives only ${proof}`;
+    const expected =
+      'needs proof that the failed node has stopped its services, but this configuration has no ' +
+      `proof that is strong enough (it reaches level ${proof}, and ${proofNeeded} is required)`;
     const message = `a takeover of ${names} (class ${serviceClass}) ${expected}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }
 }
 
 /**
- * True if the service has one main node and a disaster site. Then it is never taken over
- * automatically, so no proof is needed.
+ * True if the service has a single main node and a disaster site. Only an operator can move such a
+ * service, so no proof for an automatic takeover is needed.
  */
 function isMovedByOrder(service: ServiceConfig): boolean {
   return service.drpnodes.length > 0 && mainNodes(service).length === 1;

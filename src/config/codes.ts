@@ -28,7 +28,7 @@ const fileCodes = {
   ),
   HA_CONF_FILE_TOO_LARGE: error(
     'A file is too large for a configuration.',
-    'Check whether the file contains something else.',
+    'Check that this is really a configuration file, and not a log or other data.',
   ),
   HA_CONF_NOT_UTF8: warning(
     'A file is not UTF-8, so it was read as Latin-1.',
@@ -76,7 +76,7 @@ const fileCodes = {
   ),
   HA_CONF_MISSING_KEY: error('A required key is missing.', 'Write it.'),
   HA_CONF_REFERENCE: error(
-    'A reference in braces names nothing that exists, or is not allowed here.',
+    'A {reference} in a value names something that does not exist, or is not allowed in this key.',
     'Correct the name, or write the value itself.',
   ),
   HA_CONF_CIRCULAR: error(
@@ -92,13 +92,13 @@ const fileCodes = {
     'Shorten the value, or write the text into a script.',
   ),
   HA_CONF_SHELL: error(
-    'A command needs a shell, but commands run without one.',
+    'A command uses shell syntax, but ha runs commands without a shell.',
     'Write the command into a script, or write /bin/sh -c with the command in quotes.',
   ),
   HA_CONF_COMMENT: warning(
     'A command is cut off at " ;", because " ;" begins a comment.',
-    'If a comment follows, begin it with "#". If a second command follows, write both into a ' +
-      'script.',
+    'If the text after ";" is a comment, use "#" instead. If it is a second command, put both ' +
+      'commands into a script.',
   ),
   HA_CONF_RELATIVE_PATH: error(
     'A path is not absolute.',
@@ -182,12 +182,12 @@ const mediaCodes = {
     'Add a second heartbeat over another network, or over a shared disk.',
   ),
   HA_CONF_LINK_INCOMPLETE: error(
-    'A heartbeat does not name all nodes, so it works in one direction only.',
+    'A heartbeat is not configured for all nodes, so it works in one direction only.',
     'Write the missing line.',
   ),
   HA_CONF_LINK_UNEVEN: warning(
-    'The lines of a heartbeat name different interfaces.',
-    'No action is needed. Each node uses the interface of its own line, for both directions.',
+    "In OpenHA's monitor file, the nodes use different interface names for the same heartbeat.",
+    'No action is needed. Each node sends and receives on the interface in its own line.',
   ),
   HA_CONF_DUPLICATE_ENDPOINT: error(
     'Two heartbeats use the same port of the same group or address.',
@@ -195,7 +195,7 @@ const mediaCodes = {
   ),
   HA_CONF_SHARED_ENDPOINT: warning(
     'Two nodes send to the same group and port.',
-    'No action is needed. Only OpenHA would confuse these packets.',
+    'No action is needed. Unlike OpenHA, ha can tell which node sent a packet.',
   ),
   HA_CONF_INTERFACE_MISSING: warning(
     'This host does not have the interface. The link stays down.',
@@ -249,11 +249,11 @@ const secretCodes = {
 const serviceCodes = {
   HA_CONF_DUPLICATE_SERVICE: error(
     'A service is defined twice.',
-    'Keep either the line of the service in "services", or its own file.',
+    'Define the service only once: in OpenHA\'s file "services", or in a file of its own.',
   ),
   HA_CONF_UNKNOWN_SERVICE: warning(
-    'A section names a service that does not exist, or is not in the services file.',
-    'Correct the name. A service with its own file is configured in that file.',
+    'A section [service#NAME] names a service that is not listed in OpenHA\'s file "services".',
+    'Correct the name. If the service has a file NAME.conf, move the settings into that file.',
   ),
   HA_CONF_NO_RESOURCE: error(
     'A service has nothing to start.',
@@ -268,7 +268,7 @@ const serviceCodes = {
     'Write script = PATH and start = true, or start = COMMAND.',
   ),
   HA_CONF_NO_CHECK: note(
-    'A resource has no probe, so ha derives its state from its last action.',
+    'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
     'Write check = true, or check = COMMAND, or add a launcher whose name begins with C.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
@@ -280,7 +280,7 @@ const serviceCodes = {
     'Correct the name of the resource, or the start order.',
   ),
   HA_CONF_IPDEV_MISSING: warning(
-    'This host does not have the interface of an address.',
+    'A service address is configured on an interface that this host does not have.',
     'Write an existing interface. If its name differs between nodes, write ipdev@NODE.',
   ),
   HA_CONF_ENGINE: note(
@@ -293,7 +293,7 @@ const serviceCodes = {
     'Give each container its own name.',
   ),
   HA_CONF_NO_NETWORK: warning(
-    'A container publishes ports, but has no network of docker or podman.',
+    'A container publishes ports, but is not connected to a docker or podman network.',
     'Write netns = bridge.',
   ),
   HA_CONF_VOLUME: warning(
@@ -320,18 +320,20 @@ const serviceCodes = {
   ),
   HA_CONF_PRKEY_SHARED: warning(
     'All nodes have the same key for SCSI reservations. A computed key is used instead.',
-    'Remove prkey. If the disks need certain keys, write prkey@NODE = 0x1234abcd for each node.',
+    'Remove prkey. To choose the keys yourself, set a different prkey@NODE for each node.',
   ),
   HA_CONF_SCRIPT_MISSING: warning(
     'This host does not have the script.',
     'Install the script. If it is on a file system of the service, no action is needed.',
   ),
   HA_CONF_VALUE_MISSING: warning(
-    'This host does not have the file with the value of a variable. The resource can not start.',
+    'A resource reads an environment variable from a file that is missing on this host, so the ' +
+      'resource can not start.',
     'Write the value into the file, without a line end. A secret needs mode 0600.',
   ),
   HA_CONF_VALUE_UNFIT: warning(
-    'The file with the value of a variable can not be used. The resource can not start.',
+    'A resource reads an environment variable from a file that ha can not use, so the resource ' +
+      'can not start.',
     'Correct the file. If somebody may have read a secret, change the secret.',
   ),
   HA_CONF_PROGRAM_MISSING: warning(
@@ -343,7 +345,8 @@ const serviceCodes = {
     'Type "chmod +x" with the path of the script.',
   ),
   HA_CONF_SCRIPT_UNFIT: warning(
-    'A script can not run: its first line, its interpreter or its file system is wrong.',
+    'A script can not run because of a problem with its #! line, its interpreter or the file ' +
+      'system that it is on.',
     'Correct the reported fault. Until then the resource can not be started or stopped.',
   ),
   HA_CONF_LAUNCHER_NAME: warning(
@@ -352,7 +355,7 @@ const serviceCodes = {
     'Remove or rename the launcher, for example to S10web.',
   ),
   HA_CONF_RUN_AS: warning(
-    'A command can not run with its user, folder or limits.',
+    'A command can not run with the configured user, working directory or resource limits.',
     'Correct "user", "group", "cwd" or the limit; if the folder is on a file system of the ' +
       'service, no action is needed.',
   ),
@@ -374,11 +377,13 @@ const fenceCodes = {
       'it is on.',
   ),
   HA_CONF_FENCE_UNVERIFIED: warning(
-    'The exit code of a fence command counts as proof. A wrong code can make a service run twice.',
+    'ha trusts the exit code of a fence command without checking the power. If the command ' +
+      'wrongly reports success, a service can run on two nodes.',
     'If possible, write the key "status" and remove "verify".',
   ),
   HA_CONF_FENCE_UNFIT: warning(
-    'A fence agent does not switch the power, so it proves nothing. The section is not used.',
+    'A fence agent does not control the power, so it can not prove that a node is off. ha ' +
+      'ignores its section.',
     'Use an agent that switches the power. To protect disks, write type = scsireserv in ' +
       '[disk#N] of the service.',
   ),
@@ -391,7 +396,7 @@ const fenceCodes = {
     'Install the package fence-agents, or correct the path.',
   ),
   HA_CONF_FENCE_PARAMETER: warning(
-    'A key of a [fence#NODE] is neither a key of ha nor a parameter of its agent.',
+    'A section [fence#NODE] has a key that neither ha nor the fence agent knows.',
     'Correct the name; to list the parameters, call the agent with "-o metadata".',
   ),
   HA_CONF_FENCE_PASSWORD_MISSING: warning(
@@ -431,7 +436,7 @@ const arrayCodes = {
     'Write the keys "array" and "rcg" for each node, such as array@node2 = NAME.',
   ),
   HA_CONF_ARRAY_PROGRAM: warning(
-    'This host can not run the client of an array.',
+    "This host can not run a storage array's command-line client.",
     'Install the client, or correct the key "cli".',
   ),
 } as const satisfies Record<string, CodeEntry>;

@@ -1,7 +1,7 @@
 /**
- * Adds a `flag` resource to a service that has only `[sync#N]` resources, for example to clone
- * disks for other servers. Such resources are neither up nor down, so only the flag shows on which
- * node the service runs.
+ * Handles services that have only `[sync#N]` resources, such as a service that clones disks for
+ * other servers. These resources have no up or down state, so they do not show where the service
+ * runs. A `flag` resource is added for this purpose: a file that exists only on the active node.
  */
 
 import {flagKind} from './resources/fs-flag.ts';

@@ -1,6 +1,7 @@
 /**
- * The files that control what the daemon does. Whoever can change one of them can run commands as
- * the user of the daemon, which is usually root. This table has a finding for each kind of file.
+ * Checks that no other user can change the files that control the daemon. Whoever can change one of
+ * them can run commands as the daemon's user, which is usually root. A table lists the kinds of
+ * files, each with the code that is reported for it.
  */
 
 import type {NodeName} from '../kernel/ids.ts';
@@ -22,14 +23,14 @@ import {serviceOfFile} from './service-names.ts';
 import type {ClusterConfig, ServiceConfig} from './types.ts';
 
 interface Kind {
-  /** The text for docs/configuration.md. */
+  /** Describes this kind of file in docs/configuration.md. */
   readonly files: string;
   readonly code: ConfigCode;
 }
 
 /**
- * The kinds of files, in the order in which they are checked. If a folder is reported as writable
- * by another user, the files in it are not reported as well.
+ * The kinds of files, in the order in which they are checked. If another user can write to a
+ * folder, only the folder is reported, and not each file in it.
  */
 export const decidingKinds = {
   directory: {files: 'the configuration directory', code: 'HA_CONF_DIRECTORY_WRITABLE'},
@@ -56,8 +57,8 @@ export const decidingKinds = {
     files: '`cf` of a container of LXC, `conf` of HAST',
     code: 'HA_CONF_FILE_WRITABLE',
   },
-  // If this host is a member of etcd, the keys and certificates for etcd often belong to the etcd
-  // user. This is only a warning, because the etcd user could stop the arbiter anyway.
+  // These files only cause a warning. On a host that also runs etcd, they often belong to the etcd
+  // user, and that user could stop the arbiter anyway.
   arbiter: {files: 'those of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 
@@ -116,15 +117,15 @@ function kindOfName(name: string): KindName {
   return serviceOfFile(name) === null ? 'openha' : 'service';
 }
 
-/** Programs that run before or after the start, the stop or the copy of a whole service. */
+/** Returns the programs that run before or after a service starts, stops or syncs its files. */
 export function serviceTriggers({triggers = [], filesCopy}: ServiceConfig): readonly string[] {
   const own = triggerPrograms([...triggers, ...(filesCopy?.triggers ?? [])]).scripts;
   return [...own, ...(filesCopy?.postsync?.slice(0, 1) ?? [])];
 }
 
 /**
- * The files that the sections of the configuration name. Each service is a separate step, so that a
- * large configuration does not block the event loop.
+ * Lists the files that the configuration refers to, such as scripts and password files. Yields
+ * after each service, so that a large configuration does not block the event loop.
  */
 function* namedFiles(
   config: ClusterConfig,

@@ -8,25 +8,28 @@ import {readIni, unquote} from './ini.ts';
 import {isSecretName} from '../kernel/secret-names.ts';
 
 /**
- * Maps `[section] key@scope` to its value. In a file without sections, each line is a key with an
- * empty value.
+ * The contents of one file, as a map from `[section] key@scope` to the value. For a file without
+ * sections, the map has each whole line as a key, with an empty value.
  */
 export type FileEntries = Readonly<Record<string, string>>;
 
 /**
- * The files of a node by name. A folder has an entry too: its keys are the paths of the files in
- * it, and its values are their checksums and modes.
+ * The configuration files of one node, by file name. A folder is stored like a file: its map goes
+ * from the path of each file in the folder to that file's checksum and mode.
  */
 export type FileTable = Readonly<Record<string, FileEntries>>;
 
 /** The maximum number of differences shown for a pair of nodes. The rest are only counted. */
 export const differencesMax = 12;
-/** Number of characters that are shown of a value. */
+/** Longer values are shortened to this many characters in the output. */
 const valueCharsShown = 60;
 /** Number of entries that are compared in one file. */
 export const entriesMax = 4_096;
 
-/** `hide` converts a secret value into a text that can be compared but reveals nothing. */
+/**
+ * Parses a file into its keys and values. Secret values are passed through `hide`, which must
+ * return a text that can be compared but does not reveal the secret.
+ */
 export function entriesOf(
   file: string,
   text: string,
@@ -60,7 +63,7 @@ function lineEntries(text: string): readonly (readonly [string, string])[] {
     .map((line) => [line, ''] as const);
 }
 
-/** The names of the two nodes in the output: a node name, printed as `on NAME`, or `here`. */
+/** What the output calls the two nodes. Each is either a node name or the word `here`. */
 export interface SideNames {
   readonly ours: string;
   readonly theirs: string;
@@ -127,12 +130,12 @@ function shown(value: string): string {
 }
 
 /**
- * Maps `cluster` and each `service NAME` to a checksum of its settings. The checksums must be the
- * same on all nodes.
+ * The checksums of a node's configuration: one under `cluster` for the cluster settings, and one
+ * under `service NAME` for each service. They must be the same on all nodes.
  */
 export type Parts = Readonly<Record<string, string>>;
 
-/** The parts that differ between the two nodes. */
+/** Returns the names of the checksums that differ between two nodes. */
 export function differingParts(here: Parts, there: Parts): readonly string[] {
   const names = [...new Set([...Object.keys(here), ...Object.keys(there)])].sort();
   return names.filter((name) => here[name] !== there[name]);

@@ -12,8 +12,8 @@ import {kindOf} from './resources/table.ts';
 import type {ClusterConfig, Endpoint, FenceConfig, ResourceConfig, ServiceConfig} from './types.ts';
 
 /**
- * A service's resources as one node sees them, after `key@node` is applied. The checksum covers the
- * variants of all nodes.
+ * A service's resources with the values for one node. They can differ between nodes because of
+ * `key@node`. The service's checksum includes the values for all nodes.
  */
 export interface ServiceVariant {
   readonly node: NodeName;
@@ -49,12 +49,12 @@ function resourceLine(resource: ResourceConfig): string {
   return [rid, type, startMs, stopMs, optional, disabled, ...more].join(' ');
 }
 
-/** The name for all settings that belong to no service. */
+/** The name of the checksum for the cluster-wide settings. */
 export const clusterPart = 'cluster';
 
 /**
- * Returns a checksum for each part that must be the same: `cluster`, and `service NAME` for each
- * service.
+ * Returns separate checksums for the cluster-wide settings (`cluster`) and for each service
+ * (`service NAME`).
  */
 export function partDigests(config: ClusterConfig): Readonly<Record<string, string>> {
   const services = config.services.map(({name, digest}) => [`service ${name}`, digest] as const);

@@ -41,11 +41,11 @@ export interface ClusterDraft {
   readonly place: Place;
 }
 
-/**
- * The name of the cluster if the key `name` is missing. Configurations of OpenHA have no such name.
- */
+/** The default cluster name. A default is needed because OpenHA configurations have no name. */
 const nameDefault = 'ha';
-/** The default TCP port for connections between the nodes. No other program has registered it. */
+/**
+ * The default TCP port for connections between the nodes. It is not registered for other software.
+ */
 const peerPortDefault = 7_717;
 
 /** Reads the parts of the configuration that are needed before the services. */
@@ -110,7 +110,10 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
   return {config: {...config, digest: clusterDigest(config)}, media, place: cluster.place};
 }
 
-/** Returns the node names that may follow `@` in `[cluster]`. They are validated later. */
+/**
+ * Returns the node names that are allowed in `key@node` within `[cluster]`. The names are taken
+ * from the node list as it is written, because that list is validated only later.
+ */
 function knownNames(files: ConfigFiles, sections: ClusterSections): readonly string[] {
   const entries = 'entries' in sections.cluster ? sections.cluster.entries : [];
   const written = entries.find((entry) => entry.key === 'nodes' && entry.scope === null);
@@ -147,7 +150,7 @@ function readMedia(sources: MediaSources): MediaDraft {
   const disks = [...own.disks, ...theirs.disks];
   const excess = [...links, ...disks][mediaMax];
   if (excess === undefined) return {links, disks};
-  const message = `expected at most ${mediaMax} heartbeats, found ${links.length + disks.length}`;
+  const message = `too many heartbeats: ${links.length + disks.length} (limit: ${mediaMax})`;
   report('HA_CONF_TOO_MANY', excess.config.place, message);
   const kept = links.slice(0, mediaMax);
   return {links: kept, disks: disks.slice(0, mediaMax - kept.length)};

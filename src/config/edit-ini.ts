@@ -66,8 +66,8 @@ export function unsetKey(text: string, path: KeyPath): Result<string> {
 }
 
 /**
- * Returns the values of all keys except the edited one. They must be the same before and after the
- * edit.
+ * Returns all keys and values except the key at `path`, as one text. Callers compare this text
+ * before and after an edit, to verify that the edit changed nothing else.
  */
 function rest(text: string, path: KeyPath): string {
   const {sections} = readIni('', text, silent);
@@ -148,9 +148,9 @@ function split(text: string): Lines {
 }
 
 /**
- * Returns the indices of all lines of an entry, counted from 0. `line` is the number of its first
- * line, counted from 1. The entry continues in the lines that are indented deeper, or up to its
- * closing backquote.
+ * Returns the indices of the lines that make up one entry, counted from 0. An entry has several
+ * lines if its value continues on indented lines or stands between backquotes. `line` is the number
+ * of the entry's first line, counted from 1.
  */
 function linesOf(lines: readonly string[], line: number): readonly number[] {
   const indices = [line - 1];

@@ -30,7 +30,7 @@ export function addService(text: string, fields: ServiceFields): Result<string> 
   const words = [name, script, primary, secondary, check];
   const parsed = serviceLine(words, nowhere);
   if (words.some(hasBlank))
-    return refusal('HA_CONF_SERVICES_LINE', 'expected no blanks in a field');
+    return refusal('HA_CONF_SERVICES_LINE', 'a field must not contain blanks');
   if (typeof parsed === 'string') return refusal('HA_CONF_SERVICES_LINE', `expected ${parsed}`);
   if (primary === secondary) {
     return refusal('HA_CONF_DUPLICATE_NODE', `expected two nodes, found ${primary} twice`);
@@ -56,7 +56,8 @@ export function removeService(text: string, name: string): Result<string> {
 /** Adds a line to the monitor file. `words`: node, type and the other fields, as in the file. */
 export function addMonitorLine(text: string, words: readonly string[]): Result<string> {
   const parsed = monitorLine(words, nowhere);
-  if (words.some(hasBlank)) return refusal('HA_CONF_MONITOR_LINE', 'expected no blanks in a field');
+  if (words.some(hasBlank))
+    return refusal('HA_CONF_MONITOR_LINE', 'a field must not contain blanks');
   if (typeof parsed === 'string') return refusal('HA_CONF_MONITOR_LINE', `expected ${parsed}`);
   const written = words.slice(0, -1).join(' ');
   const lines = fieldLines('monitor', text, silent);

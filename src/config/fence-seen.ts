@@ -1,13 +1,14 @@
 /**
- * Remembers which fence devices have reported "on" for their node at least once. Any other device
- * may control the wrong machine, or none. So its "off" does not prove that the node is off.
+ * Remembers which fence devices have reported at least once that their node is powered on. A device
+ * that has never done so may be wired to the wrong machine, or to none. If such a device reports
+ * "off", this does not prove that the node is off.
  */
 
 import {digestText} from '../kernel/hash.ts';
 import {isSecretName} from '../kernel/secret-names.ts';
 import type {FenceConfig} from './types.ts';
 
-/** The maximum number of remembered fence devices. No cluster can have that many. */
+/** The maximum number of remembered fence devices. It is more than any cluster can have. */
 const devicesMax = 256;
 
 export class SeenOn {
@@ -23,7 +24,7 @@ export class SeenOn {
     this.#devices.add(keyOf(fence));
   }
 
-  /** True if an "off" of this device can be trusted. */
+  /** True if this device can be trusted when it reports that the node is off. */
   knows(fence: FenceConfig): boolean {
     return isBlind(fence) || this.#devices.has(keyOf(fence));
   }

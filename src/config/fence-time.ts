@@ -12,7 +12,7 @@ type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;
 const levelsOf = (fences: readonly FenceConfig[], node: NodeName): readonly FenceConfig[] =>
   fences.filter((fence) => fence.node === node);
 
-/** Time for all levels and tries of fencing a node, ms. */
+/** The longest time that fencing `node` can take, including all levels and retries, ms. */
 export function fenceMsMax({fences}: Fenced, node: NodeName): number {
   return levelsOf(fences, node).reduce(
     (sumMs, {timeoutMs, retries}) => sumMs + timeoutMs * (retries + 1),
@@ -21,15 +21,17 @@ export function fenceMsMax({fences}: Fenced, node: NodeName): number {
 }
 
 /**
- * T_skew, ms: the longest time by which one node may notice a lost connection later than its peer.
+ * When two nodes lose their connection, one may notice it later than the other. Returns the largest
+ * possible difference, ms. docs/safety.md calls it T_skew.
  */
 export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
   return beatMs + delayMs + stallMs;
 }
 
 /**
- * The right side of rule I11 in docs/safety.md, ms: T_skew plus the longest time that `node` needs
- * for one try to fence another node. Only the first fence level of each node counts.
+ * The longest time that `node` needs for its first attempt to fence a peer, ms. This is the longest
+ * timeout of the peers' first fence levels, plus `skewMs`, because `node` may notice the lost
+ * connection late. Timing rule I11 (docs/safety.md) recommends a fence delay of at least this.
  */
 export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
   const others = fences.filter((fence) => fence.node !== node);
@@ -40,8 +42,8 @@ export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
 }
 
 /**
- * The fence device of the first level for `node`. Null if there is none, or if the device can not
- * report whether `node` has power.
+ * Returns the first fence device of `node`, for querying its power state. Null if there is no
+ * device, or if it can not report the power state.
  */
 export function powerDeviceOf(
   {fences}: Pick<ClusterConfig, 'fences'>,
@@ -52,18 +54,18 @@ export function powerDeviceOf(
 }
 
 /**
- * The head start of `node`, ms. If two nodes want to fence each other and `node` runs more
- * services, the other node waits for this time.
+ * The fence delay that protects `node`, ms. If two nodes want to fence each other and `node` runs
+ * more services, its peer waits this long, so that `node` fences first.
  */
 export function biasMs(config: Fenced, node: NodeName): number {
   return levelsOf(config.fences, node)[0]?.delayMs ?? firstShotMs(config, node);
 }
 
 /**
- * Returns the shortest and longest time that `own` waits before it fences `node`, ms. If two nodes
- * want to fence each other, the one with fewer services waits. If both believe that they have
- * fewer, both wait. To break that tie, the node that comes later in `nodes` waits for the sum of
- * both delays.
+ * Returns the shortest and longest time that the node `own` waits before it fences `node`, ms. The
+ * wait keeps two nodes from fencing each other: the node that runs fewer services waits. Both nodes
+ * may believe that they run fewer. For this case, the node that comes later in `nodes` waits
+ * longer: for its own fence delay plus that of its peer.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,

@@ -86,12 +86,12 @@ function targetOf(section: IniSection, nodes: readonly string[], report: Report)
   if (!nodes.includes(base)) {
     const near = nearest(id, nodes);
     const hint = near === null ? `The nodes are: ${nodes.join(' ')}.` : `Did you mean "${near}"?`;
-    const message = `[${section.name}] expected a node of the cluster, found ${quote(id)}`;
+    const message = `[${section.name}]: ${quote(id)} is not a node of the cluster`;
     report('HA_CONF_UNKNOWN_NODE', section, message, hint);
     return null;
   }
   if (level >= 1 && level <= fenceLevelsMax) return {node: nodeName(base), level};
-  const message = `[${section.name}] expected a level of 1 to ${fenceLevelsMax}, found ${level}`;
+  const message = `[${section.name}]: the fence level must be 1 to ${fenceLevelsMax}, not ${level}`;
   report('HA_CONF_OUT_OF_RANGE', section, message, `Write [fence#${base}.${fenceLevelsMax}].`);
   return null;
 }
@@ -169,7 +169,7 @@ function methodOf(
     report(
       'HA_CONF_FENCE_METHOD',
       values.place,
-      `expected the key "agent" or "command", found ${found}`,
+      `the section needs exactly one of the keys "agent" and "command", but has ${found}`,
     );
     return null;
   }
@@ -248,7 +248,7 @@ function readParameters(entries: readonly IniEntry[], report: Report): ReadonlyM
   for (const entry of entries) {
     const {key, scope} = entry;
     if (scope !== null) {
-      const message = `${key} expected one value for all nodes, found ${quote(`${key}@${scope}`)}`;
+      const message = `${quote(`${key}@${scope}`)} is ignored: ${key} can not be set per node`;
       report('HA_CONF_NOT_SCOPABLE', entry, message);
     } else if (reserved.has(key)) {
       report(

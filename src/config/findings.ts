@@ -29,7 +29,7 @@ export function collectFindings(): Findings {
   let leftOut = 0;
   const report: Report = (code, place, message, hint) => {
     const {severity, remedy} = configCodes[code];
-    // A value that applies to all nodes is checked for each of them, but reported only once.
+    // The same value may be checked once for each node. This key suppresses duplicate findings.
     const key = `${code} ${place.file}:${place.line} ${message}`;
     if (told.has(key) || (code === 'HA_CONF_NO_NODES' && isRefused(kept.error, place))) return;
     const list = kept[severity];
@@ -71,8 +71,8 @@ function printable(text: string): string {
 }
 
 /**
- * True if an error was reported for the whole file, for example because it can not be read. Then it
- * is unknown whether the file names any nodes, so missing nodes are not reported.
+ * True if the file as a whole has an error, for example because it can not be read. The caller then
+ * skips the error "no nodes", because the file may well list some.
  */
 function isRefused(errors: readonly Finding[], {file}: Place): boolean {
   return errors.some((one) => one.file === file && one.line === 0);

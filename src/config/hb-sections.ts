@@ -161,7 +161,7 @@ function unicastLink(
 }
 
 function missing(section: IniSection, key: string, report: Report): void {
-  const message = `[${section.name}] expected the key "${key}", found none`;
+  const message = `[${section.name}] lacks the key "${key}"`;
   report('HA_CONF_MISSING_KEY', section, message, `Write ${key} = ...`);
 }
 

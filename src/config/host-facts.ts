@@ -21,7 +21,7 @@ export interface FenceProgramFact {
   readonly seconds?: FenceSeconds;
 }
 
-/** Why a file with the value of a variable can not be used. */
+/** A problem with a file from which a resource reads an environment variable. */
 export interface StoredFact {
   readonly isMissing: boolean;
   readonly text: string;
@@ -44,8 +44,8 @@ export interface HostFacts {
     readonly isMalformed?: boolean;
   } | null;
   /**
-   * The files that the daemon relies on and that another user can change. The value says who can
-   * change the file, and which command prevents this. Absent if this was not checked.
+   * Configuration files and scripts that another user can change, by path. Each value says who can
+   * change the file, and has a command that fixes the permissions. Absent if this was not checked.
    */
   readonly writers?: ReadonlyMap<string, ForeignWriter>;
   /**
@@ -56,18 +56,19 @@ export interface HostFacts {
     string,
     {readonly blockBytes: number; readonly bytes: number} | null
   >;
-  /** This node's watchdog. `other`: the file is not a character device. Absent: not checked. */
+  /**
+   * This node's watchdog device. Its `kind` is `other` if the path exists but is not a character
+   * device. Absent if this was not checked.
+   */
   readonly watchdog?: {
     readonly kind: 'device' | 'other' | 'missing';
     /** True on a virtual machine; null: not known. */
     readonly isVirtual: boolean | null;
-    /**
-     * The name that the driver reports. Absent if it can only be read after the device was opened.
-     */
+    /** The watchdog driver's name. Absent if it can not be read without opening the device. */
     readonly identity?: string;
     /**
-     * What /sys reports about the driver. Absent if this can only be read after the device was
-     * opened.
+     * What /sys reports about the watchdog driver. Absent if this can not be read without opening
+     * the device.
      */
     readonly driver?: {
       readonly options: number | null;
@@ -99,7 +100,10 @@ export interface HostFacts {
    * can start. Absent if this was not checked.
    */
   readonly launches?: ReadonlyMap<string, string>;
-  /** The faults of files with variables, by `storedKey`. Absent: not checked. */
+  /**
+   * Problems with the files from which resources read environment variables, by `storedKey`. Absent
+   * if this was not checked.
+   */
   readonly stored?: ReadonlyMap<string, StoredFact>;
   /** Resource agents by `PROVIDER/NAME`. Absent: not checked. */
   readonly agents?: ReadonlyMap<string, AgentFact>;
@@ -110,9 +114,9 @@ export interface HostFacts {
    * reason why the file can not be read. Absent if this was not checked.
    */
   readonly texts?: ReadonlyMap<string, string | {readonly failure: string}>;
-  /** What drbdadm prints about each resource. Absent: not asked. */
+  /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */
   readonly drbd?: ReadonlyMap<string, string>;
-  /** systemd units by name. Absent: not asked. */
+  /** The state of each systemd unit, by name. Absent if systemd was not queried. */
   readonly units?: ReadonlyMap<string, UnitFact>;
   /** Fence agents and commands. Absent: not checked. */
   readonly fencePrograms?: ReadonlyMap<string, FenceProgramFact>;

@@ -1,6 +1,7 @@
 /**
- * The times that the timing rules of docs/safety.md are built from. rules.ts lists all sixteen
- * rules. The engine computes its waits and stops with these same functions, so it obeys the rules.
+ * Computes the times that appear in the timing rules of docs/safety.md (listed in rules.ts). The
+ * engine uses the same functions to decide how long to wait and when to stop a service. So the
+ * running daemon follows the same rules that the configuration was checked against.
  */
 
 import type {ConfigCode} from './codes.ts';
@@ -39,9 +40,7 @@ export interface Inequality {
   readonly slackMs: number;
   readonly holds: boolean;
   readonly status: RuleStatus;
-  /**
-   * What `ha check` advises if the rule does not hold: what to write, or which damage is possible.
-   */
+  /** The advice that `ha check` prints if the rule is broken: a fix, or the possible damage. */
   readonly remedy: string;
   readonly place: Place;
 }
@@ -57,14 +56,14 @@ export const inequalityCodes: Readonly<Partial<Record<RuleId, ConfigCode>>> = {
   I13: 'HA_CONF_I13_PROMISE',
 };
 
-/** The number of beats that may be lost before a link counts as silent: the 3 in `3h` of I1. */
+/** How many heartbeats in a row may be lost without the link counting as down (timing rule I1). */
 export const beatsTolerated = 3;
-/**
- * The number of renewals that may time out before a lease expires. Each one takes up to 2D, so I3
- * contains 6D.
- */
+/** How many lease renewals in a row may time out without the lease expiring (timing rule I3). */
 export const renewalsTolerated = 3;
-/** An additional time in the wait of I5, for rounding and for delays in the waiting node. */
+/**
+ * A safety margin that is added to the wait before a takeover (timing rule I5). It covers rounding
+ * and delays on the waiting node.
+ */
 export const waitMarginMs = 1_000;
 
 /** The parts of a configuration that the timing rules use. */
@@ -81,8 +80,8 @@ export interface TimedConfig {
 }
 
 /**
- * The shortest wait W before a takeover if the owner has no watchdog, ms (I5): W (1 - r) >= L (1 +
- * r) + 1 s, rounded up.
+ * How long a node must wait before it takes over from a node without a watchdog, ms. This is the
+ * lease time plus a safety margin, extended for the clock error of both nodes (timing rule I5).
  */
 export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
   const rightMs = leaseMs * (1 + clockErrorRatio) + waitMarginMs;
@@ -90,8 +89,9 @@ export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
 }
 
 /**
- * The shortest wait W before a takeover if a watchdog resets the owner, ms (I5). It uses L + 2T
- * instead of L: the watchdog may still be fed up to T after the lease ends, and fires T after that.
+ * How long a node must wait before it takes over from a node with a watchdog, ms (timing rule I5).
+ * The watchdog timeout is added to the lease twice. After the lease has expired, the failed node
+ * may still feed its watchdog for one timeout. The reset comes one timeout after that.
  */
 export function watchedWaitMs(
   leaseMs: number,
@@ -101,16 +101,15 @@ export function watchedWaitMs(
   return leaseWaitMs(leaseMs + 2 * watchdogMs, clockErrorRatio);
 }
 
-/**
- * I6: how long the daemon may stall before the watchdog resets the node: two thirds of the timeout.
- */
+/** The longest daemon stall that is sure not to trigger the watchdog, ms (timing rule I6). */
 export function feedSlackMs(watchdogMs: number): number {
   return Math.floor((watchdogMs * 2) / 3);
 }
 
 /**
- * The shortest dead time that I2 allows for a disk, ms: two renewal intervals, one write and one
- * read, plus a third interval because peers read the slot only once per renewal interval.
+ * The shortest allowed dead time of a disk heartbeat, ms (timing rule I2). It covers two renewal
+ * intervals, one write and one read. A third interval is added, because the peers read the disk
+ * only once per interval.
  */
 export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: number}): number {
   return 3 * disk.renewMs + 2 * disk.ioMs;
@@ -137,16 +136,16 @@ export function markEveryMs(ttlMs: number): number {
 }
 
 /**
- * How long a node relies on its lease in the arbiter after a renewal, ms. The time begins when the
- * node sends the renewal, and is measured by the clock of the node.
+ * How long a node treats its etcd lease as valid after it has sent a renewal, ms. This is slightly
+ * less than the TTL, to allow for clock error.
  */
 export function heldMs(ttlMs: number, clockErrorRatio: number): number {
   return Math.floor(ttlMs * (1 - 2 * clockErrorRatio));
 }
 
 /**
- * A node begins to stop a service this long before its lease ends. This is the longest duration of
- * the stop, but at most half of the shortest lease.
+ * How long before its lease expires a node must begin to stop a service, ms. This is the longest
+ * time that the stop may take, but at most half of the shortest lease.
  */
 export function stopReserveMs(
   service: Pick<ServiceConfig, 'resources'>,
@@ -162,8 +161,8 @@ export function stopBudgetMs(service: Pick<ServiceConfig, 'resources'>): number 
 }
 
 /**
- * How long a node promises not to take over when it acknowledges a heartbeat, ms. This is the
- * shortest dead time.
+ * When a node acknowledges a peer's heartbeat, it guarantees that it will not take over from that
+ * peer for some time. Returns this time, ms. It is the shortest configured dead time.
  */
 export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number {
   let shortestMs = config.timing.deadMs;
@@ -172,14 +171,16 @@ export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number
 }
 
 /**
- * How long before the peers' promises (see `promiseMs`) expire a node starts to stop a service, ms.
+ * Returns how early a node begins to stop a service, ms. The time counts back from the moment when
+ * the peers' heartbeat acknowledgements expire and they may take over (see `promiseMs`).
  */
 export function promiseReserveMs(stopMs: number, promisedMs: number): number {
   return Math.min(stopMs, promisedMs / 5);
 }
 
 /**
- * The lease time and watchdog timeout that the service's owner published. 0 if it published none.
+ * The lease time and watchdog timeout that the node which runs a service has announced to its
+ * peers. They are 0 if it has announced none.
  */
 export interface OwnersNumbers {
   readonly leaseMs: number;
@@ -188,8 +189,8 @@ export interface OwnersNumbers {
 }
 
 /**
- * The wait W before a takeover from this owner, ms (I5). This is the configured time, or more if
- * the owner has published a longer lease or watchdog timeout.
+ * How long to wait before a takeover from the node `owner`, ms (timing rule I5). Normally this is
+ * the configured time. It is longer if that node has announced a longer lease or watchdog timeout.
  */
 export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): number {
   if (owner.leaseMs <= 0) return configuredMs;
@@ -198,8 +199,8 @@ export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): num
 }
 
 /**
- * The longest time for which the owner may still run services after its right to run them has
- * ended, ms. By then it has stopped them, or its watchdog has reset it (I4, I5).
+ * How long the services of the node `owner` may keep running after the node has lost the right to
+ * run them, ms. After this time, the node has stopped them or its watchdog has reset it.
  */
 export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {
   const {leaseMs, watchdogMs, clockErrorRatio} = owner;
@@ -230,11 +231,11 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
 }
 
 /**
- * True if a node must stop the service before its lease expires, because another node could take
- * the service over after that.
- * - Class `address`: never, because a takeover does not wait for a lease.
- * - Class `data` with a lease on a disk or in the arbiter: only with a watchdog. Without one, an
- * expired lease does not give the proof P3 that a takeover needs.
+ * True if a node must stop the service before its lease expires, because another node may take the
+ * service over after that.
+ * - For class `address` this is false, because its takeover does not wait for a lease.
+ * - For class `data` with a disk or etcd lease, it is true only if the node has a watchdog. Without
+ *   a watchdog, an expired lease is not enough for a takeover of this class.
  */
 export function isBoundByLease(question: BoundQuestion): boolean {
   const {serviceClass, nodeCount, leaseCount, mayAttest, byMajority} = question;

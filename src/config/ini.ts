@@ -11,12 +11,15 @@ import {readLines, type Line} from './lines.ts';
 import type {Place} from './place.ts';
 
 /**
- * One line `key@scope = raw`. `key` is in lower case. `raw` has the quotes as written, but not the
- * comment.
+ * One entry of a file, written as `key@scope = value`. `key` is converted to lower case. `raw` is
+ * the value with its quotes, but without a trailing comment.
  */
 export interface IniEntry extends Place {
   readonly key: string;
-  /** The key as written, for names that belong to other programs. Absent if it equals `key`. */
+  /**
+   * The key in its original case. This matters for keys that are passed to other programs. Absent
+   * if it equals `key`.
+   */
   readonly written?: string;
   /** Text after `@`, as written, or null. */
   readonly scope: string | null;
@@ -132,7 +135,7 @@ function addEntry(state: ReaderState, line: Line, report: Report): boolean {
     return false;
   }
   if (state.section === null) {
-    const message = `expected a section before the first key, found ${quote(match[1]!)}`;
+    const message = `the key ${quote(match[1]!)} is not inside a section`;
     report('HA_CONF_SYNTAX', line, message, 'Write the line "[cluster]" or "[DEFAULT]" above it.');
     return false;
   }
@@ -177,7 +180,7 @@ function continueEntry(state: ReaderState, content: string, report: Report): voi
   const raw = `${last.raw} ${content}`.trim();
   entries.push(raw.length <= valueCharsMax ? {...last, raw} : last);
   if (raw.length <= valueCharsMax) return;
-  const message = `${last.key} expected at most ${valueCharsMax} characters, found more`;
+  const message = `the value of ${last.key} is too long: the limit is ${valueCharsMax} characters`;
   report('HA_CONF_VALUE_TOO_LONG', last, message);
 }
 

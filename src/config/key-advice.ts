@@ -14,7 +14,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /_startstandby$/,
     'only a resource with standby = yes starts on a passive node',
-    'Write the key in the section of such a resource.',
+    'Move the key to the section of a resource that has standby = yes.',
   ],
   [
     /^pg_|^create_pg$/,
@@ -24,17 +24,17 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^autostart_node$/,
     'the first node in the key "nodes" is preferred',
-    'If autostart_node names that node, no action is needed.',
+    'No action is needed if autostart_node is the first node in the key "nodes".',
   ],
   [
     /^flex_/,
     'a service runs on one node at a time',
-    'With topology = failover, no action is needed.',
+    'No action is needed if the service has topology = failover.',
   ],
   [
     /^(?:slaves|scale)$/,
     '',
-    'Write a separate service for each further instance, and connect them with the key "parents".',
+    'Define each instance as a service of its own. Use the key "parents" to set their start order.',
   ],
   [/^stonith$/, '', 'Write [fence#NODE] in cluster.conf.'],
   [
@@ -46,13 +46,13 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^(?:user|group|cwd|environment|retcodes|limit_\w+)$/,
     '',
-    'Write the key in [app#N], with the keys "start", "stop" and "check".',
+    'Move the key to a section [app#N] that sets "start", "stop" and "check".',
   ],
   [/^addr$/, 'the address is taken from the key "ipname" or "name"', 'No action is needed.'],
   [
     /^name$/,
     'the device is always named /dev/md/SERVICE.disk.N',
-    'In the section of the file system, write dev = {disk#1.exposed_devs[0]} for [disk#1].',
+    'To mount the device of [disk#1], write dev = {disk#1.exposed_devs[0]} in the section [fs#N].',
   ],
   [/^promote_rw$/, '', 'Let the array or a script of [app#N] make the disks writable.'],
 ];
@@ -74,14 +74,21 @@ export function adviceOn(key: string, section: string): Advice | null {
   return row === undefined ? null : {why: row[1], hint: row[2]};
 }
 
-/** Keys that only one type of a family has, and this type. */
+/**
+ * Maps "SECTION KEY" to the `type` that this key requires. `file` in `[disk#N]` requires `loop`.
+ */
 const typeOfKey = new Map([
   ['disk file', 'loop'],
   ['ip netns', 'netns'],
 ]);
 
-/** The hint for an unknown key in a section that lacks the `type` to which the key belongs. */
+/**
+ * If an unknown key would be valid with another `type`, returns a hint that names this type.
+ * Otherwise returns null.
+ */
 export function typeHint(key: string, section: string): string | null {
   const type = typeOfKey.get(`${section.split('#')[0]} ${key}`);
-  return type === undefined ? null : `The key belongs to another type. Write type = ${type}.`;
+  return type === undefined
+    ? null
+    : `This key is valid only for another type of resource. Write type = ${type}.`;
 }

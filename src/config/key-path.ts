@@ -4,7 +4,11 @@ import {err, ok, type Result} from '../kernel/result.ts';
 import type {KeyPath} from './edit-ini.ts';
 import {quote} from './findings.ts';
 
-/** `append` adds a word. `add` adds a word if it is missing. `item` replaces one word. */
+/**
+ * A change to the value of a key. `set` replaces the whole value. The other actions treat the value
+ * as a list of words: `append` adds a word, `add` adds it only if it is missing, `remove` removes
+ * it, and `item` replaces the word at `index`.
+ */
 export interface Assignment extends KeyPath {
   readonly action: 'set' | 'append' | 'add' | 'remove' | 'item';
   readonly index: number;
@@ -46,7 +50,7 @@ export function parseAssignment(text: string, sections: readonly string[]): Resu
   if (!path.ok) return path;
   const index = match[2];
   if (index !== undefined && match[3] !== '') {
-    const message = `expected either [N]= or ${match[3]!}=, found both in ${quote(text)}`;
+    const message = `an index such as [0] can not be combined with ${match[3]!}= in ${quote(text)}`;
     return err({code: 'HA_CONF_SYNTAX', message});
   }
   return ok({

@@ -19,9 +19,11 @@ interface KeyBase {
    * meaning, or none.
    */
   readonly ownOnly?: true;
-  /** True if `key =` without a value is the same as no key. Otherwise it is an error. */
+  /**
+   * True if an empty value (`key =`) is treated as if the key were missing, and not as an error.
+   */
   readonly emptyIsMissing?: true;
-  /** True if `key =` is an empty text, which also replaces the value of [DEFAULT]. */
+  /** True if an empty value (`key =`) is valid. It then overrides the value from [DEFAULT]. */
   readonly emptyIsValue?: true;
   /**
    * Set for a key that is parsed but not implemented in this version. `unused`: using it causes a
@@ -55,8 +57,8 @@ export interface ChoiceKey extends KeyBase {
   readonly instead?: Readonly<Record<string, string>>;
 }
 /**
- * One or two words, as in `monitor_action`. The second action is used if the first one is not
- * possible.
+ * A key whose value is one or two actions, such as `monitor_action`. The second action is the
+ * fallback if the first one is not possible.
  */
 interface ChoicesKey extends KeyBase {
   readonly type: 'choices';
@@ -119,8 +121,8 @@ interface TagsKey extends KeyBase {
   readonly type: 'tags';
 }
 /**
- * The value of `start`, `stop` or `check` in `[app#N]`: a boolean, a start or stop order, or a
- * command.
+ * The key `start`, `stop` or `check` of `[app#N]`. Its value is a boolean, a command, or a number
+ * that gives the position in the start or stop sequence.
  */
 interface VerbKey extends KeyBase {
   readonly type: 'verb';
@@ -152,7 +154,7 @@ export type KeySpec =
   | ScheduleKey;
 export type KeyTable = Readonly<Record<string, KeySpec>>;
 
-/** Returns the same keys, but a resource does not inherit them from [DEFAULT]. */
+/** Returns a copy of `keys` in which each key is marked as not inherited from [DEFAULT]. */
 export function ownOnly<const Keys extends KeyTable>(keys: Keys): Keys {
   const own = Object.entries(keys).map(([key, spec]) => [key, {...spec, ownOnly: true}] as const);
   return Object.fromEntries(own) as KeyTable as Keys;
@@ -175,8 +177,8 @@ export const requiredStates = ['up', 'stdby up', 'down', 'stdby down', 'warn', '
 export type RequiredState = (typeof requiredStates)[number];
 
 /**
- * The resource `rid` must be in one of `states`. If `rid` is null (`impossible`), the condition
- * never holds.
+ * A condition that the resource `rid` is in one of `states`. The keyword `impossible` is stored
+ * with `rid` null. That condition is never true.
  */
 export interface Condition {
   readonly rid: string | null;

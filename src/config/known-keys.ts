@@ -1,15 +1,15 @@
 /**
- * OpenSVC service keys that this version recognises but ignores. Such a key is an error if ignoring
- * it would change how the service behaves. Descriptive keys such as `comment` are accepted
- * silently. All others cause a note.
+ * Lists the OpenSVC service keys that this version recognises but does not implement. Most of them
+ * cause a note. Descriptive keys such as `comment` are accepted silently. A key causes an error if
+ * the service would behave differently without it.
  */
 
 import {leftKey, unsupportedKey} from './language/left-key.ts';
 import {sharedKeys} from './resources/common-keys.ts';
 
 /**
- * `cosmetic`: no finding. `unused`: a note. `unsupported`: a warning. `refused`: an error. Null:
- * the key is unknown, which gives a warning.
+ * How a key without an effect is reported: `cosmetic` not at all, `unused` as a note, `unsupported`
+ * as a warning, and `refused` as an error. Null means an unknown key, which causes a warning.
  */
 export type KeyFate = 'cosmetic' | 'unused' | 'unsupported' | 'refused' | null;
 
@@ -140,8 +140,8 @@ export function isResourceKey(key: string): boolean {
 }
 
 /**
- * Returns what happens with a key that is not in the key table of a resource. A key that other
- * resources have is not reported as unknown.
+ * Decides how to report a key that this resource type does not have. If it is one of the keys that
+ * resources have in common, it counts as unused instead of unknown.
  */
 export function resourceKeyFate(key: string, section: string): KeyFate {
   const isCommon = key === 'restarts' || Object.hasOwn(sharedKeys, key);

@@ -24,7 +24,7 @@ export function readLines(file: string, text: string, report: Report): readonly 
     // If the text ends with a line end, the last element of `raw` is empty. It does not count as a
     // line.
     const count = raw.at(-1) === '' ? raw.length - 1 : raw.length;
-    report('HA_CONF_TOO_MANY', whole, `expected at most ${linesMax} lines, found ${count}`);
+    report('HA_CONF_TOO_MANY', whole, `the file has too many lines: ${count} (limit: ${linesMax})`);
     return [];
   }
   const lines: Line[] = [];
@@ -37,7 +37,7 @@ export function readLines(file: string, text: string, report: Report): readonly 
 
 function usable(line: Line, report: Report): boolean {
   if (line.text.length > lineCharsMax) {
-    const message = `expected at most ${lineCharsMax} characters, found ${line.text.length}`;
+    const message = `the line is too long: ${line.text.length} characters (limit: ${lineCharsMax})`;
     report('HA_CONF_LINE_TOO_LONG', line, message);
     return false;
   }
@@ -45,7 +45,7 @@ function usable(line: Line, report: Report): boolean {
   if (control === null) return true;
   const code = control[0].charCodeAt(0).toString(16).padStart(2, '0');
   const column = control.index + 1;
-  const message = `expected text, found the control character 0x${code} in column ${column}`;
+  const message = `the line contains the control character 0x${code} in column ${column}`;
   report('HA_CONF_BAD_CHARACTER', line, message);
   return false;
 }

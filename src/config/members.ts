@@ -32,6 +32,6 @@ export function checkMembers(
 function reportStranger(entry: NamedPlace, known: readonly string[], report: Report): void {
   const near = nearest(entry.name, known);
   const hint = near === null ? `The nodes are: ${known.join(' ')}.` : `Did you mean "${near}"?`;
-  const message = `expected a node of the cluster, found ${entry.name}`;
+  const message = `${entry.name} is not a node of the cluster`;
   report('HA_CONF_UNKNOWN_NODE', entry, message, hint);
 }

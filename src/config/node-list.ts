@@ -31,10 +31,10 @@ export function clusterNodes(sources: NodeSources, report: Report): readonly str
   const nodes = written === null ? fromOpenha : fromCluster;
   const where = written === null && openha !== null ? {file: 'nodes', line: 0} : place;
   if (nodes.length === 0 && !cluster.has('nodes')) {
-    report('HA_CONF_NO_NODES', where, 'expected the names of at least two nodes, found none');
+    report('HA_CONF_NO_NODES', where, 'no nodes are configured; list at least two');
   }
   if (nodes.length > nodesMax) {
-    const message = `expected at most ${nodesMax} nodes, found ${nodes.length}`;
+    const message = `too many nodes: ${nodes.length} (limit: ${nodesMax})`;
     report('HA_CONF_TOO_MANY', where, message);
   }
   if (nodes.length === 1)
@@ -62,7 +62,7 @@ function reportDifference(
     ...openha.filter((name) => !cluster.includes(name)),
   ];
   if (only.length === 0) return;
-  const found = `only one of them has ${only.join(' and ')}`;
+  const found = `only one of the two files lists ${only.join(' and ')}`;
   const message = `cluster.conf and the file "nodes" list different nodes: ${found}`;
   report('HA_CONF_NODES_DIFFER', place, message);
 }

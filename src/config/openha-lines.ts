@@ -48,8 +48,8 @@ export interface NodeLine extends Place {
 }
 
 /**
- * The shortest TIMEOUT over a network, in seconds. OpenHA refused shorter ones, because it sends
- * only once a second.
+ * The shortest TIMEOUT of a network heartbeat, in seconds. OpenHA has the same limit, because it
+ * sends only one heartbeat per second.
  */
 const netTimeoutSecondsMin = 2;
 const timeoutSecondsMax = 3_600;
@@ -169,8 +169,8 @@ export function serviceLine(fields: readonly string[], place: Place): ServiceLin
 }
 
 /**
- * Users of OpenHA write one of these programs if a service needs no check script. The daemon never
- * starts these programs.
+ * Check scripts that mean "no check". OpenHA users write them as placeholders, so the daemon does
+ * not run them.
  */
 const noCheck = ['/bin/true', '/usr/bin/true'];
 

@@ -1,12 +1,11 @@
 /**
- * Converts the lines of OpenHA's monitor file to heartbeats. In OpenHA, a line describes one
- * direction: the node in the line sends, and all other nodes listen. In this program, a heartbeat
- * consists of one line for each node. The ids are `hb#net1`, `hb#unicast1` and `hb#disk1`. Each
- * kind is counted separately. The lines are combined in two steps:
- * - Lines with the same interface or device form a heartbeat. If each node has several such lines,
- * the first lines of all nodes form one heartbeat, and the second lines form the next one.
- * - If the interfaces have different names on the nodes, some lines remain. These lines are
- * combined in the order of the file.
+ * Converts OpenHA's monitor file to heartbeats. Each line of that file describes how one node
+ * sends. A heartbeat in this program covers all nodes, so it is built from one line per node:
+ * - Lines with the same interface or device form one heartbeat. If each node has several such
+ *   lines, they are paired in file order.
+ * - The remaining lines, whose interface names differ between the nodes, are then paired in file
+ *   order.
+ * The heartbeats are numbered separately for each kind: `hb#net1`, `hb#unicast1`, `hb#disk1`.
  */
 
 import {diskId, linkId, nodeName, type NodeName} from '../kernel/ids.ts';
@@ -20,8 +19,8 @@ export interface OpenhaMediaOptions {
   readonly nodes: readonly string[];
   readonly report: Report;
   /**
-   * The timeout for one disk access (D in the timing rules), as set by `profile`. For a disk with a
-   * short TIMEOUT it is reduced so that rule I2 holds, but not below `ioMsMin`.
+   * The timeout for one disk access, ms, as set by `profile`. If a disk's TIMEOUT is too short for
+   * this value (timing rule I2), a lower value is used for that disk, but at least `ioMsMin`.
    */
   readonly ioMs: number;
   readonly clockErrorRatio: number;
@@ -35,8 +34,9 @@ const ttl = 6;
  */
 const ioMsMin = 250;
 /**
- * The dead time of a disk must be at least 8D, where D is the time limit for one disk access. Rule
- * I2 requires 3R + 2D, and the renewal interval R is 2D.
+ * A disk's dead time must be at least this many times the timeout for one disk access. Timing rule
+ * I2 requires three renewal intervals and two accesses, and one interval is as long as two
+ * accesses.
  */
 const ioPerDead = 8;
 
@@ -64,14 +64,14 @@ type Group<Line> = ReadonlyMap<NodeName, Line>;
 
 function isKnownNode(line: MonitorLine, options: OpenhaMediaOptions): boolean {
   if (options.nodes.length === 0 || options.nodes.includes(line.node)) return true;
-  const message = `expected a node of the cluster, found ${quote(line.node)}`;
+  const message = `${quote(line.node)} is not a node of the cluster`;
   options.report('HA_CONF_UNKNOWN_NODE', line, message);
   return false;
 }
 
 /**
- * Puts the lines with the same key into groups. A group has at most one line for each node: the
- * second line of a node goes into the next group. A group may lack the line of a node.
+ * Groups the lines for which `keyOf` returns the same key. A group takes at most one line per node,
+ * so a node's second line with that key goes into another group. Groups may be incomplete.
  */
 function groupsByKey<Line extends MonitorLine>(
   lines: readonly Line[],
@@ -151,7 +151,7 @@ function reportMissing(
   report: Report,
 ): void {
   const line = lines[0]!;
-  const message = `expected a line for every node, found none for ${missing.join(' and ')}`;
+  const message = `this heartbeat has no line for ${missing.join(' and ')}; each node needs one`;
   report('HA_CONF_LINK_INCOMPLETE', line, message, `Write "${lineToWrite(lines, missing[0]!)}".`);
 }
 

@@ -44,7 +44,7 @@ export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
     report(
       'HA_CONF_EMPTY',
       place,
-      `expected cluster.conf or the file "nodes" in ${files.directory}`,
+      `${files.directory} contains neither cluster.conf nor OpenHA's file "nodes"`,
     );
     checkSecret(files.facts.secret, report);
     return {config: null, findings: list(), inequalities: []};

@@ -71,19 +71,20 @@ function readPing(
     if (!values.has('targets', node)) {
       const hint =
         'Write "targets =" with one to eight addresses, such as the address of the gateway.';
-      report('HA_CONF_PING_TARGETS', place, `[ping] expected the key "targets", found none`, hint);
+      report('HA_CONF_PING_TARGETS', place, '[ping] lacks the key "targets"', hint);
     }
     return null;
   }
   if (targets.length > targetsMax) {
-    const found = `found ${targets.length}`;
-    const message = `the key "targets" expected at most ${targetsMax} addresses, ${found}`;
+    const found = `${targets.length} addresses`;
+    const message = `the key "targets" lists ${found}, but the limit is ${targetsMax}`;
     report('HA_CONF_PING_TARGETS', place, message);
   }
   const needed = values.get('needed', node) ?? Math.floor(targets.length / 2) + 1;
   if (needed > targets.length) {
     const message =
-      `the key "needed" expected at most ${targets.length}, the number of targets, found ` + needed;
+      `needed = ${needed} requires replies from ${needed} ping targets, ` +
+      `but the key "targets" lists only ${targets.length}`;
     report('HA_CONF_PING_TARGETS', values.placeOf('needed', node), message);
   }
   const latestMs = latestInterval(source);

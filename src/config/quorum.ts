@@ -1,11 +1,9 @@
 /**
- * Node majority: the key `no_quorum` of `[cluster]`, for clusters of three or more nodes. A node
- * without a majority takes nothing over. The value of the key decides what happens to the services
- * on such a node:
- * - `stop`, `self-fence`: the node must end its services of class `exclusive` and `data`. If a
- * majority has not heard a node for long enough, the silent node no longer runs these services.
- * This is the proof P2.
- * - `freeze`: the services continue, so the silence of a node proves nothing.
+ * Reads the key `no_quorum` of `[cluster]`, for clusters of three or more nodes. A node without a
+ * majority never takes over a service. The key says what such a node does with its own services:
+ * - `stop`, `self-fence`: it must end its services of class `exclusive` and `data`. So once the
+ *   majority has not heard the node for long enough, it knows that these services have stopped.
+ * - `freeze`: it keeps them running. So the other nodes can conclude nothing from its silence.
  */
 
 import type {Report} from './findings.ts';
@@ -59,8 +57,8 @@ export function quorumOf(
     policy,
     needed: Math.floor(nodes.length / 2) + 1,
     leaseMs: policy === 'freeze' ? null : leaseMs,
-    // The nodes of the majority may have answered at different times. So a takeover waits for the
-    // lease and one more dead time.
+    // The nodes that form the majority may have last heard the silent node at different times. One
+    // dead time is added to the lease to cover this difference.
     waitMs: leaseWaitMs(leaseMs + deadMs, timing.clockErrorRatio),
   };
 }

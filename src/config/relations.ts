@@ -18,8 +18,8 @@ import {
 import type {ServiceConfig} from './types.ts';
 
 /**
- * Maps each key of [DEFAULT] that names related services to its property in `Placement`. `children`
- * has no property: this service is added to the `parents` of each child.
+ * The keys of [DEFAULT] that refer to other services, each with its property in `Placement`.
+ * `children` has no property of its own. It is stored in reverse, in the `parents` of each child.
  */
 export const relationKeys = {
   parents: 'parents',
@@ -32,7 +32,7 @@ export const relationKeys = {
 
 export type RelationKey = keyof typeof relationKeys;
 
-/** The placement settings of one file, before all services are known. */
+/** A service's placement settings as written in its file. The service names are not checked yet. */
 export interface WrittenPlacement {
   readonly policy: PlacementPolicy | null;
   readonly relations: Readonly<
@@ -108,7 +108,7 @@ function relationFault(
     return {message, hint};
   }
   if (node === null || nodes.includes(node)) return null;
-  const message = `expected a node of ${service} after "@", found ${text}`;
+  const message = `names ${text}, but ${node} is not a node of the service ${service}`;
   return {message, hint: didYouMean(node, nodes, `Its nodes are: ${nodes.join(' ')}.`)};
 }
 

@@ -50,8 +50,8 @@ export function deadRows({links, timing}: TimedConfig): readonly Row[] {
 }
 
 /**
- * I13: an acknowledgement must be renewed before it expires. That takes a heartbeat and its
- * response, so the network delay counts twice.
+ * Rule I13: the next heartbeat acknowledgement must arrive before the last one expires. This needs
+ * a round trip, so the network delay counts twice.
  */
 export function promiseRows({links, timing}: TimedConfig): readonly Row[] {
   const {beatMs, delayMs, stallMs} = timing;
@@ -78,8 +78,8 @@ function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
 }
 
 /**
- * I2: two slow writes and a late read must not make a node count as silent on the disk. The other
- * nodes read the slot of a node once per renewal interval.
+ * Rule I2: a node must not look dead just because two of its writes to the heartbeat disk were slow
+ * and a peer read them late. Peers read the disk only once per renewal interval.
  */
 export function diskDeadRows({disks}: TimedConfig): readonly Row[] {
   return disks.map((disk) => {
@@ -125,7 +125,7 @@ export function stopRows(config: TimedConfig): readonly Row[] {
     leftMs: leaseMs - stopMs,
     rightMs: renewMs + 2 * ioMs,
     remedy:
-      'If no other node answers, a single slow write would stop the service. Write ' +
+      'While no other node answers, one slow lease renewal would make ha stop the service. Write ' +
       `lease = ${time(2 * (renewMs + 2 * ioMs))}.`,
     place: service.place,
   }));
@@ -240,15 +240,15 @@ function waitRow(terms: {
     numbers: `${time(waitMs)} x ${1 - ratio} >= ${lease} x ${1 + ratio} + ${time(waitMarginMs)}`,
     leftMs: waitMs * (1 - ratio),
     rightMs: (leaseMs + 2 * watchdogMs) * (1 + ratio) + waitMarginMs,
-    remedy: 'The wait W is computed from the keys "lease" and "timeout".',
+    remedy: 'ha computes the wait before a takeover (W) from the keys "lease" and "timeout".',
     place,
   };
 }
 
 /**
- * I6: a short stall of the daemon must not let the watchdog reset the node. The daemon feeds the
- * watchdog every T/4. If a stall begins right before a feed, the watchdog resets the node 3T/4
- * later. The rule allows a stall of 2T/3, so T/12 is left for a late feed.
+ * Rule I6: a short stall of the daemon must not trigger the watchdog. The daemon feeds the watchdog
+ * four times per timeout, so at least 3/4 of the timeout is left when a stall begins. The rule
+ * allows a stall of only 2/3 of the timeout. The difference is a margin for a late feed.
  */
 export function watchdogRows({watchdogs, timing}: TimedConfig): readonly Row[] {
   const {stallMs} = timing;
@@ -284,7 +284,10 @@ export function fenceRows(config: TimedConfig): readonly Row[] {
   });
 }
 
-/** I7: the grace time must cover two heartbeats from every node that is in START_READY. */
+/**
+ * Rule I7: before a node starts a service, it must wait long enough to receive two heartbeats from
+ * any other node that is about to start the same service.
+ */
 export function graceRows({timing, place}: TimedConfig): readonly Row[] {
   const {beatMs, delayMs, stallMs, graceMs: leftMs} = timing;
   const rightMs = 2 * beatMs + delayMs + stallMs;

@@ -39,7 +39,7 @@ export interface SafetyRule {
    * this configuration.
    */
   readonly rows: (config: TimedConfig) => readonly Row[];
-  /** Why the rule has no numbers, as the table prints it. */
+  /** Returns the explanation that is printed if the rule is not computed for this configuration. */
   readonly absent: (config: TimedConfig) => string;
 }
 
@@ -66,7 +66,9 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I2: {
     formula: 'dead >= 3R + 2D',
-    protects: 'two slow writes and a late read of a disk do not make a node look dead',
+    protects:
+      'a node does not look dead if two of its heartbeat writes to the shared disk are slow and ' +
+      'the peer reads them late',
     duty: 'must',
     rows: diskDeadRows,
     absent: noDisk,
@@ -80,7 +82,9 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I4: {
     formula: 'L - T_stop >= R + 2D',
-    protects: 'a stop ends within the lease, and one slow write does not cause a stop',
+    protects:
+      'a service has time to stop before its lease expires, and one slow lease renewal does not ' +
+      'stop it',
     duty: 'should',
     rows: stopRows,
     absent: ({disks, arbiter}) =>
@@ -90,7 +94,9 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I5: {
     formula: 'W (1 - r) >= (L + 2T) (1 + r) + 1s',
-    protects: 'another node waits until the owner has stopped or was reset (T = 0: no watchdog)',
+    protects:
+      'a takeover waits until the failed node has stopped its services or its watchdog has reset ' +
+      'it (without a watchdog, T is 0)',
     duty: 'must',
     rows: waitRows,
     absent: noDisk,
@@ -105,7 +111,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I7: {
     formula: 'G >= 2h + d + S',
     protects:
-      'every node that is ready to start a service is heard twice before any of them starts it',
+      'before a node starts a service, it waits for two heartbeats, so that it notices if ' +
+      'another node is about to start the same service',
     duty: 'must',
     rows: graceRows,
     absent: because(''),
@@ -113,8 +120,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I8: {
     formula: 'W (1 - r) >= L (1 + r)',
     protects:
-      'a node that lost its lease in etcd or its majority stops its services before another ' +
-      'node starts them',
+      'if a node loses its etcd lease or its quorum, it stops its services before another node ' +
+      'starts them',
     duty: 'must',
     rows: turnedDownRows,
     absent: because('neither a lease in etcd nor a lease from a node majority is configured'),
@@ -132,8 +139,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I10: {
     formula: 'boot + W before the first action',
     protects:
-      'a fenced node that boots fast starts no service before the other node knows that it ' +
-      'was fenced',
+      'a fenced node that reboots quickly does not start services before its peer has learned ' +
+      'that the fencing succeeded',
     duty: 'must',
     rows: none,
     absent: fenced(
@@ -156,14 +163,16 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I13: {
     formula: 'dead >= 3h + 2d + S',
-    protects: 'healthy nodes renew their heartbeat acknowledgements before these expire',
+    protects:
+      'between healthy nodes, each heartbeat acknowledgement arrives before the last one expires',
     duty: 'must',
     rows: promiseRows,
     absent: noLink,
   },
   I14: {
     formula: 'W - L - 2T >= T_cmd',
-    protects: 'pending writes of a reset node have finished before another node starts the service',
+    protects:
+      'after a node was reset, its pending disk writes finish before another node takes over',
     duty: 'should',
     rows: none,
     absent: ({disks, watchdogs}) =>

@@ -4,35 +4,38 @@ import {error, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
   HA_CONF_I1_DEAD: error(
-    'A dead time is too short for three heartbeats (I1), so a living node may seem dead.',
+    'The dead time is too short to tolerate three lost heartbeats, so a healthy node may look ' +
+      'dead (timing rule I1).',
     'Increase "dead" or reduce "beat".',
   ),
   HA_CONF_I2_DISK_DEAD: error(
-    'The dead time of a disk heartbeat is too short for two renewals (I2).',
+    'The dead time of a disk heartbeat is too short to tolerate two slow writes, so a healthy ' +
+      'node may look dead (timing rule I2).',
     'Increase "dead" or reduce "io".',
   ),
   HA_CONF_I3_LEASE: error(
-    'A disk lease can expire if three renewals in a row time out (I3), ' +
-      'so a healthy node may stop its services.',
+    'A disk lease can expire if three renewals in a row time out, ' +
+      'so a healthy node may stop its services (timing rule I3).',
     'Increase "lease", or reduce "io" and "renew".',
   ),
   HA_CONF_I7_GRACE: error(
-    'The grace time is too short to receive two heartbeats from each node (I7).',
+    'The wait before a service starts ("grace") is too short to receive two heartbeats from each ' +
+      'node (timing rule I7).',
     'Remove the key "grace". ha then computes it.',
   ),
   HA_CONF_I6_WATCHDOG: error(
-    'A watchdog timeout is too short (I6), so a brief stall of ' +
-      'the daemon may reset a healthy node.',
+    'A watchdog timeout is too short, so a brief stall of ' +
+      'the daemon may reset a healthy node (timing rule I6).',
     'Increase "timeout" in [watchdog], or reduce "stall".',
   ),
   HA_CONF_I13_PROMISE: error(
-    'A dead time is too short: ' +
-      'a heartbeat acknowledgement between healthy nodes can expire before it is renewed (I13).',
+    'The dead time is too short. Even between healthy nodes, one heartbeat acknowledgement may ' +
+      'expire before the next one arrives (timing rule I13).',
     'Increase "dead" or reduce "beat".',
   ),
   HA_CONF_I12_ARBITER: error(
-    'The lease in etcd can expire if two requests in a row time out (I12), ' +
-      'so a healthy node may stop its services.',
+    'The lease in etcd can expire if two requests in a row time out, ' +
+      'so a healthy node may stop its services (timing rule I12).',
     'Increase "ttl" or reduce "timeout" in [arbitrator#1].',
   ),
   HA_CONF_ARBITER_PLAIN: warning(
@@ -40,7 +43,7 @@ export const safetyCodes = {
     'Write https:// endpoints with ca_file, cert_file and key_file, or use a separate network.',
   ),
   HA_CONF_ARBITER_FEW: warning(
-    'The etcd cluster has two members. If one of them fails, the other one does not answer either.',
+    'The etcd cluster has only two members, so it loses its quorum if either one fails.',
     'Use three members on three machines, or a single member.',
   ),
   HA_CONF_QUORUM: error(
@@ -61,12 +64,13 @@ export const safetyCodes = {
     'Type "chmod 600" with the path of the file.',
   ),
   HA_CONF_PROOF_MISSING: warning(
-    'The class of a service needs a proof that this configuration can not give.',
+    'A service will not fail over automatically. Its class requires proof that the failed node ' +
+      'has stopped it, and this configuration can not give that proof.',
     'Add fencing, a disk heartbeat or an arbitrator. Without fencing, ' +
       'class data also needs watchdogs.',
   ),
   HA_CONF_PING_TARGETS: error(
-    'There are no ping targets, too many targets, or fewer targets than the key "needed" says.',
+    '[ping] lists no targets or too many, or the key "needed" exceeds the number of targets.',
     'Correct the keys "targets" and "needed" in [ping].',
   ),
   HA_CONF_PING_SLOW: error(
@@ -82,8 +86,8 @@ export const safetyCodes = {
     'Load the watchdog driver, correct the key "device", or write mode = off.',
   ),
   HA_CONF_WATCHDOG_VIRTUAL: warning(
-    'The watchdog of a virtual machine stops while the machine is paused, so it gives only ' +
-      'proof P2.',
+    'The watchdog of a virtual machine stops while the machine is paused. So the other nodes ' +
+      'can not rely on it to reset this node, which services of class data require.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
   HA_CONF_CLASS_NONE: warning(

@@ -33,15 +33,18 @@ export interface SectionContext {
    */
   readonly fate?: (key: string, section: string) => KeyFate;
   /**
-   * Evaluates the references in a service file. Absent in other files, which have only the scopes
-   * `@node` and `@nodes`.
+   * Evaluates references such as `{name}` in values. It is set only for service files. Without it,
+   * the only scopes that a key may have are `@nodes` and the name of a node.
    */
   readonly language?: Language;
   /** The section [DEFAULT] of the file. It has the values of keys that the section itself lacks. */
   readonly inherited?: IniSection | null;
 }
 
-/** The checked values of one section. An invalid value was reported, and is null. */
+/**
+ * The validated values of one section. `get` returns null for an invalid value, whose error has
+ * already been reported.
+ */
 export interface Section<Keys extends KeyTable> {
   readonly place: Place;
   get<Key extends keyof Keys & string>(key: Key, node?: string): KeyValue<Keys[Key]> | null;
@@ -59,8 +62,8 @@ interface Cell {
 }
 
 /**
- * The values by key. `own` has those of the section. `inherited` has those of [DEFAULT], for nodes
- * without a value in the section.
+ * The entries for each key. `own` has the entries of the section itself. `inherited` has those of
+ * [DEFAULT], which apply to a node if the section has no value for that node.
  */
 interface Cells {
   readonly own: Map<string, Cell[]>;
@@ -109,7 +112,10 @@ function placeOf({file, line}: Place): Place {
   return {file, line};
 }
 
-/** True if an empty key counts as absent. Not if it overrides a value, as `key@node1 =` does. */
+/**
+ * True if an entry with an empty value can be treated as if it were missing. This is not so if the
+ * empty value overrides another one, either for one node (`key@node1 =`) or from [DEFAULT].
+ */
 function isLikeMissing(
   {key, scope, raw}: IniEntry,
   spec: KeySpec,
@@ -203,7 +209,7 @@ function evaluated(
   const found = {...entry, raw: text.value};
   const runs = spec.type === 'command' || spec.type === 'verb';
   if (!runs && text.value.includes('$(')) {
-    const message = `${entry.key} expected an expression in $(), found ${quote(entry.raw)}`;
+    const message = `${entry.key} has a $(...) that is not a valid expression: ${quote(entry.raw)}`;
     report('HA_CONF_EXPRESSION', entry, message);
     return null;
   }
@@ -242,12 +248,12 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   if (entry.scope === null) return true;
   const written = `${entry.key}@${entry.scope}`;
   if (spec.scoped !== true && entry.scope.toLowerCase() === 'encapnodes') {
-    const message = `${quote(written)} is only for an agent of OpenSVC inside the container`;
+    const message = `${quote(written)} is ignored: only OpenSVC running inside a container uses it`;
     context.report('HA_CONF_NOT_USED', entry, message);
     return false;
   }
   if (spec.scoped !== true) {
-    const message = `${entry.key} expected one value for all nodes, found ${quote(written)}`;
+    const message = `${quote(written)} is ignored: ${entry.key} can not be set per node`;
     context.report('HA_CONF_NOT_SCOPABLE', entry, message);
     return false;
   }
@@ -256,7 +262,7 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   const {language} = context;
   if (language !== undefined && scopeWords.includes(scope)) {
     if (isEmptyScope(scope, language.members)) {
-      const message = `${quote(written)} has no effect: [DEFAULT] lists no nodes for this scope`;
+      const message = `${quote(written)} has no effect: no node in [DEFAULT] matches @${scope}`;
       context.report('HA_CONF_NOT_USED', entry, message);
     }
     return true;
@@ -271,7 +277,7 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   const near = nearest(entry.scope, known);
   const hint =
     near === null ? `The nodes are: ${context.nodes.join(' ')}.` : `Did you mean "@${near}"?`;
-  const message = `${written} expected a node of the cluster, found ${quote(entry.scope)}`;
+  const message = `${written}: ${quote(entry.scope)} is not a node of the cluster`;
   context.report('HA_CONF_UNKNOWN_NODE', entry, message, hint);
   return false;
 }

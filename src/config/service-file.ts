@@ -100,9 +100,9 @@ export function readServiceFile(
   if (!hasOther && sections.unsupported === 0) {
     const rids = own.map(({rid}) => rid).join(' ');
     const found =
-      own.length === 0 ? 'none' : `only resources that are neither up nor down: ${rids}`;
+      own.length === 0 ? 'none' : `only resources that have no up or down state: ${rids}`;
     const expected = `a section [app#N] or launchers in ${source.folderPath}`;
-    const message = `expected ${expected}, found ${found}`;
+    const message = `the service has nothing to start: it needs ${expected}, but has ${found}`;
     // Nothing more is reported if a section was refused, because that error already explains why
     // the service has no resources.
     if (opened.length === own.length)
@@ -128,7 +128,8 @@ export function readServiceFile(
   reportWeakClass({serviceClass, place, hasData, nodeCount: nodes.length}, options.report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
-  // The checksum uses the order of `own`, not the start order, to match that of version 0.1.
+  // The checksum uses the order of `own` instead of the start order. Version 0.1 did the same, and
+  // the checksums of both versions must match.
   const variants = nodes.map((node) => ({
     node,
     resources: node === options.ownNode ? own : resourcesOn(node, silent),
@@ -224,7 +225,7 @@ function readNodes(
   const names = defaults.get('nodes');
   if (names === null) {
     if (!defaults.has('nodes')) {
-      const message = `${source.file} expected the key "nodes" in [DEFAULT], found none`;
+      const message = `${source.file} lacks the key "nodes" in [DEFAULT]`;
       const hint = `Write nodes = ${options.clusterNodes.join(' ') || 'node1 node2'}.`;
       options.report('HA_CONF_MISSING_KEY', defaults.place, message, hint);
     }

@@ -61,8 +61,8 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
   const openha = [...services.keys()];
   for (const {source, read} of serviceReadings(options)) {
     const line = registered.get(source.name);
-    // A service in OpenHA's services file may also have one file of its own. A second one, such as
-    // `NAME.env` besides `NAME.conf`, is reported as a duplicate.
+    // A service may have both a line in OpenHA's services file and one file of its own. Forget the
+    // line now, so that a second file (`NAME.env` besides `NAME.conf`) is reported as a duplicate.
     registered.delete(source.name);
     if (line === undefined && !first(source.name, {file: source.file, line: 0})) continue;
     const own = read((name, one) => void written.set(name, one));
@@ -104,7 +104,7 @@ function where(place: Place): string {
 function within(services: readonly ServiceConfig[], report: Report): readonly ServiceConfig[] {
   const excess = services[servicesMax];
   if (excess === undefined) return services;
-  const message = `expected at most ${servicesMax} services, found ${services.length}`;
+  const message = `too many services: ${services.length} (limit: ${servicesMax})`;
   report('HA_CONF_TOO_MANY', excess.place, message);
   return services.slice(0, servicesMax);
 }
@@ -141,14 +141,14 @@ function serviceSources(options: ServiceListOptions): readonly Source[] {
     const name = serviceOfFile(file);
     if (name === null) continue;
     if (!isName(name)) {
-      const message = `expected the name of a service before ".conf", found ${quote(name)}`;
+      const message = `${quote(name)} is not a valid service name, so rename this file`;
       report('HA_CONF_BAD_NAME', {file, line: 0}, message);
       continue;
     }
     const folderPath = `${files.directory}/${name}.d`;
     const names = folders.get(name);
     if (names !== undefined && names.length > launchersMax) {
-      const message = `expected at most ${launchersMax} launchers, found ${names.length}`;
+      const message = `too many launchers: ${names.length} (limit: ${launchersMax})`;
       report('HA_CONF_TOO_MANY', {file: `${name}.d`, line: 0}, message);
     }
     const unreachable = files.facts.scripts.get(folderPath);

@@ -88,7 +88,7 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
       const {holdsData} = kind;
       hasData ||= typeof holdsData === 'boolean' ? holdsData : holdsData(section);
     } else if (isImageCopy(section, family)) {
-      const message = `[${section.name}] is not used by this version: it copies container images`;
+      const message = `[${section.name}] is ignored: this version does not copy container images`;
       const hint = 'Make sure that each node can pull the images.';
       report('HA_CONF_NOT_USED', section, message, hint);
     } else if (family === 'hb' || plainSections.includes(section.name)) {
@@ -138,8 +138,8 @@ function settingsIn(section: IniSection, base: IniSection): IniSection {
 }
 
 /**
- * Values of `mode` with which OpenSVC 1.5 runs the whole service in a container, without a section
- * for this container. The only other value is `hosted`.
+ * In OpenSVC 1.5, these values of the key `mode` mean that the whole service runs in a container or
+ * virtual machine, which has no section of its own. The only other value is `hosted`.
  */
 const containerModes = [
   'esx',

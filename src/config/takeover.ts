@@ -1,7 +1,6 @@
 /**
- * Forecasts the takeover of a service from a node that died silently: which proof the takeover
- * uses, and how long it takes at most. The table `sources` has one entry for each source of a
- * proof.
+ * Predicts how a service is taken over from a node that has died without notice: which proof is
+ * used, and how long the takeover can take. The table `sources` lists the ways to get a proof.
  */
 
 import type {NodeName} from '../kernel/ids.ts';
@@ -12,8 +11,11 @@ import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from './types.ts';
 
 /**
- * How well a configuration protects the data, by the proofs that it can give. A: both P3 and P4. B:
- * one of P3 and P4. C: only P2. D: less than P2.
+ * How well a configuration protects data. It depends on what can be proved about a silent node.
+ * - A: both that it is off (P4, by fencing) and that its watchdog has reset it (P3).
+ * - B: one of these two.
+ * - C: only that it must have stopped its services (P2).
+ * - D: none of these.
  */
 export type Grade = 'A' | 'B' | 'C' | 'D';
 
@@ -47,16 +49,15 @@ export interface Takeover {
 }
 
 /**
- * Limits a forecast to some nodes, or excludes watchdogs and fence devices that do not work.
- * Without these fields, the forecast is for all nodes of the cluster, and every configured device
- * counts as working.
+ * Options for a forecast: the nodes to consider, and the watchdogs and fence devices that can not
+ * be relied on. By default, all nodes are considered and all configured devices count as working.
  */
 export interface Among {
   /** The nodes that can run the service. */
   readonly nodes?: readonly NodeName[];
   /**
-   * Nodes whose watchdog does not give the proof P3. For example, the watchdog of a virtual machine
-   * stops while the machine is paused.
+   * Nodes whose watchdog can not be relied on to reset them. For example, the watchdog of a virtual
+   * machine stops while the machine is paused.
    */
   readonly weak?: ReadonlySet<NodeName>;
   /** Nodes that can not be fenced now, although a fence device is configured. */
@@ -73,9 +74,9 @@ interface ProofSource {
   readonly proof: ProofClass;
   readonly isThere: (question: Question) => boolean;
   /**
-   * The waits until this source gives its proof. The waits in one inner list follow each other, so
-   * their durations are added. The inner lists run at the same time, so only the longest list
-   * counts.
+   * Returns the waiting steps that are needed for this proof, as several sequences that run in
+   * parallel. The steps within one sequence run one after the other. So the longest sequence
+   * determines the total time.
    */
   readonly waits: (question: Question) => readonly (readonly TakeoverPart[])[];
 }
@@ -202,11 +203,11 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   return [
     [
       {
-        what: 'wait until the silent node must have stopped its services',
+        what: 'give the silent node time to stop its services',
         durationMs: config.quorum!.waitMs,
       },
       {
-        what: 'wait until the other nodes have reported the silence',
+        what: 'wait until the other nodes report the node as silent too',
         durationMs: 3 * beatMs + 4 * delayMs,
       },
     ],
@@ -252,8 +253,8 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
 }
 
 /**
- * The longest time for an additional read of a node's slot, ms. An access to the disk that is
- * already running must end first.
+ * The longest time that it takes to read a node's slot on the heartbeat disk once more, ms. This
+ * includes waiting for a disk access that is already in progress.
  */
 export function rereadMs({renewMs, ioMs}: DiskConfig): number {
   return ioMs + Math.min(renewMs, ioMs);
@@ -277,9 +278,9 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
 }
 
 /**
- * How long a takeover waits until this node knows that the lease in the arbiter has expired. etcd
- * removes an expired lease up to a second late. After that, this node must ask etcd again. A
- * previous request of this node may still be running, so the time for two requests is added.
+ * Returns the steps that a takeover waits for until it knows that the silent node's etcd lease has
+ * expired. etcd may remove an expired lease up to a second late. This node must then query etcd
+ * again. The query counts with two timeouts, because an earlier request may still be running.
  */
 function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly TakeoverPart[] {
   const {id, ttlMs, timeoutMs} = arbiter;

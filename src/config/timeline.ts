@@ -1,6 +1,6 @@
 /**
- * What a configuration achieves when a node fails: the timing rules with their slack, the grade of
- * docs/safety.md, and the longest duration of a takeover. `ha check` and `ha timeline` use this.
+ * Summarizes how a configuration handles a node failure, for `ha check` and `ha timeline`: the
+ * timing rules with their margins, the safety grade, and the longest duration of a takeover.
  */
 
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
@@ -50,7 +50,7 @@ function gradeService(
 
 /**
  * Computes the grades, timing rules and takeover times of a configuration. `weak` lists the nodes
- * whose watchdog does not give the proof P3, such as virtual machines that may be paused.
+ * whose watchdog can not be relied on, such as virtual machines that may be paused.
  */
 export function timeline(config: ClusterConfig, weak: ReadonlySet<NodeName> = new Set()): Timeline {
   const timed = {...config, place: {file: 'cluster.conf', line: 0}};

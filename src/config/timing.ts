@@ -29,9 +29,12 @@ const dampingMsDefault = 300_000;
  */
 const startupFencingMsDefault = 900_000;
 const holdDownMsDefault = 60_000;
-/** The assumed error of a clock: 500 ppm, five times the tolerance of a quartz clock. */
+/** The assumed maximum clock drift: 500 ppm, five times the tolerance of a quartz clock. */
 const clockErrorRatio = 0.0005;
-/** The minimum number of default beats in the shortest dead time, so that rules I1 and I13 hold. */
+/**
+ * The default heartbeat interval is chosen so that at least this many heartbeats fit into the
+ * shortest dead time. This satisfies the timing rules I1 and I13.
+ */
 const beatsPerDead = 5;
 const beatMsMin = 50;
 

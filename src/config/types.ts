@@ -37,20 +37,20 @@ export interface Timing {
   /** If the event loop is blocked for longer than this, it counts as a stall. Default: one beat. */
   readonly stallMs: number;
   /**
-   * How long a node waits in START_READY before it starts a service (grace G). Default: 2 x beat +
-   * delay + stall (I7).
+   * How long a node waits after it has announced that it will start a service, so that it notices
+   * if another node has announced the same. Default: 2 x beat + delay + stall (timing rule I7).
    */
   readonly graceMs: number;
   /**
-   * A node that has taken over a service waits this long before it automatically takes over the
-   * same service again. So a service does not move back and forth. A node is also fenced
-   * automatically only once in this time. Default 300,000.
+   * The minimum time between two automatic takeovers of the same service by one node. This keeps a
+   * service from moving back and forth. It is also the minimum time between two automatic fencings
+   * of the same node. Default 300,000.
    */
   readonly dampingMs: number;
   /**
-   * The longest time that a node needs to boot. After its own start, a daemon waits at most this
-   * long for a node that it has not heard yet. Then a majority fences that node. 0: no node is
-   * fenced for this reason.
+   * How long a daemon waits after its start for a node that it has never heard. After this time, a
+   * majority of the nodes fences the missing node. So it must be longer than a node needs to boot.
+   * 0 disables this fencing.
    */
   readonly startupFencingMs: number;
   /**
@@ -127,8 +127,8 @@ export interface DiskConfig {
   /** How long a node may run its services after it began a successful write to its slot (L). */
   readonly leaseMs: number;
   /**
-   * Another node counts the lease as expired when it has not seen the slot change for this long (W,
-   * rule I5).
+   * If a node's slot has not changed for this long, the other nodes treat its lease as expired (W
+   * in timing rule I5).
    */
   readonly waitMs: number;
   readonly place: Place;
@@ -201,8 +201,8 @@ export interface FenceConfig {
   /** How often fencing with this device is tried again after a failure. */
   readonly retries: number;
   /**
-   * How long a node with fewer services waits before it fences `node`. Null if this time is
-   * computed.
+   * The fence delay: how long a peer that runs fewer services waits before it fences `node`. Null
+   * if it is not configured, in which case ha computes it.
    */
   readonly delayMs: number | null;
   readonly place: Place;
@@ -285,11 +285,11 @@ export interface ServiceConfig {
   /** How often a failed resource is restarted on this node before the service leaves the node. */
   readonly restarts: number;
   /**
-   * This time has two uses.
-   * - If `retry` is absent, this node waits for this long after a failed start, and then starts the
-   * service again. 0: the node waits until an operator clears the failure.
-   * - This node forgets the number of restarts of a resource if it has not restarted the resource
-   * for this long. 0: it forgets the number at the next start of the service.
+   * How long this node remembers a failure. It applies to two things:
+   * - A failed start, if `retry` is absent. After this time, the node tries the start again. With
+   *   0, it waits until an operator clears the failure.
+   * - A resource's restart counter. It is reset after this time without a restart. With 0, it is
+   *   reset at the next start of the service.
    */
   readonly failureMemoryMs: number;
   /** When this node tries again after a failed start. If absent, `failureMemoryMs` decides this. */
@@ -347,13 +347,13 @@ export interface PingConfig {
 }
 
 export interface QuorumConfig {
-  /** What happens to services with a lease if the node is not in a majority. */
+  /** What a node without a majority does with its services of class `exclusive` and `data`. */
   readonly policy: 'freeze' | 'stop' | 'self-fence';
   /** Number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * How long a node may run services with a lease after a majority last answered it. Null if there
-   * is no limit.
+   * How long a node may keep running services of class `exclusive` and `data` after it last had
+   * answers from a majority. Null if there is no limit.
    */
   readonly leaseMs: number | null;
   /**

@@ -1,8 +1,8 @@
 /**
- * Parses a service file again only if it has changed. Each reload needs all service files twice: to
- * find out what must be checked on this host, and for the configuration itself. With a thousand
- * services, parsing all of them would block the event loop for too long: the other nodes would miss
- * the heartbeats of this node.
+ * Caches parsed service files, so that a file is parsed again only if it has changed. Without the
+ * cache, each reload would parse every file twice: once to find out what to check on this host, and
+ * once to build the configuration. With a thousand services, this would block the event loop for so
+ * long that the peers would miss this node's heartbeats.
  */
 
 import type {ServiceName} from '../kernel/ids.ts';
@@ -17,8 +17,8 @@ import type {ServiceConfig} from './types.ts';
 interface Reading {
   readonly text: string;
   /**
-   * All inputs of `readServiceFile` except `text`, as JSON. The two together are the cache key: the
-   * result depends on nothing else.
+   * All inputs of `readServiceFile` except the file's text, as JSON. The cached result is valid as
+   * long as both this field and `text` are unchanged.
    */
   readonly around: string;
   readonly service: ServiceConfig | null;

@@ -129,7 +129,7 @@ function addressesIn(text: string, place: Place, report: Report): readonly WebAd
     report(
       'HA_CONF_TOO_MANY',
       place,
-      `the key "listen" expected at most ${most} addresses, found ${words.length}`,
+      `the key "listen" lists ${words.length} addresses, but the limit is ${most}`,
     );
   }
   const found = words.slice(0, most).map(readAddress);

@@ -18,12 +18,12 @@ export interface DaemonView extends EngineView {
   readonly loopLag: {readonly p99Ms: number; readonly maxMs: number};
   readonly configDirectory: string;
   /**
-   * The process that handles each link or disk. For a link this is the daemon, for a disk a child
-   * process.
+   * The PID of the process that handles each heartbeat. The daemon handles network links itself.
+   * Each disk has a child process.
    */
   readonly mediaPids: Readonly<Record<string, number>>;
   /**
-   * The configured resources of each service, in file order and with the labels of the status tree.
+   * The configured resources of each service in file order, with what `ha status` shows about them.
    */
   readonly resources?: Readonly<Record<string, readonly ResourceLabel[]>>;
   /** Tasks of all services, in the order of the files. */

@@ -31,8 +31,8 @@ const verbs = [
 
 const whyCharsMax = limits.running.whyChars.most;
 /**
- * The longest maintenance that `ha daemon stop --keep` can announce, ms. The other nodes do not
- * take over during a maintenance, so a forgotten one must expire.
+ * The longest maintenance time for `ha daemon stop --keep`, ms. During this time the other nodes do
+ * not take over. The limit ensures that a forgotten maintenance does not block takeovers forever.
  */
 const keepMsMax = 86_400_000;
 

@@ -22,9 +22,9 @@ export const lineBytesMax = 2 * 1_024 * 1_024;
 /** The longest answer before compression. The largest status has about ten million characters. */
 export const answerCharsMax = limits.running.answerChars.most;
 /**
- * A long answer is sent in parts. `packedCharsMax` limits all parts together, and `partCharsMax`
- * limits each part. Both are lower than the limit for unread data, so that a slow client is not
- * disconnected.
+ * Size limits for a long response that is sent in parts: `packedCharsMax` for all parts together,
+ * and `partCharsMax` for each part. Both are below the amount of queued data at which a slow client
+ * is disconnected.
  */
 export const packedCharsMax = 5 * 1_024 * 1_024;
 export const partCharsMax = 1_024 * 1_024;
@@ -51,9 +51,9 @@ export type Request =
   | (RequestBase & {
       readonly op: 'view';
       /**
-       * A name selects one service with all its details. Null selects all services without details.
-       * If the field is absent, the answer has everything. Daemons of version 0.1 refuse this
-       * field.
+       * Which services the status includes. A name selects that service with all details. Null
+       * selects all services without details. If the field is absent, the response has everything.
+       * Daemons of version 0.1 refuse a request with this field.
        */
       readonly about?: string | null;
       /**
@@ -67,8 +67,9 @@ export type Request =
       readonly op: 'plan';
       readonly command: Command;
       /**
-       * The services that would move from the asking node to this node, in the order of their
-       * start. `command` is the start of the last one. Absent if no service moves.
+       * For a dry run of a move: the services that would move from the sender to this node, in
+       * start order. `command` is the start command for the last of them. Absent if no service
+       * moves.
        */
       readonly handed?: readonly ServiceName[];
     })
@@ -120,9 +121,9 @@ export type Request =
        */
       readonly rid: string | null;
       /**
-       * Overrides a refusal. Service files are then sent even if the service runs on another node,
-       * or if the target has newer files. `revert`, `restore` and the `resync` of ZFS datasets need
-       * this, because they delete data.
+       * Forces an action that would otherwise be refused. It sends a service's files even if the
+       * service runs on another node, or if the receiver has newer files. `revert`, `restore` and a
+       * ZFS `resync` always need it, because they delete data.
        */
       readonly force: boolean;
       readonly dryRun: boolean;
@@ -183,15 +184,16 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
-   * Returns the checksum of each service's files. `seen` summarizes the sender's own checksums. If
-   * it has changed, the receiver soon compares itself with the other nodes again.
+   * Asks for the checksum of each service's files. `seen` is a summary of the sender's own
+   * checksums. If it differs from last time, the receiver soon compares its own files with those of
+   * its peers.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */
   | (RequestBase & {readonly op: 'config-files'; readonly service: ServiceName})
   /**
-   * Returns the keys and values of one service, or of the cluster's own files. Secrets can be
-   * compared, but not read.
+   * Asks for the keys and values in a service's files, or in the cluster's files if `service` is
+   * null. Secrets are masked in a way that still allows comparing them.
    */
   | (RequestBase & {readonly op: 'config-entries'; readonly service: ServiceName | null})
   /**
@@ -233,8 +235,8 @@ export type Request =
   /** Causes a fault on the node that receives the request, for a limited time. */
   | (RequestBase & DrillOrder & {readonly op: 'drill'})
   /**
-   * Returns notes about the alerts that this node has sent (`src/alerts/notes.ts`). The alert
-   * process also uses this request to update them: its `notes` replace the stored ones.
+   * Returns the daemon's records of the alerts that this node has sent (`src/alerts/notes.ts`). If
+   * the request has `notes`, they replace the stored records. The alert process uses this.
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & {readonly op: 'reload'})
@@ -290,12 +292,12 @@ export interface SshKeys {
   readonly host: readonly string[];
 }
 
-/** The longest line of `notes`. */
+/** The maximum length of one line in an `alert-notes` request. */
 export const noteCharsMax = 250;
 /** The longest `detail` of a task run that one node sends to another. */
 export const runDetailCharsMax = 200;
 /**
- * The maximum length of `about`. It is above the limit for service names, so that a misspelt name
- * gets a better error message than "invalid request".
+ * The maximum length of the service name in a `view` request. It is longer than any valid name, so
+ * that a name that is too long gets a more helpful error than "invalid request".
  */
 export const aboutCharsMax = 200;

@@ -15,8 +15,8 @@ export function narrowView(view: DaemonView, about: string | null, allAlarms = f
 }
 
 /**
- * Returns a function that selects a part of this status. The status is searched only once, even for
- * many parts.
+ * Returns a function that extracts one service's part from the status. The status is indexed once,
+ * so calling the function for many services is cheap.
  */
 export function partsOfView(view: DaemonView): (about: string | null) => DaemonView {
   const services = new Map<string, ServiceView>(view.services.map((one) => [one.name, one]));

@@ -47,8 +47,7 @@ export async function boot(): Promise<void> {
     pretty: isatty(1),
   });
   endOnDefects(log);
-  if (takePrecedence())
-    log.debug('this daemon has a higher CPU priority than other sessions (autogroup)');
+  if (takePrecedence()) log.debug("raised the CPU priority of this daemon's scheduler autogroup");
   const prepared = await prepare(options, clocks);
   if (!prepared.ok) {
     fail(prepared.error);

@@ -7,8 +7,8 @@ import type {HastFault} from './tokens.ts';
 import type {HastConf, HastEnd, HastResource, HastSection} from './types.ts';
 
 /**
- * The names under which hastd looks for its own host: the full name, the part before the first dot,
- * and kern.hostuuid.
+ * Returns the names by which hastd recognizes this host in an `on` block: the full host name, the
+ * host name up to the first dot, and kern.hostuuid.
  */
 export function namesOfHost(hostName: string, hostUuid: string | null): readonly string[] {
   const short = hostName.split('.')[0] ?? hostName;
@@ -16,9 +16,10 @@ export function namesOfHost(hostName: string, hostUuid: string | null): readonly
 }
 
 /**
- * Returns the settings of a resource for the host that has these `names`. Returns a fault if the
- * resource does not exist, or if hastd would refuse it on this host. Returns null if this is
- * unknown: no `on` block matches the names, but one has a host ID, which could mean this host.
+ * Returns the settings of a HAST resource for the host that has these `names`.
+ * - Returns an error if the resource does not exist, or if hastd would refuse it on this host.
+ * - Returns null if no `on` block matches a name, but one block uses a numeric host ID. That ID may
+ *   belong to this host, so the result is unknown.
  */
 export function resourceOn(
   conf: HastConf,
@@ -45,8 +46,8 @@ export function resourceOn(
 }
 
 /**
- * True if `on` identifies the host by a number: its `kern.hostuuid`, or the word `hostid` followed
- * by its `kern.hostid`.
+ * True if the name of an `on` block is a host ID instead of a host name. A host ID is either a UUID
+ * (`kern.hostuuid`) or the word `hostid` followed by a number (`kern.hostid`).
  */
 function isNumber(node: string): boolean {
   return /^(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|hostid\d+)$/i.test(node);
@@ -66,7 +67,7 @@ function settled(
   if (local === undefined || remote === undefined) {
     const key = local === undefined ? 'local' : 'remote';
     const where = `resource ${section.resource} on ${end.node}`;
-    const message = `${where} expected the key "${key}", found none`;
+    const message = `${where} lacks the key "${key}"`;
     return {line: end.line, message};
   }
   return {

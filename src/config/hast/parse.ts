@@ -102,7 +102,7 @@ class Reader {
       throw mistake(name, `resource ${said(name)} is defined twice`);
     }
     if (others.length >= resourcesMax) {
-      throw mistake(begin, `expected at most ${resourcesMax} resources, found more`);
+      throw mistake(begin, `the file has more than ${resourcesMax} resources, which is the limit`);
     }
     const written: Written = {};
     const ends: HastEnd[] = [];
@@ -187,7 +187,7 @@ function unknown(token: Token, depth: Depth): Mistake {
     return mistake(token, `expected a key of hast.conf, found ${said(token)}`, hint);
   }
   if (token.text === 'friends') {
-    const hint = 'This key comes from a patch that was never released, so hastd refuses the file.';
+    const hint = 'No released version of hastd knows this key, so hastd refuses the file.';
     return mistake(token, 'expected a key of hast.conf, found "friends"', hint);
   }
   const known = Object.keys(keywords).filter((key) => keywords[key]!.depths.includes(depth));

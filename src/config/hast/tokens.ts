@@ -5,7 +5,7 @@
  */
 
 export interface Token {
-  /** `number`: only digits. `10.0.0.2` and `da0` are words. */
+  /** The kind of token. A `number` has only digits, so `10.0.0.2` and `da0` are each a `word`. */
   readonly kind: 'word' | 'number' | 'open' | 'close' | 'end';
   readonly text: string;
   readonly line: number;
@@ -32,7 +32,7 @@ const inComment = {inComment: true} as const;
 /** The last token has the kind `end` and the number of the last line. */
 export function readTokens(text: string): readonly Token[] | HastFault {
   if (text.length > textCharsMax) {
-    return {line: 1, message: `expected at most ${textCharsMax} characters, found ${text.length}`};
+    return {line: 1, message: `the file is too long: more than ${textCharsMax} characters`};
   }
   const tokens: Token[] = [];
   const lastHash = text.indexOf('#', text.lastIndexOf('\n') + 1);

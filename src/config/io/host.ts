@@ -29,7 +29,7 @@ export async function secretFact(path: string): Promise<HostFacts['secret']> {
       return {...found, isSample: isSampleKey(text), isMalformed: !isKeyText(text)};
     }
     if (read.failure === 'too-large') return {...found, isMalformed: true};
-    // Only root may read the key, so a permission error is not a fault for any other user.
+    // Normally only root can read the key. So "permission denied" is ignored for other users.
     const isForbidden = ['EACCES', 'EPERM'].includes(read.failure) && process.geteuid?.() !== 0;
     return isForbidden ? found : {...found, fault: read.failure};
   } catch {
@@ -47,8 +47,8 @@ export async function interfaceNames(): Promise<readonly string[] | null> {
     const text = await readFile('/proc/self/net/dev', 'utf8');
     return [...text.matchAll(/^\s*([^\s:]+):/gm)].map((match) => match[1]!);
   } catch {
-    // FreeBSD has no /proc/self/net/dev. Node.js can only list the interfaces that have an address,
-    // so its list is not used.
+    // /proc/self/net/dev does not exist on FreeBSD. The interface list of Node.js is no substitute,
+    // because it omits interfaces without an address.
     return null;
   }
 }
@@ -99,8 +99,8 @@ export async function watchdogFact(path: string, sys = '/sys'): Promise<HostFact
 }
 
 /**
- * Reads the sizes from /sys, because opening the device could hang. The folder of a partition lacks
- * the block size, so the block size comes from the folder of the whole disk.
+ * Returns a block device's size and block size. They are read from /sys, because opening the device
+ * could hang. For a partition, /sys has the block size only in the folder of the whole disk.
  */
 async function blockDevice(rdev: bigint): Promise<DeviceFact | undefined> {
   const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn);
@@ -118,7 +118,7 @@ async function realFolder(path: string): Promise<string> {
   try {
     return await realpath(path);
   } catch {
-    // This system has no /sys. Any path will do, because the caller will find no sizes.
+    // The path does not exist in /sys. The caller will fail to read the size, and handles that.
     return path;
   }
 }

@@ -36,7 +36,9 @@ export interface Installed {
 
 interface Intent {
   readonly service: string;
-  /** `back` means that the old files are being restored. */
+  /**
+   * `forth` while the new files are being installed, `back` while the old ones are being restored.
+   */
   readonly direction: 'forth' | 'back';
   /** Paths of the new files. A folder comes before its contents. */
   readonly entries: readonly Pick<BundleEntry, 'path' | 'kind' | 'mode'>[];
@@ -190,8 +192,8 @@ async function goForth({directory, path: stage, intent}: Stage): Promise<void> {
       await rename(`${stage}/new/${path}`, target);
     }
   }
-  // The old files are now in the folder `old`. This folder is written to disk before the changed
-  // configuration directory. Otherwise a crash could lose the old files.
+  // Flush the backup in `old` to disk before the configuration directory. In the opposite order, a
+  // crash could lose the old files.
   await syncTree(`${stage}/old`);
   await syncFolders(directory, intent);
 }
@@ -231,8 +233,8 @@ async function putAside(stage: string, directory: string, path: string): Promise
   const old = `${stage}/old/${path}`;
   await mkdir(dirname(old), {recursive: true});
   if ((await kindOf(old)) === 'folder') {
-    // The contents of the folder were already moved one by one. Only files that are excluded from
-    // copying can be left.
+    // The folder's files were already moved to the backup one by one. It can still contain files
+    // that are never synced, such as editor backups.
     const isEmpty = (await namesIn(`${directory}/${path}`)).length === 0;
     if (isEmpty) await rmdir(`${directory}/${path}`);
     else await rename(`${directory}/${path}`, `${old}/.rest`);

@@ -136,7 +136,7 @@ export async function reparseBundle(
     } else if (!path.includes('/')) {
       texts.set(path, Buffer.from(content, 'base64').toString('utf8'));
     } else if (isLauncherPath(path)) texts.set(path, '');
-    // For files that are not installed yet, the check uses their future mode and content.
+    // The received files are not on disk yet, so check the mode and content that were sent.
     const target = `${directory}/${path}`;
     if (kind === 'file') scripts.set(target, await comingFault(target, {mode, content}));
     if (kind === 'folder') scripts.set(target, '');
@@ -239,8 +239,8 @@ async function listNames(path: string, deadlineMs: number): Promise<readonly str
 
 interface Folders {
   /**
-   * Has the key `NAME.d/` for each folder, and `NAME.d/LAUNCHER` for each launcher in it. The
-   * values are empty.
+   * The launcher folders and their files, as keys: `NAME.d/` and `NAME.d/LAUNCHER`. Only the names
+   * matter, so all values are empty.
    */
   readonly texts: ReadonlyMap<string, string>;
   /**
@@ -285,7 +285,7 @@ async function readFacts(
 ): Promise<HostFacts> {
   const paths = await inSlices(namedPathSteps(files));
   const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax});
-  // No program is started if another user can change the configuration.
+  // Querying agents runs programs. That is unsafe if another user can change the configuration.
   const asksAgents = wanted.asksAgents && writers.size === 0;
   const devices = new Map<string, {blockBytes: number; bytes: number} | null>();
   const scripts = new Map<string, string>();

@@ -4,13 +4,16 @@ import {nearest} from '../nearest.ts';
 import {ocfTimeMs, type OcfMetadata, type OcfParameter} from './metadata.ts';
 
 export type ParameterFault =
-  /** `near` is a similar name that the agent knows. */
+  /** The agent has no parameter `name`. `near` is a similar name that it does have, or null. */
   | {readonly type: 'unknown'; readonly name: string; readonly near: string | null}
   | {readonly type: 'missing'; readonly name: string; readonly short: string}
   | {readonly type: 'value'; readonly name: string; readonly expected: string}
   | {readonly type: 'deprecated'; readonly name: string};
 
-/** Returns the faults of the configured parameters in their order, then the missing parameters. */
+/**
+ * Returns the problems with the parameters. Unknown, invalid and deprecated parameters come first,
+ * then required ones that are missing.
+ */
 export function checkParameters(
   metadata: OcfMetadata,
   given: ReadonlyMap<string, string>,

@@ -65,10 +65,10 @@ export function readOcfMetadata(source: string): Result<OcfMetadata, string> {
   const parameters = within(root, 'parameters', 'parameter').map(parameterOf);
   const actions = within(root, 'actions', 'action').map(actionOf);
   if (parameters.length > parametersMax || actions.length > actionsMax) {
-    return err(`expected at most ${parametersMax} parameters and ${actionsMax} actions`);
+    return err(`the agent declares more than ${parametersMax} parameters or ${actionsMax} actions`);
   }
   if (parameters.some(({name}) => !/^[A-Za-z_][\w-]{0,63}$/.test(name))) {
-    return err('expected each parameter to have a name of letters, digits, "_" and "-"');
+    return err('a parameter has an invalid name: only letters, digits, "_" and "-" are allowed');
   }
   const missing = ['start', 'stop', 'monitor'].filter(
     (name) => !actions.some((action) => action.name === name),

@@ -98,7 +98,7 @@ function draft(sections: readonly IniSection[], report: Report): ProxyConfig | n
   const values = readSection(own ?? place, proxyKeys, {report, nodes: []});
   const arrays = readArrays(named('array'), {report, nodes: [], node: ''});
   for (const array of arrays.filter(({access}) => access.method === 'proxy')) {
-    const message = `[array#${array.name}] expected the method ssh or cli, found proxy`;
+    const message = `[array#${array.name}] must use method = ssh or cli here, not method = proxy`;
     report('HA_CONF_BAD_VALUE', array.place, message, 'A proxy must access the array directly.');
   }
   const rules = named('allow').flatMap((section) => readRules(section, arrays, report));
@@ -128,7 +128,7 @@ function demand<Key extends string>(
   report: Report,
 ): void {
   for (const key of keys.filter((one) => !values.has(one))) {
-    report('HA_CONF_MISSING_KEY', values.place, `expected the key "${key}", found none`);
+    report('HA_CONF_MISSING_KEY', values.place, `the key "${key}" is missing`);
   }
 }
 

@@ -28,9 +28,9 @@ export interface ResourceBase {
   readonly startMs: number;
   readonly stopMs: number;
   /**
-   * The stop timeout that goes into the service's checksum instead of `stopMs`. It is set only if
-   * the default has changed since version 0.1, so that nodes with version 0.1 compute the same
-   * checksum.
+   * If set, the service's checksum uses this value instead of `stopMs`. It holds the default stop
+   * timeout of version 0.1, where that default has changed since. This keeps the checksum equal to
+   * that of nodes which still run 0.1.
    */
   readonly digestStopMs?: number;
   readonly probeMs: number;
@@ -44,21 +44,20 @@ export interface ResourceBase {
   /** A disabled resource is neither started nor stopped, and its state is shown as n/a. */
   readonly disabled: boolean;
   /**
-   * True if the service takes its monitor action when this resource has failed and could not be
-   * restarted.
+   * True if a failure of this resource triggers the service's `monitor_action`, such as a move to
+   * another node. This happens only if restarting the resource did not help.
    */
   readonly monitor: boolean;
   /**
-   * Words by which an operator can select the resource. Some of them also change how drivers handle
-   * the resource. In lower case, without duplicates.
+   * The resource's tags, in lower case and without duplicates. An operator can select resources by
+   * tag. Some tags, such as `noaction`, also change how the resource is handled.
    */
   readonly tags: readonly string[];
-  /** Name of the subset within the resource's family, or null. */
+  /** The name of the subset that the resource belongs to (see subsets.ts), or null. */
   readonly subset: string | null;
   /**
-   * True if the state of this resource does not count for the state of the service, for example
-   * because it is a task. Its probe result is only shown. The resource still stops with the
-   * service.
+   * True if this resource does not affect whether the service counts as up or down. A task is an
+   * example. Its state is still shown, and it is still stopped with the service.
    */
   readonly neutral: boolean;
   /**

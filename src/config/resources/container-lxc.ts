@@ -47,9 +47,9 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
-    // The configuration file of a container can name commands that LXC runs on the host, so other
-    // users must not be able to change it. The default file is not checked: LXC makes the root user
-    // of the container the owner of the folder with this file.
+    // Other users must not be able to change a container's configuration file, because it can name
+    // commands that LXC runs on the host. The check is skipped if the file is at its default
+    // location, because LXC gives that folder to the container's root user.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
   digest: ({name}) => [name],

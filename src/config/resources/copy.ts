@@ -1,6 +1,6 @@
 /**
- * The settings that all copies to other nodes have: the target nodes, the schedule and the maximum
- * age.
+ * The settings that all resources which replicate data to other nodes have in common: the target
+ * nodes, the schedule and the maximum age of a replica.
  */
 
 import {parseRetention, type KeepRule} from '../../kernel/retention.ts';
@@ -17,13 +17,13 @@ export const copyTargets = ['nodes', 'drpnodes', 'local'] as const;
 export type CopyTarget = (typeof copyTargets)[number];
 
 /**
- * A copy resource transfers data on its own schedule, and does not start with the service. When the
- * service stops, a running transfer is ended first.
+ * A resource that replicates data on a schedule. It is not started with the service. When the
+ * service stops, any running transfer is ended first.
  */
 export interface CopyBase extends ResourceBase {
   readonly targets: readonly CopyTarget[];
   readonly schedule: Schedule;
-  /** Largest allowed age of the copy, ms. */
+  /** The maximum allowed age of a replica, ms. */
   readonly maxDelayMs: number;
   /** Timeout for one transfer to one node, ms. */
   readonly runMs: number;
@@ -33,9 +33,8 @@ export interface CopyBase extends ResourceBase {
 const scheduleDefault = '04:00-06:00@121';
 const maxDelayMsDefault = 27 * hourMs;
 /**
- * The start timeout of a copy resource, ms. It is almost 0, because a copy never starts with its
- * service. A larger value would only inflate the service's start timeout, which is the sum over all
- * resources.
+ * A dummy start timeout, ms, because these resources are never started. It is nearly 0, so that it
+ * adds nothing to the service's start timeout, which is the sum over all resources.
  */
 const neverMs = 1;
 /** The default time limit for ending a running transfer when the service stops, ms. */
@@ -97,7 +96,7 @@ export function targetsOf(
   const targets = copyTargets.filter((one) => words.includes(one));
   const unknown = words.filter((word) => !copyTargets.some((one) => one === word));
   if (unknown.length === 0) return targets;
-  const message = `the key "target" expected ${copyTargets.join(' ')}, found ${unknown.join(' ')}`;
+  const message = `"target" accepts only ${copyTargets.join(', ')}; found ${unknown.join(' ')}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('target'),

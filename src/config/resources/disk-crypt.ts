@@ -60,7 +60,7 @@ function readCrypt(
   if (device === null || keyFile === null) return null;
   const name = values.get('name') ?? deviceName(options.service, values.name);
   if (!namePattern.test(name) || name === '.' || name === '..' || name === 'control') {
-    const message = `the key "name" expected the name of a mapped device, found ${quote(name)}`;
+    const message = `${quote(name)} is not a valid name for a device in /dev/mapper`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('name'), message);
     return null;
   }

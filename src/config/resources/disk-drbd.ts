@@ -69,7 +69,7 @@ function readDrbd(
   // resource.
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,126}$/.test(name) || name === 'all') {
     const found = `found ${quote(name)}`;
-    const message = `the key "res" expected the name of a resource of drbd.conf, ${found}`;
+    const message = `the key "res" must be the name of a DRBD resource, ${found}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('res'), message);
     return null;
   }

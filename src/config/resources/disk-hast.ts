@@ -66,7 +66,7 @@ function readHast(
   const written = values.get('name');
   if (written === null) {
     if (!values.has('name')) {
-      const message = `[${values.name}] expected the key "name", found none`;
+      const message = `[${values.name}] lacks the key "name"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write name = disk1 disk2.');
     }
     return null;
@@ -74,13 +74,13 @@ function readHast(
   const names = written.split(/\s+/).filter((name) => name !== '');
   const wrong = names.find((name) => !/^[A-Za-z0-9._:[\]-]{1,64}$/.test(name));
   if (wrong !== undefined) {
-    const message = `the key "name" expected resources of hast.conf, found ${quote(wrong)}`;
+    const message = `${quote(wrong)} is not a valid name for a HAST resource`;
     report('HA_CONF_BAD_VALUE', values.placeOf('name'), message);
     return null;
   }
   const unique = [...new Set(names)];
   if (unique.length > namesMax) {
-    const message = `the key "name" expected at most ${namesMax} resources, found ${unique.length}`;
+    const message = `the key "name" lists ${unique.length} resources, but the limit is ${namesMax}`;
     report('HA_CONF_TOO_MANY', values.placeOf('name'), message);
     return null;
   }

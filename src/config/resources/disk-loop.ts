@@ -40,7 +40,7 @@ function readLoop(
   const file = values.get('file');
   if (file === null) {
     if (!values.has('file')) {
-      const message = `[${values.name}] expected the key "file", found none`;
+      const message = `[${values.name}] lacks the key "file"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write file = /srv/images/data.img.');
     }
     return null;

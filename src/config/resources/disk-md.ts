@@ -82,7 +82,7 @@ function readIdentity(
   const members = (disks ?? '').split(/\s+/).filter((word) => word !== '');
   if (written === null) {
     if (members.length > disksMax) {
-      const message = `devs expected at most ${disksMax} disks, found ${members.length}`;
+      const message = `the key "devs" lists ${members.length} disks, but the limit is ${disksMax}`;
       const hint = 'Write the UUID that mdadm --detail prints.';
       options.report('HA_CONF_TOO_MANY', values.placeOf('devs'), message, hint);
       return null;

@@ -87,15 +87,15 @@ function devicesOf(values: Read, options: ReadOptions): readonly string[] | null
   if (devices.length > devicesMax) {
     return refuse(
       'HA_CONF_TOO_MANY',
-      `the key "devs" expected at most ${devicesMax} devices, found ${devices.length}`,
+      `the key "devs" lists ${devices.length} devices, but the limit is ${devicesMax}`,
     );
   }
   const mapped = devices.find((one) => one.includes(':/'));
   if (mapped === undefined) return devices;
-  const found = `found the mapping ${quote(mapped)}`;
-  const message = `the key "devs" expected paths, ${found}`;
+  const found = `the mapping ${quote(mapped)}`;
+  const message = `the key "devs" contains ${found}`;
   return refuse(
     'HA_CONF_NOT_SUPPORTED',
-    `${message}: this version can not map a device to a second path`,
+    `${message}, but this version can not make a device available under a second path`,
   );
 }

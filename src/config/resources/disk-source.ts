@@ -1,14 +1,16 @@
 /** Finds the device, volume group, pool or array on which a resource is stored. */
 
-/** A device, volume group, pool or array whose disks can be found before the resource is up. */
+/**
+ * The storage below a resource: a device, a volume group, a ZFS pool or an md array. Its disks can
+ * be looked up even while the resource is down.
+ */
 export type DiskSource =
   | {readonly kind: 'device'; readonly path: string}
   | {readonly kind: 'group' | 'pool'; readonly name: string}
   | {readonly kind: 'array'; readonly uuid: string};
 
 /**
- * The types of resources that are stored on disks, with the property that names the disk, group,
- * pool or array.
+ * A resource that is stored on disks. Each variant has only the fields that identify the storage.
  */
 export type OnDisk =
   | {readonly type: 'disk.vg' | 'disk.zpool'; readonly name: string}

@@ -46,13 +46,13 @@ function readVg(
   const name = values.get('name');
   if (name === null) {
     if (!values.has('name')) {
-      const message = `[${values.name}] expected the key "name", found none`;
+      const message = `[${values.name}] lacks the key "name"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write name = vg1.');
     }
     return null;
   }
   if (!isVolumeName(name)) {
-    const message = `the key "name" expected the name of a volume group, found ${quote(name)}`;
+    const message = `${quote(name)} is not a valid name for a volume group`;
     report('HA_CONF_BAD_VALUE', values.placeOf('name'), message);
     return null;
   }

@@ -65,18 +65,18 @@ function readZpool(
   const devices = [...new Set(values.get('devs') ?? [])];
   if (name === null) {
     if (!values.has('name')) {
-      const message = `[${values.name}] expected the key "name", found none`;
+      const message = `[${values.name}] lacks the key "name"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write name = tank.');
     }
     return null;
   }
   if (!namePattern.test(name) || reservedNames.test(name)) {
-    const message = `the key "name" expected the name of a pool, found ${quote(name)}`;
+    const message = `${quote(name)} is not a valid name for a ZFS pool`;
     report('HA_CONF_BAD_VALUE', values.placeOf('name'), message);
     return null;
   }
   if (devices.length > devicesMax) {
-    const message = `the key "devs" expected at most ${devicesMax} paths, found ${devices.length}`;
+    const message = `the key "devs" lists ${devices.length} paths, but the limit is ${devicesMax}`;
     report('HA_CONF_TOO_MANY', values.placeOf('devs'), message);
     return null;
   }

@@ -9,13 +9,12 @@ import {type DiskSource, sourcesOf} from './disk-source.ts';
 import type {ScsiReservation} from './scsi-reservation.ts';
 import type {ResourceConfig, ResourceOf} from './table.ts';
 
-/** The maximum number of layers, in case the devices refer to each other in a cycle. */
+/** How many layers of stacked devices are followed. The limit prevents an endless loop. */
 const layersMax = 8;
 
 /**
- * Resolves each requested reservation to its underlying disks, and removes duplicates. If two
- * requests cover the same disks, only the first one in `asked` keeps them. A request with no disks
- * left is dropped.
+ * Works out which disks each reservation in `asked` must cover. If several reservations need the
+ * same disks, only the first one gets them. A reservation that is left without disks is dropped.
  */
 export function settleReservations(
   asked: readonly ScsiReservation[],
@@ -36,9 +35,9 @@ export function settleReservations(
 }
 
 /**
- * Returns the disks on which a device is built, if the service itself creates this device. Such a
- * device does not exist before the service is up, so it can not be reserved. Any other device is
- * returned unchanged.
+ * Follows a device down to the disks that can be reserved. A device that the service itself
+ * creates, such as an encrypted volume, does not exist before the service starts. So the disks
+ * below it are returned instead. Any other device is returned unchanged.
  */
 function lowest(source: DiskSource, resources: readonly ResourceConfig[]): readonly DiskSource[] {
   let found: readonly DiskSource[] = [source];

@@ -23,7 +23,7 @@ export interface OpenResource {
 export interface DraftSource {
   readonly file: string;
   readonly opened: readonly OpenResource[];
-  /** Names of the sections that were refused before they were opened. */
+  /** The names of sections that were rejected before their keys were read. */
   readonly refused: readonly string[];
   /** True if the resources in the subset of `resource` start in parallel on `node`. */
   readonly parallel: (resource: ResourceConfig, node: string) => boolean;
@@ -35,13 +35,14 @@ const firstOfAll = -1;
 type Draft = ResourceDraft<ResourceConfig>;
 
 /**
- * Reads and checks the resources of a service. They are returned in the order used for the
- * service's checksum. `withSourcesFirst` turns this into the start order.
+ * Reads and checks the resources of a service. The result is sorted as the service's checksum needs
+ * it. To get the start order, pass it to `withSourcesFirst`.
  */
 export function draftsOf(source: DraftSource, options: ReadOptions): readonly ResourceConfig[] {
   const all = source.opened.map(({evaluate}) => evaluate(options) as Draft | null);
   const read = all.filter((draft) => draft !== null);
-  // Each of these sections already has an error. Other sections that name it get none.
+  // These sections could not be read, and their errors are already reported. Remember them, so that
+  // a reference to one of them does not cause a second error.
   const unread = source.opened.filter((_, at) => all[at] === null).map(({name}) => name);
   const refused = [...source.refused, ...unread];
   const settings = read.map(({resource}) => resource).filter((one) => isSettings(one));
@@ -77,9 +78,9 @@ function isSettings(resource: ResourceConfig): resource is ScsiReservation {
 }
 
 /**
- * Returns the implicit resources, such as reservations: other resources need them, but they have no
- * section. Reservations of volume groups, arrays and pools come first, so that a file system on one
- * of them needs no reservation of its own.
+ * Returns the resources that have no section of their own, but are added for other resources. SCSI
+ * reservations are an example. Reservations for volume groups, md arrays and pools come first. A
+ * file system on one of these is then already covered, and needs no reservation of its own.
  */
 function impliedBy(
   drafts: readonly Draft[],
@@ -167,7 +168,7 @@ function reportTwins(drafts: readonly Draft[], report: Report): void {
     .filter((one): one is AppResource => one.type === 'app' && one.launchers !== null);
   const [first, ...others] = withLaunchers;
   for (const {rid, place} of others) {
-    const message = `${first!.rid} and ${rid} would both run the launchers, but only one may`;
+    const message = `${first!.rid} and ${rid} must not both run the scripts in SERVICE.d`;
     report(
       'HA_CONF_LAUNCHERS_TWICE',
       place,
@@ -201,7 +202,7 @@ function reportStopOrder(drafts: readonly Draft[], report: Report): void {
     const next = drafts[index + 1];
     if (next?.stopOrder == null || draft.stopOrder === null) continue;
     if (next.stopOrder <= draft.stopOrder) continue;
-    const found = `their stop numbers (${next.stopOrder} and ${draft.stopOrder}) say otherwise`;
+    const found = `stop = ${next.stopOrder} and stop = ${draft.stopOrder} ask for the opposite`;
     const message = `${next.resource.rid} will stop before ${draft.resource.rid}, but ${found}`;
     report('HA_CONF_STOP_ORDER', next.resource.place, message);
   }

@@ -30,8 +30,11 @@ export function checkEncapsulated(
       tell(`has encap = ${inside}, but the service has no such LXC container`, listed(containers));
     } else if (inside === undefined && containers.length !== 1) {
       const what =
-        containers.length === 0 ? 'an LXC container' : 'one LXC container named in "encap"';
-      tell(`needs ${what} to run in; found ${found}`, listed(containers));
+        containers.length === 0 ? 'an LXC container' : 'the key "encap" to name an LXC container';
+      tell(
+        `needs ${what} to run in (LXC containers in this service: ${found})`,
+        listed(containers),
+      );
     }
   }
 }

@@ -48,7 +48,7 @@ function readDirectory(
     path: path.replace(/\/+$/, ''),
     ...owner,
   };
-  // The path is the start order. It sorts after the paths of its parent folders, so the file system
-  // that contains the folder is mounted first.
+  // Resources are sorted by path, and a path sorts after its parent folders. So the file system
+  // that contains this folder is mounted first.
   return {resource, startOrder: resource.path, stopOrder: null};
 }

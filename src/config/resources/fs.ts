@@ -10,8 +10,8 @@ import {reservedKeys, withReservation} from './scsi-reservation.ts';
 import type {Values} from './values.ts';
 
 /**
- * The types of file systems. `bind` is also used for OpenSVC's `type = none` with the mount option
- * `bind`. With `auto`, mount(8) finds the type. OpenSVC 1.x does the same if a section has no type.
+ * The supported file system types. OpenSVC's `type = none` with the mount option `bind` is read as
+ * `bind`. `auto` lets mount(8) detect the type, as OpenSVC 1.x does for a section without a type.
  */
 const fsTypes = [
   'ext2',
@@ -103,7 +103,7 @@ function readFs(
 ): ResourceDraft<FsResource> | null {
   const missing = (['dev', 'mnt'] as const).filter((key) => !values.has(key));
   for (const key of missing) {
-    const message = `[${values.name}] expected the key "${key}", found none`;
+    const message = `[${values.name}] lacks the key "${key}"`;
     const example = {dev: '/dev/vg1/lv1', mnt: '/srv/data'}[key];
     options.report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${example}.`);
   }
@@ -131,7 +131,7 @@ function readFs(
   return withReservation({resource, startOrder: mountPoint, stopOrder: null}, values, options);
 }
 
-/** The type of the file system if the section has none. */
+/** Derives the file system type from the device and mount options, if the key `type` is missing. */
 function typeBy(device: string, values: FsValues): FsType {
   if (shareForm[0].test(device)) return 'nfs';
   return values.get('mnt_opt')?.split(',').includes('bind') === true ? 'bind' : 'auto';

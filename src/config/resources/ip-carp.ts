@@ -27,8 +27,8 @@ export interface CarpResource extends ResourceBase {
   /** Seconds between two advertisements. */
   readonly advbase: number;
   /**
-   * While the service runs on this node, this value is added to the interval between
-   * advertisements, in 1/256 s.
+   * CARP's advertisement skew while this node runs the service, in 1/256 s. It is added to the
+   * interval between advertisements.
    */
   readonly advskew: number;
   readonly prefix: number;
@@ -40,13 +40,13 @@ export interface CarpResource extends ResourceBase {
 }
 
 /**
- * The default `advskew`. It is not 0, because on FreeBSD a CARP group has `advskew` 0 until the
- * daemon starts it. Any other value therefore shows that the daemon has started the group.
+ * The default `advskew`. On FreeBSD, a CARP group that the daemon has not started yet has `advskew`
+ * 0. The default is not 0, so that a started group can be recognized by its value.
  */
 const advskewDefault = 1;
 /**
- * The highest `advskew` of a node that runs the service. FreeBSD sends every higher value as 240. A
- * passive node also sends 240, so the two nodes would look the same.
+ * The highest `advskew` allowed for the active node. A passive node advertises 240, and FreeBSD
+ * caps higher values at 240. So with 240 or more, the active node would look like a passive one.
  */
 const advskewMax = 239;
 

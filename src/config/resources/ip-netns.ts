@@ -20,14 +20,14 @@ export interface ContainerAddress extends ResourceBase {
   /** The container that gets the address. */
   readonly container: ResourceId;
   /**
-   * The network and the published ports, if the container engine connects the container. Otherwise
-   * null.
+   * The docker or podman network that the container joins, and the ports that it publishes. Null if
+   * ha creates the interface itself (see `plug`).
    */
   readonly joined: {readonly network: string; readonly ports: readonly string[]} | null;
   readonly plug: Plug | null;
 }
 
-/** An interface that a start creates in the container. */
+/** A network interface that ha creates inside the container when the resource starts. */
 export interface Plug {
   /** The address, or a name that the host resolves to it. */
   readonly name: string;
@@ -41,7 +41,9 @@ export interface Plug {
   readonly gateway: IpAddress | null;
   /** An interface of the host: a bridge, or the parent of the new interface. */
   readonly device: string;
-  /** `auto` means `bridge` if `device` is a bridge, else `macvlan`. */
+  /**
+   * How the interface is attached. `auto` means `bridge` if `device` is a bridge, else `macvlan`.
+   */
   readonly mode: PlugMode;
   /** The name of the interface in the container. Null for the first free one, such as `eth0`. */
   readonly inside: string | null;
@@ -103,12 +105,12 @@ function readAddress(
     return null;
   }
   if (!/^container#[\w.-]+$/.test(container)) {
-    const message = `netns expected a container of the service, found ${quote(container)}`;
+    const message = `the key "netns" must name a section [container#N], not ${quote(container)}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('netns'), message, 'Write container#0.');
     return null;
   }
   const own = {...base, type: 'ip.netns', container: resourceId(container)} as const;
-  // OpenSVC 3 takes an address from the network if the section has neither address nor interface.
+  // As in OpenSVC 3, a section with only `network` gets its address assigned from that network.
   const isAssigned = values.has('network') && !values.has('ipname') && !values.has('ipdev');
   if (values.get('type') === 'cni' || isAssigned) {
     const ports = portsOf(values, options);
@@ -121,8 +123,8 @@ function readAddress(
 }
 
 /**
- * Reads OpenSVC's `443/tcp:8443`: the port in the container, then the port on the host. Without the
- * second port, OpenSVC opens no port of the host, and only tells its name server.
+ * Reads the ports to publish, in OpenSVC's form `443/tcp:8443` (container port, then host port). An
+ * entry without a host port is not published. OpenSVC uses such entries only for its DNS.
  */
 function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null {
   const words = (values.get('expose') ?? '').split(/\s+/).filter((word) => word !== '');

@@ -91,7 +91,7 @@ function readIp(
 function required(values: IpValues, key: 'ipname' | 'ipdev', {report}: ReadOptions): string | null {
   const value = values.get(key);
   if (value === null && !values.has(key)) {
-    const message = `[${values.name}] expected the key "${key}", found none`;
+    const message = `[${values.name}] lacks the key "${key}"`;
     const example = key === 'ipname' ? '192.0.2.10' : 'eth0';
     report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${example}.`);
   }

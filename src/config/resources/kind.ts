@@ -29,9 +29,8 @@ export interface ReadOptions {
   /** The node for which the keys are read. */
   readonly node: string;
   /**
-   * The name of the service's container, if `encapnodes` lists it. Resources in the container read
-   * their scoped keys as if this name were their node, so `key@encapnodes` applies. Null: they use
-   * `node`.
+   * The node name that resources inside a container use to look up `key@node` values. It is the
+   * container's name, if the key `encapnodes` lists it. If it is null, these resources use `node`.
    */
   readonly encapNode: string | null;
   readonly service: string;
@@ -55,18 +54,18 @@ export interface ReadOptions {
 export interface ResourceDraft<Config extends AnyResource = AnyResource> {
   readonly resource: Config;
   /**
-   * The start order within the family: first numbers, then texts, then null. Resources with null
-   * keep the order of the file.
+   * The sort key for the start order among resources of the same family, such as `fs` or `app`.
+   * Numbers sort first, then strings. Resources with null come last, in file order.
    */
   readonly startOrder: number | string | null;
   /**
-   * The number in `stop = N`. It is only checked: resources always stop in the reverse order of
-   * their starts.
+   * The number from `stop = N`. It has no effect, because resources always stop in the reverse
+   * start order. It is kept only to warn if it contradicts that order.
    */
   readonly stopOrder: number | null;
   /**
-   * A further resource that this resource needs, such as a reservation. It starts before all other
-   * resources of its family.
+   * An extra resource that is added automatically for this one, such as a SCSI reservation. It
+   * starts before all other resources of its family.
    */
   readonly implied?: AnyResource;
 }
@@ -135,15 +134,15 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   needs(resource: Config, files: ConfigFiles): HostNeeds;
   /** True if the resource may be up on two nodes at the same time. */
   mayStandBy(resource: Config): boolean;
-  /** Why the resource can not run in a container, as part of an error message. Null if it can. */
+  /** Returns why the resource can not run in a container, for an error message. Null if it can. */
   faultInside(resource: Config): string | null;
   /** The settings that must be the same on all nodes, besides the common ones. */
   digest(resource: Config): readonly (string | number | boolean)[];
 }
 
 /**
- * Returns the resource with the values for one node. Returns null if the section can not be used.
- * The reason was then already reported.
+ * A function that returns the resource with the values for one node. If the section is invalid, it
+ * returns null, and the error has already been reported.
  */
 export type OpenSection<Config extends AnyResource = AnyResource> = (
   options: ReadOptions,
@@ -183,8 +182,8 @@ export interface KindParts<Config extends AnyResource, Keys extends KeyTable> {
 export function defineKind<Config extends AnyResource, const Keys extends KeyTable>(
   parts: KindParts<Config, Keys>,
 ): ResourceKind<Config> {
-  // `parts.keys` appears twice in `keys`. The first time puts the type's own keys at the front. The
-  // second time replaces common keys with the same name.
+  // `parts.keys` is spread twice below on purpose. The first spread makes the type's own keys come
+  // first. The second lets them override common keys of the same name.
   const ordered = parts.actions ?? plainActions;
   const actions = parts.mayStandBy === undefined ? ordered : [...ordered, 'startstandby' as const];
   const keys = {...parts.keys, ...commonKeys, ...actionKeysOf(actions), ...parts.keys};

@@ -15,6 +15,6 @@ export function reportMissing<Keys extends KeyTable>(
   {report}: Pick<ReadOptions, 'report'>,
 ): void {
   if (values.has(key)) return;
-  const message = `[${values.name}] expected the key "${key}", found none`;
+  const message = `[${values.name}] lacks the key "${key}"`;
   report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${example}.`);
 }

@@ -31,7 +31,7 @@ export interface OcfResource extends ResourceBase {
   readonly parameters: ReadonlyMap<string, string>;
   /** The value of OCF_CHECK_LEVEL for the monitor action. 0 is the fastest check. */
   readonly checkLevel: number;
-  /** True if a promotable agent may run without ever being promoted. */
+  /** True if the user accepts that a promotable agent is started, but never promoted. */
   readonly unpromoted: boolean;
 }
 
@@ -84,8 +84,8 @@ export const ocfKind: ResourceKind<OcfResource> = {
       .some(({raw}) => !harmlessAgents.includes(unquote(raw).split(':').at(-1) ?? '')),
   keys: ocfKeys,
   open: openOcf,
-  // An agent may manage a disk, and its metadata does not say so. So no OCF resource may be up on
-  // two nodes.
+  // An OCF resource must never be up on two nodes. Its agent might manage a disk, and the metadata
+  // would not reveal that.
   mayStandBy: () => false,
   faultInside: () => null,
   needs: ({provider, agent}) => ({agents: [`${provider}/${agent}`]}),
@@ -154,7 +154,7 @@ function agentOf(
   const text = values.get('type');
   if (text === null) {
     if (values.has('type')) return null;
-    const message = `[${values.name}] expected the key "type", found none`;
+    const message = `[${values.name}] lacks the key "type"`;
     options.report('HA_CONF_MISSING_KEY', values.place, message, 'Write type = heartbeat:IPaddr2.');
     return null;
   }

@@ -33,8 +33,8 @@ interface Around {
 function plugged(container: ImageContainer, {volumes, addresses, report}: Around): ImageContainer {
   const joined = addresses.filter((one) => one.container === container.rid && one.joined !== null);
   const networks = joined.flatMap(({joined: to}) => [
-    // `default` is OpenSVC's name for its default network. Here it means the default network of the
-    // container engine, which needs no option.
+    // In OpenSVC files, `default` names the default network. docker and podman use their default
+    // network without any option.
     ...(to!.network === 'default' ? [] : [`--network=${to!.network}`]),
     ...to!.ports.map((port) => `--publish=${port}`),
   ]);
@@ -48,8 +48,8 @@ function plugged(container: ImageContainer, {volumes, addresses, report}: Around
 }
 
 /**
- * Reports published ports of a container without a network. Files of OpenSVC 1.x have them, because
- * that version gave each container the default network of docker.
+ * Warns if a container publishes ports but has no network. This is common in files from OpenSVC
+ * 1.x, because that version connected every container to docker's default network.
  */
 function reportUnreached({rid, place, options}: ImageContainer, report: Report): void {
   const publishes = options.some((one) =>
@@ -85,10 +85,10 @@ function mounted(
     const below = folders.filter((one) => one !== '').map((one) => `/${one}`);
     return `${mount}${volume.path}${below.join('')}:${rest.join(':')}`;
   }
-  // A plain name means a volume that docker or podman creates on each node.
+  // A plain name that matches no `[volume#N]` is a named volume of docker or podman. Keep it.
   if (folders.length === 0 && !first.startsWith('volume#')) return option;
   const known = volumes.map((one) => one.name).join(' ') || 'none';
-  const message = `${rid} expected a path or a volume of the service, found ${quote(first)}`;
+  const message = `${rid} mounts ${quote(first)}, but the service has no volume of that name`;
   report('HA_CONF_BAD_VALUE', place, message, `The volumes are: ${known}.`);
   return option;
 }
@@ -112,8 +112,8 @@ function reportFixed(
   );
   if (moves || isCopied) return;
   const message =
-    `${rid} is the local folder ${path} on each node, and its data does not move with the ` +
-    'service';
+    `${rid} is stored in ${path} on each node's local disk, so its data stays behind when the ` +
+    'service moves';
   const hint = `Write an [fs#N] with mnt = ${path}, or copy it with [sync#N].`;
   report('HA_CONF_VOLUME', place, message, hint);
 }
@@ -127,7 +127,7 @@ function reportLost(
   const isFit = found?.type === 'container.image' || (found?.type === 'container.lxc' && !joined);
   if (isFit) return;
   const named = resources.filter(({type}) => type.startsWith('container.')).map((one) => one.rid);
-  const what = joined === null ? 'a container' : 'a container of docker or podman';
-  const message = `${rid} expected ${what} of the service in "netns", found ${container}`;
+  const what = joined === null ? 'a container' : 'a docker or podman container';
+  const message = `${rid} has netns = ${container}, but that is not ${what} of this service`;
   report('HA_CONF_BAD_VALUE', place, message, `The containers are: ${named.join(' ') || 'none'}.`);
 }

@@ -26,7 +26,7 @@ export const rcKind = defineKind<RcResource, typeof rcKeys>({
     const service = values.get('service');
     if (service === null) {
       if (values.has('service')) return null;
-      const message = `[${values.name}] expected the key "service", found none`;
+      const message = `[${values.name}] lacks the key "service"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write service = nginx.');
       return null;
     }

@@ -1,7 +1,7 @@
 /**
- * Reports conditions that can never be true. For example, a resource requires that another one is
- * up, but ${rid} starts later. The condition is checked only once, right before the start, so the
- * resource would never start.
+ * Reports conditions that can never be true. For example, resource A requires B to be up, but B
+ * starts after A. The condition is checked only once, right before A starts, so A would never
+ * start.
  */
 
 import type {Report} from '../findings.ts';
@@ -10,8 +10,8 @@ import type {Requirement} from './base.ts';
 import type {ResourceConfig} from './table.ts';
 
 /**
- * Reports each condition that can never be true. `resources` must be in start order. Conditions on
- * a `refused` section are not checked.
+ * Reports each condition that can never be true. `resources` must be in start order. `refused`
+ * lists the sections that already have an error. Conditions that refer to them are skipped.
  */
 export function checkRequirements(
   resources: readonly ResourceConfig[],
@@ -26,8 +26,8 @@ export function checkRequirements(
     };
     for (const one of resource.requires) tell(one, faultOf(one, {resources, order, index}));
     for (const one of resource.stopRequires) tell(one, stopFaultOf(one, order));
-    // `rid` is null for the condition `impossible`. In OpenSVC this condition excludes a sync
-    // resource from one action, so it is not reported as an error.
+    // Skip the condition `impossible`, whose `rid` is null. It is not a mistake here: OpenSVC files
+    // use it on purpose to disable one action of a sync resource.
     for (const one of resource.workRequires) {
       if (one.rid !== null) tell(one, missingFault(one.rid, {order, when: `for ${one.action}`}));
     }
@@ -50,7 +50,7 @@ function stopFaultOf(
 ): readonly [string, string] | null {
   if (rid === null)
     return [
-      'has a condition for its stop that is never true, so "ha stop" will be refused',
+      'has a stop condition that can never be true, so "ha stop" will be refused',
       'Remove the condition from stop_requires.',
     ];
   return missingFault(rid, {order, when: 'when it stops'});
@@ -69,7 +69,7 @@ function missingFault(
 function faultOf({rid, states}: Condition, within: Within): readonly [string, string] | null {
   if (rid === null) {
     return [
-      'has a condition for its start that is never true, so it never starts',
+      'has a start condition that can never be true, so it never starts',
       'Write disable = yes.',
     ];
   }

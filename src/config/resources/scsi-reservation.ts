@@ -20,8 +20,8 @@ export interface ScsiReservation extends ResourceBase {
   /** The configured disks: their paths on this node, without duplicates. */
   readonly devices: readonly string[];
   /**
-   * The volume groups, arrays, pools or devices whose disks are reserved. Empty if `devices` names
-   * the disks. These disks are determined anew for each action.
+   * The volume groups, md arrays, pools or devices whose underlying disks are reserved. The disks
+   * are looked up again for each action. Empty if `devices` lists the disks directly.
    */
   readonly below: readonly DiskSource[];
   /** The reservation keys that the nodes register on the disks. */
@@ -35,10 +35,10 @@ export interface ScsiReservation extends ResourceBase {
 
 /** The limit for the number of disks. A start handles them one after the other. */
 const devicesMax = limits.service.reservedDisks.most;
-/** Reservations start before all other disks, because no other disk has a start order below 0. */
+/** The start order of a reservation. It is below that of any disk, so reservations start first. */
 const firstOfAll = -1;
 
-/** Keys that `[disk#1]` and `[disk#1pr]` can have for the same reservation. */
+/** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
 export const reservationKeys = {
   prkey: {type: 'word', fallback: '`[DEFAULT]`, else computed', scoped: true},
   no_preempt_abort: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
@@ -187,20 +187,20 @@ function devicesOf(values: Read, {report}: ReadOptions): readonly string[] | nul
     // A section such as `[disk#1pr]` names no disks. It only has settings for the reservation of
     // `[disk#1]`, which `withSettings` applies.
     if (values.name.endsWith('pr')) return [];
-    const message = `[${values.name}] expected the key "devs", found none`;
+    const message = `[${values.name}] lacks the key "devs"`;
     report('HA_CONF_MISSING_KEY', values.place, message, 'Write devs = /dev/disk/by-id/NAME.');
     return null;
   }
   const unique = [...new Set(devices)].toSorted(compareNames);
   if (unique.length <= devicesMax) return unique;
-  const message = `devs expected at most ${devicesMax} disks, found ${unique.length}`;
+  const message = `the key "devs" lists ${unique.length} disks, but the limit is ${devicesMax}`;
   report('HA_CONF_TOO_MANY', values.placeOf('devs'), message);
   return null;
 }
 
 /**
- * Returns the reservation keys of all nodes, or null if a fault was reported. Each node needs the
- * keys of the others, so that it can recognise the key of a host outside the service.
+ * Returns the reservation keys of all nodes, or null after an error. A node must know its peers'
+ * keys, so that it can tell them apart from the key of a foreign host.
  */
 function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions): KeyScheme | null {
   const {cluster, nodes, report} = options;
@@ -221,7 +221,7 @@ function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions):
   if (twins === null) return scheme;
   const lines = new Set(nodes.map((node) => values.on(node).placeOf('prkey').line));
   if (lines.size === 1 && fixed.size === nodes.length) {
-    const message = 'prkey is not used, because all nodes would have the same key';
+    const message = 'prkey is ignored, because it would give all nodes the same reservation key';
     report('HA_CONF_PRKEY_SHARED', values.placeOf('prkey'), message);
     return {cluster, nodes, fixed: new Map()};
   }

@@ -40,7 +40,7 @@ export interface IscsiShare extends ResourceBase {
   readonly identity: LunIdentity;
   /** The clients that may connect: addresses, initiator names, or `ALL`. */
   readonly clients: readonly string[];
-  /** The clients that may connect while another node runs the service. */
+  /** The values of the key `clients` on the service's other nodes. */
   readonly clientsElsewhere: readonly string[];
   /** The iSCSI server. Null for the one that is installed on this host. */
   readonly server: IscsiServer | null;
@@ -75,8 +75,8 @@ export const iscsiKeys = {
  */
 const charsMax = {serial: 32, vendor: 8, product: 16} as const;
 /**
- * The prefix of a computed NAA: the format digit 6, then the vendor number of the Linux iSCSI
- * server. This project has no vendor number of its own.
+ * The prefix of a generated disk ID (NAA): the format digit 6, then the vendor number of the Linux
+ * iSCSI server. That number is borrowed, because this project has none of its own.
  */
 const organisation = '6001405';
 const iqnPattern = /^(?:iqn\.\d{4}-\d\d\.[a-z0-9.-]+(?::[\w.:-]+)?|eui\.[0-9a-f]{16})$/i;
@@ -156,9 +156,9 @@ function identityOf(values: IscsiValues, options: ReadOptions): LunIdentity {
   const naa = written?.replace(/^naa\./, '') ?? computed(values, options);
   return {
     naa,
-    // The Linux iSCSI server (LIO) has no setting for the NAA: it builds the NAA from its vendor
-    // number and the serial number. So the default serial number is the part of the NAA after the
-    // vendor number. All iSCSI servers then present the same identity.
+    // The default serial number is the end of the disk ID (NAA), after the vendor number. This is
+    // for the Linux iSCSI server (LIO), which has no setting for the ID and builds it from the
+    // serial number. With this default, LIO presents the same ID as the other iSCSI servers.
     serial: values.get('serial') ?? (naa.slice(7).replace(/0+$/, '') || '0'),
     vendor: values.get('vendor') ?? 'HA',
     product: values.get('product') ?? 'VOLUME',

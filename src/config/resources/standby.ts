@@ -24,9 +24,9 @@ export function checkStandby(
   const telling = resources.filter(({standby, neutral}) => !standby && !neutral);
   const [first] = resources.filter(({standby}) => standby);
   if (first === undefined || telling.length > 0 || refused.length > 0) return;
-  const message = `${first.rid} is a standby resource, but the service also needs a regular one`;
+  const message = `${first.rid} has standby = yes, but the service needs a resource without it`;
   const hint =
-    'Only a resource without standby shows on which node the service runs. ' +
+    'Standby resources run on all nodes, so they do not tell ha where the service is active. ' +
     'Remove "standby" from one resource.';
   report('HA_CONF_STANDBY', first.place, message, hint);
 }
@@ -50,7 +50,7 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   const drbd = resources.find(({type}) => type === 'disk.drbd');
   if (resource.type === 'disk.lv' && drbd !== undefined) {
     const device = `/dev/${resource.group}/${resource.name}`;
-    return `If the volume is below ${drbd.rid}, write disk = ${device} in that section.`;
+    return `If this is the backing disk of ${drbd.rid}, write disk = ${device} in that section.`;
   }
   if (resource.type !== 'fs') return 'Remove "standby" from this section.';
   const {mountPoint} = resource;
@@ -60,6 +60,6 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
       [one.dst, one.dstfs ?? '/'].some((path) => `${path}/`.startsWith(`${mountPoint}/`)),
   );
   const local = 'let /etc/fstab mount it on each node, and remove this section';
-  if (isReceiver) return `This node receives copies in this file system, so ${local}.`;
+  if (isReceiver) return `rsync replicates into this file system, so ${local}.`;
   return `Remove "standby" from this section. If each node has a disk of its own, ${local}.`;
 }

@@ -16,11 +16,14 @@ export const subsetKeys = {
   parallel: {type: 'boolean', fallback: 'no', scoped: true},
 } as const satisfies KeyTable;
 
-/** OpenSVC 1.x writes the type after the family: `container.docker:web`. */
+/**
+ * Matches the name of a subset section. It also accepts a resource type after the family, as
+ * OpenSVC 1.x writes it: `subset#container.docker:web`.
+ */
 const namePattern =
   /^subset#(?:(?<family>[a-z]+)(?:\.[a-z0-9]+)?:)?(?<name>[A-Za-z0-9][A-Za-z0-9._-]{0,63})$/;
 
-/** A subset without a family applies to all families. */
+/** One subset section. If `family` is null, it applies to resources of all families. */
 interface Subset {
   readonly family: string | null;
   readonly name: string;

@@ -90,7 +90,7 @@ function readBtrfsCopy(
   const src = subvolumeOf('src', values, report);
   const dst = values.has('dst') ? subvolumeOf('dst', values, report) : src;
   if (targets?.includes('local') === true) {
-    const message = 'the key "target" expected nodes or drpnodes, found local';
+    const message = 'type = btrfs does not support target = local, only nodes and drpnodes';
     const hint = 'Write type = btrfssnap for snapshots on this node.';
     report('HA_CONF_BAD_VALUE', values.placeOf('target'), message, hint);
     return null;
@@ -123,10 +123,9 @@ function readBtrfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // If the service may run on a replica, add the resource that turns the replica into the original
-  // at a start. If only the disaster site has replicas, add it only when the main site has a single
-  // node. Several nodes may share one disk, and a stop on one of them must not turn the original
-  // into a replica.
+  // If the service can fail over to a replica, add a resource that promotes the replica at a start
+  // and demotes it at a stop. Do not add it if several main nodes replicate only to the disaster
+  // site. These nodes may share one disk, and a stop on one of them must not demote that disk.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -148,16 +147,16 @@ function subvolumeOf(
 }
 
 /**
- * The resource that lets a service run on a btrfs copy. The reader of `[sync#N]` adds it. When the
- * service starts on a node, the copy on that node becomes the original. When the service stops, the
- * last changes are sent to the other nodes.
+ * The resource that lets a service run on a btrfs replica. It is added automatically for a
+ * `[sync#N]`. When the service starts on a node, it promotes that node's replica to the original.
+ * When the service stops, it sends the last changes to the other nodes.
  */
 export interface SubvolumeOriginResource extends ResourceBase {
   readonly type: 'fs.subvolume';
   readonly copy: BtrfsCopyResource;
   /**
-   * If true, the daemon may start the service on a copy after a failure, even if the copy lacks the
-   * last changes. Otherwise only an operator can start it there.
+   * If true, the service may fail over automatically to a replica that lacks the latest changes.
+   * Otherwise only an operator can start it on such a replica.
    */
   readonly autoTakeover: boolean;
 }

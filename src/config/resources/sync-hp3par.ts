@@ -12,13 +12,13 @@ import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
 
-/** One side of the copy: an array and its remote copy group. */
+/** One side of the replication: an array and its remote copy group. */
 export interface CopyEnd {
   readonly array: string;
   readonly group: string;
   /**
-   * A node that is connected to this array. In `here`, it is this node. In `others`, it is the
-   * first such node of the service.
+   * A node that is connected to this array. For the local array, it is this node. For a remote
+   * array, it is the first of the service's nodes that uses the array.
    */
   readonly node: string;
 }
@@ -29,16 +29,16 @@ export interface Hp3parResource extends ResourceBase {
   /** The arrays of the other nodes, each listed once. */
   readonly others: readonly CopyEnd[];
   readonly mode: 'sync' | 'async';
-  /** Largest allowed age of the copy, ms. */
+  /** The maximum allowed age of the replica, ms. */
   readonly delayMs: number;
-  /** If true, the copy is updated before its direction is reversed. */
+  /** If true, the replica is updated before the direction of replication is reversed. */
   readonly forceSync: boolean;
   /**
-   * If true, a start may use the copy while the arrays can not reach each other. Otherwise this
-   * needs an operator's command.
+   * If true, the service may start on the replica automatically while the arrays can not reach each
+   * other. Otherwise this needs an operator's command.
    */
   readonly autoTakeover: boolean;
-  /** When the daemon updates the copy. */
+  /** When the daemon updates the replica. */
   readonly schedule: Schedule;
 }
 
@@ -139,7 +139,7 @@ function missing(
   example: string,
   {node, report}: ReadOptions,
 ): void {
-  const message = `[${values.name}] expected the key "${key}" for ${node}, found none`;
+  const message = `[${values.name}] lacks the key "${key}" for ${node}`;
   const scope = key === 'mode' ? '' : `@${node}`;
   report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key}${scope} = ${example}.`);
 }

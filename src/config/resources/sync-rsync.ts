@@ -42,7 +42,7 @@ export interface RsyncResource extends CopyBase {
 }
 
 const runMsDefault = hourMs;
-/** With `snap`, a stop also waits until the snapshots are removed, ms. */
+/** The default stop timeout with `snap = yes`, ms. The stop must also remove the snapshots. */
 const snapStopMsDefault = 60_000;
 /** The options with which rsync follows symbolic links. */
 const followsLinks = /^(?:-[a-zA-Z]*[Lk]|--copy-(?:unsafe-|dir)?links$)/;
@@ -147,8 +147,9 @@ function filtersOf(text: string | null): readonly string[] {
 }
 
 /**
- * Refuses a `dst` directly below the root, because rsync deletes all files in `dst` that the source
- * does not have. If `dstfs` is set, `dst` must be in this file system instead.
+ * Checks that `dst` is a safe destination, because rsync deletes all files there that the source
+ * does not have. If `dstfs` is set, `dst` must be inside that file system. Otherwise it must be at
+ * least two folders deep, such as /srv/web.
  */
 function isSafeEnd(
   {dst, dstfs}: {readonly dst: string; readonly dstfs: string | null},
@@ -165,7 +166,7 @@ function isSafeEnd(
   if (dstfs === null) return true;
   const root = dstfs.replace(/\/+$/, '');
   if (root !== '' && (end === root || end.startsWith(`${root}/`))) return true;
-  const message = `the key "dst" expected a path below dstfs = ${dstfs}, found ${dst}`;
+  const message = `dst = ${dst} must be a path below dstfs = ${dstfs}`;
   report('HA_CONF_BAD_VALUE', place, message, `Write dst = ${root}/web.`);
   return false;
 }

@@ -25,7 +25,7 @@ export interface SymcloneResource extends ResourceBase {
   readonly pairs: readonly ClonePair[];
   /** A device group and its clones. OpenSVC 1.5 uses this instead of `pairs`. */
   readonly group: {readonly name: string; readonly clones: readonly string[]} | null;
-  /** If true, all clones contain the data of the same moment. */
+  /** If true, all clones are taken at the same point in time. */
   readonly consistent: boolean;
   /** If true, the data is copied before the clones are activated again. */
   readonly precopy: boolean;
@@ -71,8 +71,8 @@ const recreateMsDefault = 300_000;
 const restoreMsDefault = 300_000;
 const delayMsDefault = 27 * hourMs;
 /**
- * Valid numbers and names of arrays and devices. Other characters must not become part of a
- * command.
+ * Patterns for array IDs, group names and device numbers. They are strict, because these values are
+ * used in commands.
  */
 const symidPattern = /^\d{1,12}$/;
 const groupPattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
@@ -154,7 +154,7 @@ function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
       ? (['symdg', `symdg expected the name of a device group, found ${quote(name)}`] as const)
       : ([
           'symdevs',
-          `symdevs expected SYMID:CLONE, all with one SYMID, found ${quote(odd)}`,
+          `each entry of symdevs must be SYMID:CLONE with the same SYMID, found ${quote(odd)}`,
         ] as const);
   options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${example}.`);
   return null;
@@ -167,7 +167,7 @@ function symidOf(values: SymcloneValues, options: ReadOptions): string | null {
     return null;
   }
   if (symidPattern.test(symid)) return symid;
-  const message = `symid expected the number of a Symmetrix, found ${quote(symid)}`;
+  const message = `symid must be the ID of a Symmetrix array, found ${quote(symid)}`;
   options.report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('symid'),
@@ -193,8 +193,8 @@ function pairsOf(values: SymcloneValues, options: ReadOptions): readonly ClonePa
   if (odd === undefined && twice === undefined) return pairs;
   const message =
     odd === undefined
-      ? `the key "pairs" expected each clone once, found ${twice!.target} twice`
-      : 'the key "pairs" expected SOURCE:CLONE with the device numbers of the array, found ' +
+      ? `the key "pairs" lists the clone ${twice!.target} twice`
+      : 'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, found ' +
         quote(odd);
   options.report('HA_CONF_BAD_VALUE', values.placeOf('pairs'), message, `Write ${example}.`);
   return null;
@@ -202,6 +202,6 @@ function pairsOf(values: SymcloneValues, options: ReadOptions): readonly ClonePa
 
 function missing(values: SymcloneValues, example: string, {report}: ReadOptions): void {
   const [key] = example.split(' ');
-  const message = `[${values.name}] expected the key "${key}", found none`;
+  const message = `[${values.name}] lacks the key "${key}"`;
   report('HA_CONF_MISSING_KEY', values.place, message, `Write ${example}.`);
 }

@@ -47,14 +47,14 @@ function readSymsrdfs(
   const examples = {symid: '000190300001', symdg: 'DG1', rdfg: '5'} as const;
   for (const key of ['symid', 'symdg', 'rdfg'] as const) {
     if (values.has(key)) continue;
-    const message = `[${values.name}] expected the key "${key}" for ${node}, found none`;
+    const message = `[${values.name}] lacks the key "${key}" for ${node}`;
     report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${examples[key]}.`);
   }
   const [symid, group, rdfGroup] = [values.get('symid'), values.get('symdg'), values.get('rdfg')];
   if (symid === null || group === null || rdfGroup === null) return null;
   const odd = !symidPattern.test(symid) ? 'symid' : !groupNamePattern.test(group) ? 'symdg' : null;
   if (odd !== null) {
-    const what = odd === 'symid' ? 'the number of a Symmetrix' : 'the name of a device group';
+    const what = odd === 'symid' ? 'the ID of a Symmetrix array' : 'the name of a device group';
     const message = `${odd} expected ${what}, found ${quote(odd === 'symid' ? symid : group)}`;
     report('HA_CONF_BAD_VALUE', values.placeOf(odd), message, `Write ${odd} = ${examples[odd]}.`);
     return null;

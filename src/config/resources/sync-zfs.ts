@@ -137,9 +137,9 @@ function readZfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // Add the resource that makes the local dataset the original at a start, and a replica at a stop.
-  // Leave it out if several main nodes replicate only to the disaster site: they may share one
-  // pool, which must stay the original when one of them stops.
+  // If the service can fail over to a replica, add a resource that promotes the replica at a start
+  // and demotes it at a stop. Do not add it if several main nodes replicate only to the disaster
+  // site. These nodes may share one pool, and a stop on one of them must not demote that pool.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -179,8 +179,8 @@ export interface ZfsOriginResource extends ResourceBase {
 }
 
 /**
- * Creates the resource that lets the service run on the copy. The time limits for its start and
- * stop come from `base`. The time limits in `copy` are only for copying.
+ * Creates the resource that promotes the local replica when the service starts. Its start and stop
+ * timeouts come from `base`, because the timeouts in `copy` apply only to transfers.
  */
 export function originOf(
   copy: ZfsCopyResource,

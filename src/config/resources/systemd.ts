@@ -30,13 +30,13 @@ export const systemdKind = defineKind<SystemdResource, typeof systemdKeys>({
     const written = values.get('unit');
     if (written === null) {
       if (values.has('unit')) return null;
-      const message = `[${values.name}] expected the key "unit", found none`;
+      const message = `[${values.name}] lacks the key "unit"`;
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write unit = nginx.service.');
       return null;
     }
     const unit = /\.[a-z]+$/.test(written) ? written : `${written}.service`;
     if (!unitPattern.test(unit) || unit.length > unitCharsMax || unit.startsWith('-')) {
-      const message = `the key "unit" expected the name of a unit, found ${quote(written)}`;
+      const message = `${quote(written)} is not a valid name for a systemd unit`;
       report('HA_CONF_BAD_VALUE', values.placeOf('unit'), message, 'Write unit = nginx.service.');
       return null;
     }

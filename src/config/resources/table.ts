@@ -118,7 +118,10 @@ export function kindOf(resource: ResourceConfig): ResourceKind<ResourceConfig> {
   return resourceKinds[resource.type];
 }
 
-/** The files with variables of a resource. They are on the host even if it runs in a container. */
+/**
+ * Returns the files from which a resource reads environment variables. These files are on the host,
+ * even if the resource runs in a container.
+ */
 export function storedOf(resource: ResourceConfig): readonly StoredValue[] {
   const owner = resource.type === 'task.container' ? resource.container : resource;
   return resource.disabled || !('stored' in owner) ? [] : (owner.stored ?? []);

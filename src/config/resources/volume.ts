@@ -28,7 +28,7 @@ const volumeKeys = {
   directories: {type: 'text', fallback: '-', scoped: true},
   user: ownerKeys.user,
   group: ownerKeys.group,
-  // In OpenSVC, `perm` of a volume is the mode of installed files, such as 640.
+  // The folder's mode comes from `dirperm`, not `perm`. In OpenSVC, a volume's `perm` is for files.
   dirperm: ownerKeys.perm,
   access: note,
   configs: note,
@@ -59,7 +59,7 @@ export const volumeKind = defineKind<VolumeResource, typeof volumeKeys>({
     const odd = folders.find((one) => one.split('/').includes('..'));
     if (odd !== undefined) {
       const found = `found ${quote(odd)}`;
-      const message = `the key "directories" expected folders below the volume, ${found}`;
+      const message = `a path in the key "directories" must not contain "..", ${found}`;
       options.report('HA_CONF_BAD_VALUE', values.placeOf('directories'), message);
     }
     if (!hasMode || odd !== undefined) return null;

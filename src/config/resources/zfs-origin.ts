@@ -1,8 +1,8 @@
 /**
- * The resource that lets a service run on a ZFS copy. A `[sync#N]` with `type = zfs` adds it if the
- * service may run on the copies. When the service starts on a node, the copy there becomes the
- * original. When the service stops, the last changes are sent to the other nodes. This resource
- * starts before all file systems and stops after them.
+ * The resource that lets a service run on a ZFS replica. It is added automatically for a `[sync#N]`
+ * with `type = zfs`, if the service may run on the replicas. When the service starts on a node, it
+ * promotes that node's replica to the original. When the service stops, it sends the last changes
+ * to the other nodes. It starts before all file systems and stops after them.
  */
 
 import {defineKind} from './kind.ts';

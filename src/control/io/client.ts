@@ -53,7 +53,7 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       finish({ok: false, error: {code, message}});
     };
     let sent = false;
-    // Detach only after the request was sent. Otherwise the daemon would never run the command.
+    // An abort is ignored until the request has been sent, so that the daemon does get the command.
     const detach = (): void => {
       if (sent) fail('HA_DETACHED', 'stopped waiting; the command continues');
     };

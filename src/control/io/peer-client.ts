@@ -129,8 +129,8 @@ export class PeerClient {
   }
 
   /**
-   * Tells the other node that nobody waits for the answers any more. This is needed only for
-   * requests that never end by themselves.
+   * Tells the other node to stop sending responses to a request. This is needed only for requests
+   * that would otherwise never end.
    */
   forget(listener: Listener): void {
     for (const [id, open] of this.#open) {

@@ -143,7 +143,9 @@ function admit(socket: Socket, strangers: Map<string, Socket>): void {
   });
 }
 
-/** Returns the remote address and port. They link a TLS socket to its underlying TCP connection. */
+/**
+ * Returns the remote address and port. They are the key for finding a TLS socket's TCP connection.
+ */
 function endOf({remoteAddress, remotePort}: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

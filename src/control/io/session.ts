@@ -36,8 +36,8 @@ export interface Exchange {
   /** Calls the listener if the client disconnects or cancels the request before the `end` line. */
   onGone(listener: () => void): void;
   /**
-   * Resolves when the client has read most of the data or has disconnected. Handlers with long
-   * answers wait for this. Absent if there is always room.
+   * Backpressure for long responses. Resolves when the client has read most of the queued data, or
+   * has disconnected. Absent if the caller never needs to wait.
    */
   room?(): Promise<void>;
 }
@@ -57,12 +57,13 @@ export type RequestHandler = (request: Request, exchange: Exchange) => unknown;
 export interface SessionOptions {
   readonly handler: RequestHandler;
   readonly limits: SessionLimits;
-  /** True if all connections together hold too much unread data. */
+  /** Returns true if the data queued for all clients together exceeds its limit. */
   readonly crowded: () => boolean;
 }
 
 /**
- * A client with at most this many unread bytes is never disconnected for the total of all clients.
+ * If too much data is queued for all clients together, slow clients are disconnected. A client with
+ * at most this many queued bytes is exempt.
  */
 const queueBytesSmall = 256 * 1_024;
 /** How long the connection of a refused client stays open, so that it can read the reason, ms. */

@@ -46,7 +46,7 @@ export function whatIsStillAsked(wanted: RequestHandler): RequestHandler {
     const deadline = setTimeout(() => {
       forget();
       const text =
-        'the node that sent the command did not confirm it in time, so nothing was done. ' +
+        'nothing was done, because the sending node did not confirm the command in time. ' +
         'Repeat the command';
       exchange.reply({kind: 'end', exit: exitCodes.busy, text, data: null});
     }, withinMs);

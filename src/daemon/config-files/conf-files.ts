@@ -29,8 +29,8 @@ export class ConfFiles {
   readonly #keeper: AcceptedKeeper;
   #state: Omit<FilesState, 'isKept'>;
   /**
-   * Counts the accepted and refused configurations. A search for the files to watch drops its
-   * result if this count changed while it ran.
+   * Incremented each time a configuration is accepted or refused. `#watchFilesOf` uses it to detect
+   * that its asynchronous result is out of date.
    */
   #verdicts = 0;
   #standing: {readonly alarm: FilesAlarm; readonly sinceMs: number} | null = null;
@@ -88,8 +88,8 @@ export class ConfFiles {
   }
 
   /**
-   * Finds the files that belong to this configuration, and gives them to the regular check. If
-   * another configuration is accepted or refused in the meantime, the result is dropped.
+   * Finds the files that this configuration uses, and has them checked periodically for changes.
+   * The result is dropped if another configuration is accepted or refused in the meantime.
    */
   #watchFilesOf(conf: Pick<Conf, 'config' | 'files'>, sinceMs: number): void {
     this.#verdicts += 1;
