@@ -1,7 +1,7 @@
 /**
- * The list of faults that a node keeps: when each fault began and ended, and which node sent which
- * alert about it. The nodes tell each other which alerts they have sent. So only one node sends an
- * alert. If that node fails, another node sends it.
+ * Each node keeps a list of faults. It records when each fault began and ended, and which node sent
+ * which alert about it. The nodes tell each other which alerts they have sent, so that each alert
+ * is sent only once. If the sending node fails, another node sends the alert.
  */
 
 import {limits} from '../kernel/limit-table.ts';
@@ -14,8 +14,8 @@ export interface Telling {
   readonly by: string | null;
   readonly atMs: number;
   /**
-   * The failed attempts to send the next alert. `tries` is their number, `nextMs` is the time of
-   * the next attempt, and `fault` is the last error.
+   * The number of failed attempts to send the pending alert. `nextMs` is the time of the next
+   * retry, and `fault` is the last error message.
    */
   readonly tries: number;
   readonly nextMs: number;
@@ -24,8 +24,8 @@ export interface Telling {
 
 export interface Entry {
   /**
-   * Identifies this fault in alerts. Each node begins with its own id. Once one node has sent an
-   * alert, the others adopt the id from that alert.
+   * The fault's id, which appears in its alerts. At first each node generates its own id. When one
+   * node sends an alert, the other nodes adopt that node's id.
    */
   readonly id: string;
   readonly cause: Cause;
@@ -33,15 +33,15 @@ export interface Entry {
   /** The time when the fault disappeared. Null while it lasts. */
   readonly goneMs: number | null;
   /**
-   * The time when the fault was declared over, because it had been gone for long enough. Null
-   * before that.
+   * The time when the fault was declared over, or null if it is not over yet. A fault is declared
+   * over only after it has stayed away for a while (`awayMs`).
    */
   readonly overMs: number | null;
   /** How often the fault has returned. */
   readonly returns: number;
   /**
-   * What was sent about this fault, for each `[alert#N]`. The keys are the names of these sections,
-   * such as `alert#1`.
+   * The delivery state of this fault for each alert section. The key is the section's name, such as
+   * `alert#1`.
    */
   readonly tellings: Readonly<Record<string, Telling>>;
 }
@@ -56,8 +56,8 @@ export const untold: Telling = {
 };
 
 /**
- * How long a fault must be gone before it counts as over, ms: the initial time and the maximum. The
- * time doubles whenever the fault returns.
+ * The minimum and maximum time that a fault must stay away before it counts as over, ms. The time
+ * starts at the minimum, and doubles each time the fault returns.
  */
 const awayMs = [15_000, 900_000] as const;
 /**
@@ -76,10 +76,10 @@ export interface Sight {
 }
 
 /**
- * Returns the entries to keep after a restart of the alert process: faults that are over, and
- * faults for which an alert was sent or attempted. The others are dropped, because they may have
- * ended and returned during the restart. If such a fault still exists, it gets a new entry, and its
- * duration starts at 0.
+ * Filters the saved entries after a restart of the alert process. An entry is kept if its fault is
+ * over, or if an alert for it was sent or attempted. The other entries are dropped, because nobody
+ * knows whether their faults lasted through the restart. If such a fault still exists, it is
+ * recorded again as a new fault.
  */
 export function resume(book: readonly Entry[]): readonly Entry[] {
   const isNoted = ({overMs, tellings}: Entry): boolean =>
@@ -180,8 +180,8 @@ function heedNote(
 type Dated = Note & {readonly atMs: number};
 
 /**
- * True if the note reports an alert that this entry does not contain yet: the first alert, a
- * reminder, or the message that the fault is over.
+ * True if another node's note is newer than what this entry knows. The note may report the first
+ * alert, a reminder, or the end of the fault.
  */
 function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
   if (own.said === 'nothing') return true;
@@ -190,13 +190,13 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
 }
 
 /**
- * True if the alert of the other node is about the same fault as this entry. The ids may differ,
- * because each node first makes up its own id for a fault.
+ * True if another node's note is about the fault in this entry, although the ids differ. Ids can
+ * differ because each node generates its own id when it first sees a fault.
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;
-  // The same fault may occur several times. If the fault still exists on this node, a `clear` from
-  // another node belongs to an earlier occurrence. If the fault is over on this node, the note
-  // belongs to this entry only if this node also tried to send an alert.
+  // A fault can occur several times, so the note may be about an earlier occurrence. While this
+  // node still sees the fault, it accepts only a `problem` note. Once the fault is over, it accepts
+  // a note only if it has tried to send an alert itself.
   return overMs === null ? said === 'problem' : own.tries > 0;
 }

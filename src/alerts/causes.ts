@@ -23,10 +23,7 @@ export interface Cause {
   readonly proof: readonly string[];
   /** Commands that are safe to type, best first. */
   readonly commands: readonly string[];
-  /**
-   * The time in which the cluster may correct the fault by itself, ms. No alert is sent during this
-   * time.
-   */
+  /** How long the alert is delayed so that the cluster can correct the fault by itself, ms. */
   readonly graceMs: number;
 }
 
@@ -34,8 +31,8 @@ export interface Cause {
 const takeoverMsDefault = 60_000;
 
 /**
- * Returns the current faults. Null shortly after the start of the daemon, while it is still unknown
- * whether another node is alive or silent. The list of faults then stays unchanged.
+ * Returns the current faults. Returns null just after the daemon has started, while it does not
+ * know yet which other nodes are alive. The caller then leaves its list of faults unchanged.
  */
 export function causesOf(view: DaemonView): readonly Cause[] | null {
   if (view.joining) return null;
@@ -50,8 +47,8 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
 }
 
 /**
- * Merges the warning "only one link is left" (JEOPARDY) into the faults of the lost links, which
- * become critical. It then causes no separate alert.
+ * Avoids two alerts for one link failure. If links are down and only one link is left (JEOPARDY),
+ * the JEOPARDY fault is dropped. Its text is added to the link faults, and they become critical.
  */
 function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
   const jeopardy = causes.filter(({kind}) => kind === 'JEOPARDY');
@@ -82,21 +79,24 @@ function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
     sentence: title,
     proof: sentences,
     commands,
-    // The loss of a node causes one alert. Its services are reported as down only if no node takes
-    // them over in time.
+    // A lost node already causes an alert. So the alert about its services is delayed, and is sent
+    // only if no other node takes them over in time.
     graceMs: isService && kind.startsWith('DOWN') ? takeoverMs : 0,
   };
 }
 
-/** The part of the key that names the node, service or link. It is the same on all nodes. */
+/**
+ * Returns the node, service or link that a fault is about, for use in the fault's key. Every node
+ * must get the same result.
+ */
 function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
-  // Every node reports CONFIG_SKEW with the names of the other nodes. So the key leaves out the
-  // names. Otherwise each node would make a different key.
+  // For CONFIG_SKEW, each node names the other nodes, so the names differ from node to node. They
+  // are left out to give all nodes the same key.
   if (kind === 'CONFIG_SKEW') return '';
   if (subject !== '') return subject;
   const named = nodesIn(view, title);
-  // These alarms are about the links between two nodes, but each node names only the other node.
-  // With both names, both nodes make the same key.
+  // These alarms are about the links between two nodes, and each node's alarm names only its peer.
+  // Adding the local node's name gives both nodes the same key.
   const isBetween = kind === 'JEOPARDY' || kind === 'DEGRADED';
   return (isBetween ? [...new Set([view.node, ...named])] : named).toSorted().join(' ');
 }

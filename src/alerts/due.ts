@@ -10,14 +10,15 @@ export interface Turn {
   readonly node: string;
   readonly nowMs: number;
   /**
-   * The live nodes take turns to send an alert. This is the position of this node, starting at 0.
+   * This node's position among the live nodes, starting at 0. The first node sends an alert at
+   * once. Each later node waits longer, and sends the alert only if no earlier node has done so.
    */
   readonly rank: number;
 }
 
 /**
- * How long a node waits for each node ahead of it to send an alert, in addition to the alert's
- * timeout, ms.
+ * Extra waiting time before this node sends an alert in place of another node, ms. For each node
+ * that ranks before it, this node waits the alert's timeout plus this time.
  */
 const standInMs = 15_000;
 /** The initial and the maximum delay before a failed alert is retried, ms. */
@@ -29,8 +30,8 @@ const pausesMs = [10_000, 900_000] as const;
 export function dueNow(entry: Entry, alert: AlertConfig, {node, nowMs, rank}: Turn): What | null {
   const {cause, sinceMs, goneMs, overMs} = entry;
   const telling = entry.tellings[alert.name] ?? untold;
-  // If the clock was set back, the time of the next try may be far in the future. Then the alert is
-  // tried now.
+  // Wait until the retry is due. A retry time beyond the longest retry delay means that the clock
+  // was set back, so it is ignored.
   if (telling.nextMs > nowMs && telling.nextMs - nowMs <= pausesMs[1]) return null;
   // The node that sent the last alert about this fault also sends the reminders and the message
   // that the fault is over. The other nodes wait longer, so they send these messages only if that

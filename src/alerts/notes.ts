@@ -1,6 +1,6 @@
 /**
- * Converts the notes about sent alerts to lines of text, and back. The daemons pass these lines on
- * without reading them.
+ * Encodes and decodes the notes in which the nodes tell each other which alerts they have sent.
+ * Each note is one line of text. The daemons forward these lines without parsing them.
  */
 
 import {noteCharsMax} from '../control/types.ts';

@@ -1,23 +1,23 @@
 /**
- * The requests that a node sends to the arbiter (etcd), and the responses. The arbiter has three
- * entries per node, however many services the node runs:
- * - `node` is the node's lease.
- * - `member` says how the node uses the arbiter.
- * - `mark` is set by another node that wants to take over. A marked node gets no new lease while it
- *   runs a service.
+ * Types for the requests to the arbiter (etcd), and for its responses. The arbiter holds up to
+ * three entries per node:
+ * - `node` exists while the node holds its lease.
+ * - `member` records that the node uses the arbiter, and with which settings.
+ * - `mark` is written by another node that wants to take over. A marked node must stop its services
+ *   before it gets a new lease.
  *
- * Each write names the revision or lease that it expects to find, and the arbiter refuses it on a
- * mismatch. So a late request can not overwrite a newer entry.
+ * Every write is conditional on the revision or lease that the writer last saw. So a delayed
+ * request can not overwrite a newer entry.
  */
 
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 
 /**
- * The entry `node`. It is bound to a lease of the arbiter, so it exists as long as its node renews
- * the lease.
+ * The entry `node`. It is attached to an etcd lease, so etcd deletes it when the node stops
+ * renewing that lease.
  */
 export interface NodeEntry {
-  /** The incarnation of the daemon that holds the lease. */
+  /** Identifies the run of the daemon that holds the lease. It changes when the daemon restarts. */
   readonly life: number;
   readonly nonce: number;
 }
@@ -27,8 +27,8 @@ export interface MemberEntry {
   readonly life: number;
   readonly ttlMs: number;
   /**
-   * The node's watchdog timeout, if the watchdog is armed and reliable enough for proof P3.
-   * Otherwise 0.
+   * The node's watchdog timeout. It is 0 unless the watchdog is armed and is certain to reset the
+   * node, even if the kernel hangs.
    */
   readonly watchdogMs: number;
   /**
@@ -45,8 +45,8 @@ export interface MemberEntry {
 
 /**
  * The entry `mark`, which the manual calls a takeover claim. A node writes it before it takes over
- * from a silent node. The silent node then gets no new lease while it runs a service. The entry
- * does not expire.
+ * from a silent node. From then on, the silent node must stop its services before it gets a new
+ * lease. The entry does not expire.
  */
 export interface MarkEntry {
   readonly by: NodeName;
@@ -88,9 +88,9 @@ export type ArbiterQuestion =
   /** Gives up the node's own lease, because no service runs here any more. */
   | {readonly kind: 'release'; readonly leaseId: string}
   /**
-   * Sets a takeover mark against the peer. The marked peer gets no new lease while a service runs
-   * there. The arbiter accepts the mark only if the peer has an entry `member` but no lease, and
-   * this node has a lease.
+   * Announces a takeover by writing the peer's `mark` entry. The peer must then stop its services
+   * before it gets a new lease. The write succeeds only if this node holds a lease, and the peer
+   * has a `member` entry but no lease.
    */
   | {
       readonly kind: 'mark';

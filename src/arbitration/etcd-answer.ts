@@ -19,8 +19,8 @@ export type Judged =
       readonly fault: ArbiterFault;
       readonly detail: string;
       /**
-       * `log-in`: a new token may solve the problem. `no-users`: etcd has no users, so no log-in is
-       * needed.
+       * What the session should do next. `log-in`: log in again, because the token is missing or
+       * invalid. `no-users`: continue without a token, because authentication is disabled in etcd.
        */
       readonly cause: 'log-in' | 'no-users' | 'other';
     };
@@ -33,9 +33,8 @@ const codes = {denied: 7, unavailable: 14, unauthenticated: 16} as const;
 const refusals: readonly number[] = [401, 403];
 
 /**
- * The errors for a token that is too old. A JWT token contains the revision of the user database,
- * so it becomes invalid when any user changes. etcd 3.4.16 to 3.5.4 say `revision in header is old`
- * in this case.
+ * Matches etcd's error messages for an outdated token. A JWT token becomes outdated whenever any
+ * etcd user is changed. The second wording comes from etcd 3.4.16 to 3.5.4.
  */
 const oldRevision = /revision of auth store is old|revision in header is old/;
 const noToken = /invalid auth token|user name is empty/;
@@ -50,9 +49,10 @@ export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
   const error = typeof nested === 'object' && nested !== null ? nested : body;
   if (status === 200 && error === body) return {ok: true, body};
   const detail = textIn(error, 'message') ?? textIn(error, 'error') ?? `HTTP ${status}`;
-  // An earlier try created this lease, and its answer was lost. So the request has succeeded.
+  // The lease exists because an earlier attempt created it, and only the response was lost. This
+  // counts as success.
   if (path === '/v3/lease/grant' && detail.includes('already exists')) return {ok: true, body: {}};
-  // The lease had already expired, so the request has succeeded.
+  // The lease to revoke has already expired. This counts as success.
   if (path === '/v3/lease/revoke' && detail.includes('not found')) return {ok: true, body: {}};
   return judgeError(detail, status, numberIn(error, 'code') ?? numberIn(error, 'grpc_code'));
 }
@@ -61,19 +61,19 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
   if (detail.includes('authentication is not enabled')) {
     return refused('credentials', detail, 'no-users');
   }
-  // A change of the users in etcd has made the token invalid. The next log-in gets a new token. The
-  // operator has nothing to correct, so the fault is not `credentials`.
+  // The token is outdated because an etcd user was changed. Logging in again fixes this without an
+  // operator, so it is not reported as a `credentials` fault.
   if (oldRevision.test(detail)) return refused('unreachable', detail, 'log-in');
   if (code === codes.unauthenticated || noToken.test(detail)) {
     return refused('credentials', detail, 'log-in');
   }
-  // The gateway is a client of its own etcd member, and uses the server certificate of etcd for
-  // this. If the certificate does not allow client authentication, etcd works, but its gateway does
-  // not.
+  // etcd's JSON gateway connects to etcd as a client, and presents etcd's server certificate. If
+  // that certificate is not valid for client authentication, the gateway fails although etcd is
+  // healthy.
   if (code === codes.unavailable && !detail.startsWith('etcdserver:')) {
     const remedy =
-      'with --client-cert-auth, the server certificate of etcd must also allow client ' +
-      'authentication';
+      'if etcd runs with --client-cert-auth, ' +
+      'its server certificate must also be valid for client authentication';
     return refused(
       'unreachable',
       `etcd's JSON gateway cannot reach etcd itself; ${remedy} (${detail})`,
@@ -94,13 +94,15 @@ function judgeText(status: number, text: string): Refusal {
     .split(/\s*\n\s*/, 1)[0]!
     .slice(0, 200);
   if (commonName.test(said)) {
-    const remedy = 'if etcd has users, cert_file must be a certificate without a common name';
+    const remedy =
+      'if user authentication is enabled in etcd, ' +
+      'the certificate in cert_file must have no common name';
     return refused('credentials', `${remedy} (etcd: ${said})`);
   }
   if (status === 404) {
     const remedy =
-      'the gateway needs etcd 3.4 or newer, and "enable-grpc-gateway: true" if etcd has a ' +
-      'configuration file';
+      'use etcd 3.4 or newer. If etcd has a configuration file, ' +
+      'it must contain "enable-grpc-gateway: true"';
     return refused('unreachable', `no JSON gateway at /v3 (HTTP 404): ${remedy}`);
   }
   const what = said === '' ? 'an empty answer' : `the answer is not JSON: ${said}`;

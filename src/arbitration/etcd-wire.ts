@@ -8,9 +8,9 @@ import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry, NodeEntry} from './arbiter.ts';
 
 /**
- * `close` adds a signature to the text, made with the secret key of the cluster. `open` checks the
- * signature and returns the text without it, or null if the signature is wrong. `key` is the name
- * of the entry in etcd.
+ * Signs and verifies etcd entries with the cluster key. `close` returns the text with a signature.
+ * `open` verifies a signed value and returns its text, or null if the signature is wrong. The
+ * parameter `key` is the entry's name in etcd.
  */
 export interface Seal {
   readonly close: (key: string, text: string) => string;
@@ -40,14 +40,17 @@ export interface WireReading {
   readonly rows: readonly ArbiterRow[];
 }
 
-/** `foreign` means that an entry was not made by a member of this cluster. */
+/**
+ * A decoded response, or an error. The error `foreign` means that an entry is not signed with this
+ * cluster's key.
+ */
 export type WireResult =
   | {readonly ok: true; readonly reading: WireReading}
   | {readonly ok: false; readonly fault: 'unreachable' | 'foreign'; readonly detail: string};
 
 /**
- * The kinds of entries, as they are named in etcd. `out` is the entry `mark`. Each node has at most
- * one entry of each kind.
+ * The entry types, as they appear in etcd keys. `out` is the etcd name of the takeover entry that
+ * the rest of the code calls `mark`. Each node has at most one entry of each type.
  */
 const kinds = ['node', 'member', 'out'] as const;
 type Kind = (typeof kinds)[number];
@@ -61,13 +64,14 @@ const keyOf = (context: WireContext, kind: Kind, node: NodeName): string =>
  */
 export function rangeBody(context: WireContext): Json {
   const key = `${context.root}/`;
-  // `0` is the character after `/`. So the range contains all keys that begin with `key`.
+  // The range ends at "ROOT0", because "0" follows "/" in ASCII. So it covers exactly the keys that
+  // begin with "ROOT/".
   return {key: context.toBase64(key), range_end: context.toBase64(`${context.root}0`), limit: '64'};
 }
 
 /**
- * Returns the transaction for a question. The transaction ends with a read of all entries. Returns
- * null if the question needs no transaction.
+ * Returns the etcd transaction for a request, or null if the request needs none. The last operation
+ * of the transaction reads all entries.
  */
 export function txnBody(context: WireContext, question: ArbiterQuestion): Json | null {
   const read = {request_range: rangeBody(context)};
@@ -173,7 +177,7 @@ export function readAnswer(context: WireContext, body: unknown): WireResult {
   const kvs = field(range, 'kvs') ?? [];
   const isWhole = Array.isArray(kvs) && isCounted(range, kvs.length);
   if (clusterId === null || revision === null || term === null || !isWhole) {
-    return broken('the response is not a valid etcd response');
+    return broken("the server's response is incomplete, or does not come from etcd");
   }
   const rows = new Map<NodeName, Row>(
     context.nodes.map((node) => [node, {node, present: null, member: null, mark: null}]),
@@ -188,8 +192,8 @@ export function readAnswer(context: WireContext, body: unknown): WireResult {
 }
 
 /**
- * Checks that the response has all entries. If one were missing, its node would seem to have lost
- * its lease.
+ * True if the response contains as many entries as it announces. An incomplete response is
+ * dangerous: a node whose entry is missing would seem to have lost its lease.
  */
 function isCounted(range: unknown, length: number): boolean {
   if (typeof range !== 'object' || range === null) return false;
@@ -231,13 +235,12 @@ function readEntry(
 }
 
 /**
- * Handles an entry without a valid signature of this cluster.
- * - `node`: the entry comes from another cluster with the same prefix, or from a node with another
- * cluster key. So the whole answer is refused.
- * - `member`: the entry may have been signed with a previous cluster key. It is ignored, so it
- * proves nothing.
- * - `out`: this entry may also have been signed with a previous key. It still counts as a mark,
- * because ignoring a mark is not safe.
+ * Handles an entry whose signature is not valid for this cluster. What happens depends on its type:
+ * - `node` (a lease): the whole response is rejected. Another cluster uses the same prefix, or a
+ *   node has a different cluster key.
+ * - `member`: the entry is ignored. It may have been signed with an old cluster key.
+ * - `out` (a takeover mark): the entry still counts, because ignoring a takeover would be unsafe.
+ *   It too may have been signed with an old key.
  */
 function foreignEntry(
   row: Row,
@@ -245,7 +248,9 @@ function foreignEntry(
   {key, revision}: {readonly key: string; readonly revision: number},
 ): (WireResult & {readonly ok: false}) | null {
   if (kind === 'node') {
-    const detail = `${key} was written by another cluster, or with another secret.key`;
+    const detail =
+      `the etcd entry ${key} was written by another cluster, ` +
+      'or by a node with a different secret.key';
     return {ok: false, fault: 'foreign', detail};
   }
   if (kind === 'out') row.mark = {by: '' as NodeName, life: 0, revision};
@@ -261,8 +266,8 @@ function nodeEntry(value: Json): NodeEntry {
 }
 
 /**
- * If a field is missing, it gets the most cautious value: the node has no watchdog, and leaves its
- * services running.
+ * Decodes a `member` entry. A missing field gets the safest default: we assume that the node has no
+ * watchdog, and that it leaves its services running.
  */
 function memberEntry(value: Json): MemberEntry {
   const {held, keeping} = value;

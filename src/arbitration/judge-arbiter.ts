@@ -1,10 +1,9 @@
 /**
- * Decides whether the arbiter proves that the peer has stopped its services. A missing lease alone
- * proves nothing: the peer may never have used this arbiter, or may take a lease again. So this
- * node first sets a takeover mark against the peer.
- * The arbiter accepts the mark only if the peer has used this arbiter before, and has no lease now.
- * The marked peer gets no new lease while a service runs there.
- * If the arbiter cannot be reached, it proves nothing.
+ * Decides whether the arbiter (etcd) proves that the peer has stopped its services. A missing lease
+ * is not enough: the peer may never have used the arbiter, or may get a new lease at any moment. So
+ * this node first writes a takeover mark, an etcd entry that denies the peer a new lease until it
+ * has stopped its services. The write succeeds only if the peer has used the arbiter before and has
+ * no lease now. An unreachable arbiter proves nothing.
  */
 
 import {formatAge} from '../kernel/duration.ts';
@@ -13,8 +12,8 @@ import {restOfPromise} from './promise-rest.ts';
 import type {PeerEvidence} from './types.ts';
 
 /**
- * Returns null if no arbiter is configured. Otherwise returns a `take` with P2 or P3, a wait, or a
- * refusal.
+ * Decides from the arbiter's entries whether to take over, wait or refuse. Returns null if no
+ * arbiter is configured.
  */
 export function judgeArbiter(peer: PeerEvidence): Part | null {
   const {arbiter} = peer;
@@ -29,40 +28,42 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
     return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
   }
   if (member.keeping) {
-    const detail = `${peer.node} reported to ${medium} that it left its services running`;
+    const detail =
+      `according to its own entry in ${medium}, ` +
+      `${peer.node} has left its services running on purpose`;
     return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
   const restMs = restOfPromise(peer, arbiter.stopMs);
   if (restMs > 0) {
     const rest = formatAge(restMs);
-    const detail = `${peer.node} may still be stopping its services for another ${rest}`;
+    const detail = `${peer.node} may need another ${rest} to stop its services`;
     return {...wait, detail, waitMs: restMs};
   }
   if (arbiter.markedMs === null) {
     const detail = arbiter.present
       ? `${peer.node} holds its lease in ${medium}`
       : `the lease of ${peer.node} in ${medium} has ended, ` +
-        'but the takeover claim is not written yet';
+        'but this node has not yet registered its takeover there';
     return {...wait, detail};
   }
   return attested(peer, arbiter.markedMs);
 }
 
 /**
- * The mark proves P2 at once, because the arbiter accepts it only after the lease of the peer has
- * ended. It proves P3 after `resetMs`: by then the watchdog must have reset a peer that could not
- * stop its services.
+ * Permits the takeover after this node has written its takeover mark in etcd. etcd accepts the mark
+ * only after the peer's lease has ended, so the peer must have stopped its services (proof P2).
+ * After `resetMs`, the peer's watchdog has also reset it if the stop failed (proof P3).
  */
 function attested(peer: PeerEvidence, markedMs: number): Part {
   const {medium, resetMs} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const noted = `the takeover claim was written ${ago} ago`;
+  const noted = `this node registered its takeover there ${ago} ago`;
   const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
-  // Before `resetMs` has passed, the mark proves only P2. A service that needs P3 waits for
-  // `waitMs`.
+  // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must
+  // wait for the rest of `resetMs`.
   if (markedMs < resetMs) {
     return {...take, proof: 'P2', clauses: ['D12', 'D7'], waitMs: resetMs - markedMs};
   }
@@ -70,9 +71,9 @@ function attested(peer: PeerEvidence, markedMs: number): Part {
 }
 
 /**
- * Combines the results for all leases of the peer. The peer may run services while any of its
- * leases is valid. So if one result is a refusal, the takeover is refused. If one is a wait, the
- * takeover waits. Otherwise the weakest proof counts.
+ * Combines the decisions from the disk lease, the arbiter and the node majority into one. The most
+ * cautious one wins: a refusal comes first, then a wait. If all permit the takeover, the weakest of
+ * their proofs is used.
  */
 export function judgeLeases(parts: readonly (Part | null)[]): Part | null {
   const leases = parts.filter((part) => part !== null);

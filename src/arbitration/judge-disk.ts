@@ -1,9 +1,10 @@
 /**
- * Judges the peer by its disk lease (rules D5-D7, D9 and I5 of docs/safety.md). Each node writes to
- * its own part of the shared disk, its slot. A silent peer may run services only while it can write
- * to its slot. So if the slot has not changed for the time W of rule I5, the peer has stopped its
- * services or was reset. This node reads the slot itself, and measures the time with its own clock.
- * A disk that this node cannot use proves nothing.
+ * Decides whether the shared disk proves that the peer has stopped its services. Each node writes
+ * heartbeats to its own area of the disk, called its slot. A node that is cut off from the network
+ * may run services only while it can write there. So if the peer's slot stays unchanged for long
+ * enough, the peer has stopped its services or was reset. This node measures that time with its own
+ * clock. A disk that this node can not use proves nothing. See rules D5-D7, D9 and I5 in
+ * docs/safety.md.
  */
 
 import {formatAge} from '../kernel/duration.ts';
@@ -12,8 +13,8 @@ import {restOfPromise} from './promise-rest.ts';
 import type {DiskEvidence, PeerEvidence} from './types.ts';
 
 /**
- * Returns null if no disk is configured. Otherwise returns a `take` with P2 or P3, a wait, or a
- * refusal that says why the disk proves nothing.
+ * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no
+ * heartbeat disk is configured.
  */
 export function judgeDisks(peer: PeerEvidence): Part | null {
   if (peer.disks.length === 0) return null;
@@ -34,7 +35,7 @@ export function judgeDisks(peer: PeerEvidence): Part | null {
   const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
   if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
-    return {...wait, detail: `${rest}; this node must read the disk again to find out`};
+    return {...wait, detail: `${rest}; this node is waiting for its next read of the disk`};
   }
   const attested = usable.every((disk) => disk.watchdogMs > 0);
   return {
@@ -42,7 +43,7 @@ export function judgeDisks(peer: PeerEvidence): Part | null {
     proof: attested ? 'P3' : 'P2',
     reason: 'disk-lease-expired',
     detail:
-      `the disk slot of ${peer.node} on ${names(usable)} has not changed for ` +
+      `the disk heartbeat of ${peer.node} on ${names(usable)} has not changed for ` +
       `${formatAge(Math.min(...usable.map(seenUnchangedMs)))}, longer than its lease`,
     clauses: [attested ? 'D6' : 'D7'],
   };
@@ -59,8 +60,8 @@ function isUsable(disk: DiskEvidence): boolean {
 }
 
 /**
- * How long the slot had been unchanged when this node last read it. The peer may have written to it
- * since then.
+ * How long the peer's disk heartbeat had been unchanged at this node's last read. The time since
+ * that read is not counted, because the peer may have written since.
  */
 function seenUnchangedMs(disk: DiskEvidence): number {
   return unchangedMs(disk) - (disk.readAgeMs ?? Infinity);

@@ -1,14 +1,17 @@
 /**
- * Decides whether to fence the peer to get a proof (D10). Fencing is requested only if no other
- * proof is enough, and only by a node without faults of its own. A node that is cut off must not
- * fence a healthy one.
+ * Decides whether to fence the peer (rule D10 in docs/safety.md). The peer is fenced only if there
+ * is no other sufficient proof that it has stopped. A node with faults of its own never fences,
+ * because it may be the one that is cut off.
  */
 
 import type {Part} from './part.ts';
 import {proofNeeded, proofRank} from './types.ts';
 import type {JudgeQuestion} from './types.ts';
 
-/** Returns null if the peer is not to be fenced. Then the other evidence decides. */
+/**
+ * Returns the decision to fence the peer, or null if it should not be fenced. With null, the caller
+ * decides from the other evidence.
+ */
 export function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
   const {peer, own, serviceClass, takeover} = question;
   const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
@@ -27,8 +30,8 @@ export function judgeFence(question: JudgeQuestion, disk: Part | null): Part | n
 }
 
 /**
- * Adds to a refusal that the peer could not be fenced, or that it was fenced recently and is not
- * fenced again yet. An operator needs to know this.
+ * Extends the message of a refused takeover with the reason why fencing did not help: either
+ * fencing failed, or it is paused because the peer was fenced recently.
  */
 export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   const {peer, own} = question;
@@ -37,7 +40,8 @@ export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   if (!isTold || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
-    // If this node would not fence the peer anyway, the operator must not be told to do it.
+    // Mention the pause only if it is what prevents fencing. Otherwise the message would lead the
+    // operator to fence a peer that should not be fenced.
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;

@@ -1,9 +1,8 @@
 /**
- * Decides whether the peer has lost its majority, and has therefore stopped its services (D22). A
- * node may run services only while a majority of the nodes answers its heartbeats. A node that does
- * not hear the peer cannot answer the peer. So the peer has stopped its services if a majority,
- * including this node, has not heard it for long enough. Each heartbeat says which nodes its sender
- * hears.
+ * Decides whether the peer has lost quorum, and has therefore stopped its services (rule D22 in
+ * docs/safety.md). A node may run services only while a majority of the nodes acknowledges its
+ * heartbeats. So if a majority, including this node, has not heard the peer for long enough, the
+ * peer must have stopped. This node learns from the other nodes' heartbeats whom they hear.
  */
 
 import {formatAge} from '../kernel/duration.ts';
@@ -12,8 +11,9 @@ import {restOfPromise} from './promise-rest.ts';
 import type {PeerEvidence} from './types.ts';
 
 /**
- * Returns a `take` with P2, or a wait. Returns null if `no_quorum` is neither `stop` nor
- * `self-fence`, because then a node without a majority does not stop its services.
+ * Permits the takeover if the peer must have lost quorum, and otherwise waits. Returns null unless
+ * `no_quorum` is `stop` or `self-fence`, because only then does a node without quorum stop its
+ * services.
  */
 export function judgeQuorum(peer: PeerEvidence): Part | null {
   const {quorum} = peer;
@@ -24,7 +24,9 @@ export function judgeQuorum(peer: PeerEvidence): Part | null {
   const wait = {decision: 'wait', reason: 'quorum-wait', clauses: ['D22']} as const;
   if (quietMs === undefined) {
     const count = longestFirst.length;
-    const detail = `${needed} nodes must report ${peer.node} as silent (so far: ${count})`;
+    const detail =
+      `a takeover needs ${needed} nodes to confirm ` +
+      `that ${peer.node} is silent (so far: ${count})`;
     return {...wait, detail};
   }
   const restMs = Math.max(waitMs - quietMs, restOfPromise(peer, stopMs));
@@ -33,8 +35,8 @@ export function judgeQuorum(peer: PeerEvidence): Part | null {
     const detail =
       `${peer.node} was recently in contact with a majority, so it may run services for ` +
       `another ${age}`;
-    // The verdict can only change with new heartbeats of the other nodes, so the peer is not judged
-    // again before they arrive.
+    // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
+    // change the result.
     return {...wait, detail, waitMs: Math.max(restMs, stepMs)};
   }
   const detail = `${needed} nodes have not heard ${peer.node} for ${formatAge(quietMs)}`;

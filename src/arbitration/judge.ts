@@ -1,8 +1,12 @@
 /**
- * Decides whether this node may treat a peer as stopped. It is a pure function of the evidence,
- * with the rules D1-D23 of docs/safety.md. The first check that applies decides. The order is:
- * faults of this node, signs of life, announcements, silence that is too short, and then the
- * proofs. Unknown evidence never proves anything.
+ * Decides whether this node may assume that a peer has stopped its services. This is a pure
+ * function of the evidence, and implements rules D1-D23 of docs/safety.md. It asks these questions
+ * in turn, and the first one that applies decides:
+ * - Does this node have a fault itself?
+ * - Does the peer show a sign of life?
+ * - Did the peer announce maintenance, or did an operator confirm that it is dead?
+ * - Is the silence still too short?
+ * - Is there enough proof that the peer has stopped?
  */
 
 import {formatAge} from '../kernel/duration.ts';
@@ -45,7 +49,10 @@ export function judge(question: JudgeQuestion): Verdict {
   );
 }
 
-/** D18, D21: a node that may be faulty itself does not judge a peer. */
+/**
+ * Blocks the takeover if this node has a fault itself: its daemon was stalled, or another machine
+ * uses its name (rules D18, D21).
+ */
 function judgeSelf({own}: JudgeQuestion): Part | null {
   if (own.stalled)
     return refusal(
@@ -62,8 +69,8 @@ function judgeSelf({own}: JudgeQuestion): Part | null {
 }
 
 /**
- * D1, D5, D15: a sign of life on any medium means that the peer is alive, unless the peer announced
- * a clean leave.
+ * Permits the takeover if the peer announced a clean shutdown. Otherwise refuses it if any link or
+ * disk shows that the peer is alive (rules D1, D5, D15).
  */
 function judgeLife(peer: PeerEvidence): Part | null {
   if (peer.left) {
@@ -82,7 +89,9 @@ function judgeLife(peer: PeerEvidence): Part | null {
     return refusal('refuse', 'peer-alive', detail, 'D1');
   }
   if (fresh[0] !== undefined) {
-    const detail = `${peer.node} is heard on ${fresh[0].medium} but does not hear this node`;
+    const detail =
+      `this node hears ${peer.node} on ${fresh[0].medium}, ` +
+      `but ${peer.node} does not hear this node`;
     return refusal('refuse', 'one-way', detail, 'D1');
   }
   const living = peer.disks.find(
@@ -90,13 +99,13 @@ function judgeLife(peer: PeerEvidence): Part | null {
   );
   if (living === undefined) return judgeHearsay(peer);
   const ago = `${age(living.changeAgeMs)} ago`;
-  const detail = `the disk slot of ${peer.node} on ${living.medium} changed ${ago}`;
+  const detail = `the disk heartbeat of ${peer.node} on ${living.medium} changed ${ago}`;
   return {...refusal('refuse', 'peer-disk-alive', detail, 'D5'), waitMs: restOfDisk(living)};
 }
 
 /**
- * D22: refuses the takeover if another node still hears the peer. The peer is then alive, even if
- * this node does not hear it.
+ * Refuses the takeover if another node still hears the peer, because the peer is then alive (rule
+ * D22).
  */
 function judgeHearsay({node, quorum}: PeerEvidence): Part | null {
   if (quorum === null) return null;
@@ -109,8 +118,8 @@ function judgeHearsay({node, quorum}: PeerEvidence): Part | null {
 }
 
 /**
- * D16, D23: waits for a peer that announced maintenance. Permits the takeover if an operator
- * confirmed that the peer is dead.
+ * Permits the takeover if an operator confirmed that the peer is dead. Otherwise waits if the peer
+ * announced maintenance (rules D23, D16).
  */
 function judgeWords({peer}: JudgeQuestion): Part | null {
   if (peer.confirmedDead !== null) {
@@ -131,8 +140,9 @@ function judgeWords({peer}: JudgeQuestion): Part | null {
 }
 
 /**
- * D1, D2: waits until the peer has been silent for the dead time of every link and disk. A
- * heartbeat with a wrong signature may come from the peer, so the takeover is refused.
+ * Waits until the peer has been silent on every link and disk for its dead time. Refuses the
+ * takeover while heartbeats with a wrong signature arrive, because they may come from the live peer
+ * (rules D1, D2).
  */
 function judgeSilence(peer: PeerEvidence): Part | null {
   const auth = peer.links.find((link) => link.authFailing);
@@ -146,11 +156,16 @@ function judgeSilence(peer: PeerEvidence): Part | null {
   }
   const waitMs = Math.max(0, ...peer.links.map(restOfLink), ...peer.disks.map(restOfDisk));
   if (waitMs === 0) return null;
-  const detail = `${peer.node} is silent, but the dead time of a link or disk has not passed yet`;
+  const detail =
+    `${peer.node} is silent, ` +
+    'but on at least one link or disk the dead time has not passed yet';
   return {...refusal('wait', 'peer-silent-briefly', detail, 'D2'), waitMs};
 }
 
-/** D3-D12: determines which proof there is, after all media have been silent for long enough. */
+/**
+ * Looks for proof that the peer has stopped, once it is silent on all links and disks (rules
+ * D3-D12).
+ */
 function judgeProof(question: JudgeQuestion): Part {
   const {peer} = question;
   if (peer.fence === 'confirmed') {
@@ -168,8 +183,8 @@ function judgeProof(question: JudgeQuestion): Part {
     const detail = 'too few nodes answer, so this node may be in the minority of a split network';
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
-  // A peer that left its services running on purpose did not promise to stop them, so its lease
-  // proves nothing.
+  // A peer in maintenance keeps its services running when its lease expires. So the lease is no
+  // proof in that case.
   const lease =
     peer.keepingMs === null
       ? judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)])
@@ -182,15 +197,18 @@ function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
   return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
 }
 
-/** Judges the peer by everything except fencing. */
+/**
+ * Decides the takeover when fencing is not used, from the lease or else from this node's own
+ * connectivity.
+ */
 function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
     return enough(question, lease);
   }
-  // If all links of this node are down, their silence proves nothing, so the takeover is refused.
-  // But a direct cable between two nodes also loses its carrier when the peer dies. So a service
-  // that needs P2 or P3 is not refused while it waits for the lease of the peer to expire.
+  // If all of this node's links are down, the peer's silence proves nothing, so refuse. There is
+  // one exception: a service that needs a lease as proof keeps waiting for that lease to expire.
+  // The reason is that a direct cable also loses its carrier when the peer dies.
   const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
   if (own.isolated && !(leased && lease?.decision === 'wait')) {
     const detail =
@@ -225,8 +243,8 @@ function enough(question: JudgeQuestion, part: Part): Part {
     const reason = weaknessOf(question, proof);
     return {
       ...part,
-      // If `waitMs` is set, the proof is too weak only for now: after `waitMs`, the watchdog must
-      // have reset the peer. So this node waits.
+      // `waitMs` is set if the proof will become strong enough once the peer's watchdog has fired.
+      // In that case, wait instead of refusing.
       decision: part.waitMs === undefined ? 'refuse' : 'wait',
       reason,
       detail,
@@ -247,8 +265,9 @@ function weaknessOf({serviceClass, own}: JudgeQuestion, proof: ProofClass): Reas
 }
 
 /**
- * Returns P1 if this node is connected: at least one of its links has carrier, and its ping targets
- * answer if any are configured. Otherwise returns P0. Neither proof says anything about the peer.
+ * Returns the proof level when nothing is known about the peer except its silence. The level is P1
+ * if this node's own network works: a link has carrier, and any configured ping targets answer.
+ * Otherwise it is P0, the lowest level.
  */
 function weakProof({peer, own}: JudgeQuestion): Part {
   if (own.carrier && own.pingReachable !== false) {
@@ -276,7 +295,7 @@ function isFresh(link: LinkEvidence): boolean {
   return link.ageMs !== null && link.ageMs < link.deadMs;
 }
 
-/** How long the link must still be silent before its silence counts. */
+/** The remaining time until the link's dead time has passed, ms. */
 function restOfLink(link: LinkEvidence): number {
   return Math.max(0, link.deadMs - Math.min(link.ageMs ?? Infinity, link.watchedMs));
 }

@@ -1,7 +1,7 @@
 import type {ReasonCode} from '../kernel/reasons.ts';
 import type {ProofClass, Verdict} from './types.ts';
 
-/** The result of one rule, without the list of evidence. */
+/** The result of one takeover rule: a verdict without its list of evidence. */
 export interface Part {
   readonly decision: Verdict['decision'];
   readonly reason: ReasonCode;

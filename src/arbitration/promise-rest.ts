@@ -1,9 +1,9 @@
 import type {PeerEvidence} from './types.ts';
 
 /**
- * How long the peer may still run services without a lease, ms. When this node answers a heartbeat
- * of the peer, the peer may run its services for one more dead time. After that, the peer needs up
- * to `stopMs` to stop them (I13).
+ * Returns how much longer the peer may run services because of the last heartbeat that this node
+ * acknowledged, ms. An acknowledgement lets the peer run for one more dead time, even without a
+ * lease. The peer then needs up to `stopMs` to stop (rule I13 in docs/safety.md).
  */
 export function restOfPromise(peer: PeerEvidence, stopMs: number): number {
   const silent = (link: PeerEvidence['links'][number]): number =>

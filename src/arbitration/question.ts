@@ -1,8 +1,7 @@
 /**
- * The journal stores the input of each verdict (the "question"), so that `ha replay` can compute
- * the verdict again. This file adds a format version to a question, and validates a question that
- * was read from the journal. A question with another version, or with a missing or wrong field, is
- * rejected.
+ * Saves and loads the input of a takeover decision, which the code calls a "question". The journal
+ * stores this input so that `ha replay` can repeat the decision. Saving adds a format version.
+ * Loading rejects another version, and any missing or invalid field.
  */
 
 import {serviceClassNames} from '../kernel/proof.ts';
@@ -36,7 +35,10 @@ export function keepQuestion(question: JudgeQuestion): KeptQuestion {
  * number`.
  */
 type Check = (value: unknown) => string | null;
-/** Has one check for each field of a type. The compiler reports a missing check. */
+/**
+ * A table with one validation function for each field of `Value`. The compiler reports a field that
+ * has none.
+ */
 type Shape<Value> = {readonly [Field in keyof Required<Value>]: Check};
 
 const number: Check = (value) => (Number.isFinite(value) ? null : 'not a number');

@@ -1,7 +1,7 @@
 /**
- * The evidence for the judge, and the verdict that it returns. Each source of evidence, such as a
- * disk or the arbiter, has its own type. If a source is not configured, its value is null or an
- * empty list, and proves nothing.
+ * Types for the input (evidence) and the result (verdict) of a takeover decision. Each source of
+ * evidence, such as a disk or the arbiter, has its own type. A source that is not configured is
+ * null or an empty list.
  */
 
 import type {ServiceClass} from '../config/types.ts';
@@ -21,15 +21,15 @@ export interface LinkEvidence {
   /** Age of the last heartbeat with a valid signature. */
   readonly ageMs: number | null;
   /**
-   * How long this node has listened on this link without interruption. A stall of the daemon or a
-   * fault of the link is an interruption. Silence before the last interruption does not count.
+   * How long this node has been listening on this link since the last daemon stall or link fault.
+   * Only this period can count as silence of the peer.
    */
   readonly watchedMs: number;
   /** The dead time of this link. */
   readonly deadMs: number;
   /**
-   * True if the last heartbeat contained our incarnation and one of our recent sequence numbers.
-   * This proves that the peer hears us.
+   * True if the peer's last heartbeat acknowledged a recent heartbeat of this daemon. This proves
+   * that the peer hears us.
    */
   readonly proven: boolean;
   /**
@@ -50,25 +50,26 @@ export interface DiskEvidence {
   readonly readAgeMs: number | null;
   readonly writeAgeMs: number | null;
   /**
-   * The time since this node saw a change in the slot, the part of the disk that the peer writes.
-   * Null if it never saw one.
+   * The time since this node last saw the peer's disk heartbeat change. Null if it has never seen a
+   * change.
    */
   readonly changeAgeMs: number | null;
   /**
-   * How long this node has watched the slot of the peer without interruption. The time is counted
-   * from the first valid record in the slot, or from the last stall of the daemon or fault of the
-   * disk. If the slot was unchanged before that, this does not count as silence.
+   * How long this node has been reading the peer's disk heartbeat without interruption. Only this
+   * period can count as silence of the peer. It begins with the first valid heartbeat, and begins
+   * again after a daemon stall or a disk fault.
    */
   readonly watchedMs: number;
   /**
-   * The wait W of rule I5: if the slot has not changed for this time, the peer has stopped its
-   * services or was reset. It depends on the lease and watchdog times that the peer has published.
+   * How long the peer's disk heartbeat must stay unchanged to prove that the peer has stopped its
+   * services or was reset. It is computed from the peer's lease time and watchdog timeout (W in
+   * rule I5 of docs/safety.md).
    */
   readonly waitMs: number;
   readonly deadMs: number;
   /**
-   * After the peer has lost its right to run services, it stops them or is reset by its watchdog
-   * within this time (I4, I5).
+   * The longest time that the peer needs to stop its services, or to be reset by its watchdog, once
+   * it may no longer run them (rules I4 and I5 of docs/safety.md).
    */
   readonly stopMs: number;
   /**
@@ -84,51 +85,54 @@ export interface DiskEvidence {
 export interface ArbiterEvidence {
   readonly medium: string;
   /**
-   * Why the arbiter proves nothing now: it does not answer, or this node has no lease of its own.
-   * Null if it can prove something.
+   * Why the arbiter can not be used as proof now: it does not answer, or this node holds no lease
+   * itself. Null if it can be used.
    */
   readonly fault: string | null;
   /**
-   * The entry `member` of the peer, which does not expire. Null if the peer has never used this
-   * arbiter.
+   * The peer's permanent entry in the arbiter. `keeping` is true if the peer left its services
+   * running on purpose. Null if the peer has never used this arbiter.
    */
   readonly member: {readonly keeping: boolean} | null;
   /** True if the peer held its lease at the last read. */
   readonly present: boolean;
   /**
-   * How long ago this node set a takeover mark against the peer in the arbiter, ms. The marked peer
-   * gets no new lease while a service runs there. Null if there is no mark, or if the peer has
-   * shown a sign of life since then.
+   * How long ago this node wrote its takeover mark to the arbiter, ms. The mark denies the peer a
+   * new lease until it has stopped its services. Null if there is no mark, or if the peer has shown
+   * a sign of life since it was written.
    */
   readonly markedMs: number | null;
   /**
-   * After the peer has lost its right to run services, it stops them or is reset by its watchdog
-   * within this time.
+   * The longest time that the peer needs to stop its services, or to be reset by its watchdog, once
+   * it may no longer run them.
    */
   readonly stopMs: number;
   /**
-   * If the peer cannot stop its services, its watchdog resets it within this time after the end of
-   * its lease. 0 if the peer has announced no watchdog.
+   * The longest time from the end of the peer's lease until its watchdog resets it, in case it can
+   * not stop its services. 0 if the peer has announced no watchdog.
    */
   readonly resetMs: number;
 }
 
-/** How long ago each node last heard the peer. The heartbeats of the other nodes say this. */
+/**
+ * Evidence that the peer has lost quorum: how long ago each node last heard it. The other nodes
+ * report this in their heartbeats.
+ */
 export interface QuorumEvidence {
   /** The number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * How long each node has not heard the peer. The first value is this node's. The others belong to
-   * the nodes that answer this node.
+   * For each node, the time since it last heard the peer. This node comes first, followed by the
+   * nodes that acknowledge this node's heartbeats.
    */
   readonly quietMs: readonly number[];
   /** After this time without contact to a majority, the peer has certainly stopped its services. */
   readonly waitMs: number;
-  /** After the peer has lost its right to run services, it stops them within this time. */
+  /** The longest time that the peer needs to stop its services once it has lost quorum. */
   readonly stopMs: number;
   /**
-   * The interval of the heartbeats, ms. The verdict changes only when new heartbeats arrive. So the
-   * peer is judged again after this time at the earliest.
+   * The heartbeat interval, ms. It is also the shortest wait before the decision is repeated,
+   * because only new heartbeats can change it.
    */
   readonly stepMs: number;
 }
@@ -150,8 +154,8 @@ export interface PeerEvidence {
    */
   readonly confirmedDead: {readonly by: string} | null;
   /**
-   * Whether the peer has been fenced. `damped`: the peer was fenced recently, so this node does not
-   * fence it again automatically for some time. Null if fencing is not configured.
+   * The state of fencing the peer, or null if fencing is not configured. `damped` means that
+   * automatic fencing is paused, because the peer was fenced recently.
    */
   readonly fence: 'none' | 'pending' | 'confirmed' | 'failed' | 'damped' | null;
   /** The evidence of the arbiter. Null if none is configured. */

@@ -1,12 +1,11 @@
 /**
- * Says whether a watchdog resets the node when nobody feeds it, even after the daemon was killed.
- * This follows from the options that its driver reports:
- * - without `magicClose`, the watchdog is disarmed when the daemon is killed, unless nowayout is
- *   set
- * - with `alarmOnly`, the watchdog never resets the node
+ * Determines from a watchdog driver's options whether the watchdog will reset the node, even after
+ * the daemon was killed. It will not in two cases:
+ * - The driver lacks `magicClose` and nowayout is off. Killing the daemon then disarms it.
+ * - The driver has `alarmOnly`. It then never resets the node.
  *
- * Some drivers report wrong options, and old kernels report them only while the watchdog is armed.
- * The table `known` has the options for these cases.
+ * Some drivers report wrong options, and old kernels report options only for an armed watchdog. The
+ * table `known` supplies the options in these cases.
  */
 
 export interface DriverNature {
@@ -29,8 +28,8 @@ const alarmOnly = 0x0400;
  * below.
  */
 const known: Readonly<Record<string, number>> = {
-  // The IPMI driver reports no options. It has magic close: the watchdog stays armed if the device
-  // is closed without writing `V`.
+  // The IPMI driver reports no options, but it supports magic close: it stays armed when the device
+  // is closed, unless `V` was written first.
   'IPMI': magicClose,
   // mei_wdt.c: the management engine only records the event, and does not reset the node.
   'iamt_wdt': alarmOnly,
@@ -46,7 +45,7 @@ const known: Readonly<Record<string, number>> = {
 };
 const resets = ['reset', 'power_cycle', 'power_off'];
 
-/** The options that are assumed for a driver that cannot be queried before it is armed. */
+/** Returns the options to assume for a driver that reports its options only while it is armed. */
 export function presumedOptions(identity: string): number {
   return known[identity] ?? magicClose;
 }
@@ -58,12 +57,12 @@ export function presumedOptions(identity: string): number {
 export function weaknessOfDriver(driver: DriverNature): string | null {
   const options = optionsOf(driver);
   if (options === undefined) {
-    return 'the watchdog may be disarmed when the daemon is killed';
+    return 'killing the daemon may disarm the watchdog, so it may not reset the node';
   }
   const isGuarding = (options & magicClose) !== 0 || driver.nowayout === true;
   return (
     resetsNothing(driver) ??
-    (isGuarding ? null : 'the watchdog is disarmed when the daemon is killed')
+    (isGuarding ? null : 'killing the daemon disarms the watchdog, so it would not reset the node')
   );
 }
 

@@ -1,6 +1,7 @@
 /**
- * Decides which proof an expired lease gives if the node has a watchdog (docs/safety.md). The proof
- * is P3 if the watchdog surely resets the node, even when the kernel hangs. Otherwise it is P2.
+ * Grades a node's watchdog. If it is certain to reset the node even when the kernel hangs, an
+ * expired lease proves that the node was reset (proof P3 in docs/safety.md). Otherwise an expired
+ * lease only means that the node should have stopped its services (P2).
  */
 
 import {weaknessOfDriver, type DriverNature} from './watchdog-drivers.ts';
@@ -16,7 +17,7 @@ export type WatchdogReport =
       readonly timeoutMs: number;
       readonly identity: string;
       readonly proof: 'P2' | 'P3';
-      /** Text that explains why the watchdog gives this proof. */
+      /** A message that explains why the watchdog got this proof level. */
       readonly detail: string;
       /** False if the watchdog cannot be disarmed (nowayout). */
       readonly mayRelease: boolean;
@@ -53,7 +54,7 @@ export function gradeWatchdog(nature: WatchdogNature): {
   const {identity, isDriver, isVirtual, assume} = nature;
   const name = identity === '' ? 'the watchdog has no name' : identity;
   if (!isDriver) {
-    const program = 'an external program is trusted to reset this node';
+    const program = 'the configuration trusts an external program to reset this node';
     const detail = `${name}: ${program} (assume = external-watchdog)`;
     return assume === 'external-watchdog'
       ? {proof: 'P3', detail}
@@ -72,7 +73,7 @@ export function gradeWatchdog(nature: WatchdogNature): {
     const what = isVirtual === null ? 'this may be' : 'this is';
     return {
       proof: 'P2',
-      detail: `${name}: ${what} a virtual machine, and a paused machine also pauses its watchdog`,
+      detail: `${name}: ${what} a virtual machine, and pausing it also pauses its watchdog`,
     };
   }
   return {proof: 'P3', detail: `${name} resets this node`};

@@ -1,7 +1,7 @@
 /**
- * Reads times as an array prints them: `2014-03-05 10:19:42 CET`. The array may be in another time
- * zone than this host. If the zone is unknown, the time is not used, because an age that is wrong
- * by hours is worse than none.
+ * Parses timestamps as an array prints them: `2014-03-05 10:19:42 CET`. The array's time zone may
+ * differ from this host's. A timestamp with an unknown zone is treated as unreadable, because
+ * guessing the zone could make a replica's age wrong by hours.
  */
 
 export type ArrayTime =
@@ -12,8 +12,8 @@ export type ArrayTime =
 const hourMinutes = 60;
 
 /**
- * Minutes east of Greenwich. The American zones are those of RFC 5322. `IST` and similar names are
- * left out, because several countries use them.
+ * The UTC offset of each time zone abbreviation, in minutes. The American zones follow RFC 5322.
+ * Ambiguous abbreviations such as `IST` are left out.
  */
 const zoneMinutes: Readonly<Record<string, number>> = {
   UTC: 0,

@@ -1,7 +1,7 @@
 /**
- * Reads the clones of a Symmetrix from the output of `symdev list -v -output xml_e`. The state of
- * each pair decides whether the clone may be activated, used or created again. An unknown state
- * permits nothing.
+ * Parses the clone sessions of a Symmetrix array from `symdev list -v -output xml_e`. A session's
+ * state decides whether its clone may be activated, used or recreated. If the state is unknown,
+ * none of these actions is allowed.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';
@@ -27,10 +27,7 @@ export interface CloneSession {
 const activeStates = ['copied', 'copyinprog'];
 /** In these states the clone can be activated. */
 const readyStates = ['created', 'recreated', 'precopy'];
-/**
- * In these states the array is still carrying out a command. When the command has ended, the state
- * changes by itself.
- */
+/** Transitional states: the array is still executing a command, and leaves the state by itself. */
 const passingStates = ['createinprog', 'recreateinprog', 'activateinprog'];
 
 export type CloneStage = 'active' | 'ready' | 'passing' | 'other';
@@ -42,12 +39,12 @@ export function stageOf({state}: CloneSession): CloneStage {
   return passingStates.includes(word) ? 'passing' : 'other';
 }
 
-/** True if all data that existed at the activation has been copied. */
+/** True if the array has finished copying the source's data to the clone. */
 export function isWhole({state}: CloneSession): boolean {
   return state.toLowerCase() === 'copied';
 }
 
-/** True while the data of the clone overwrites the source. */
+/** True while the array is restoring the source device from the clone. */
 export function isRestoring({state}: CloneSession): boolean {
   return state.toLowerCase() === 'restinprog';
 }
@@ -102,7 +99,8 @@ export function isNumber(text: string, device: string): boolean {
 }
 
 /**
- * Returns one status for all clones together, by the rules of OpenSVC. `nowMs` is the wall time.
+ * Returns one combined status for all clones, computed as OpenSVC does. `nowMs` is the current
+ * wall-clock time.
  */
 export function judgeSessions(
   sessions: readonly CloneSession[],
@@ -129,7 +127,7 @@ export function judgeSessions(
     ...(active > 0 && active < sessions.length
       ? [`${active} of ${sessions.length} clones are active`]
       : []),
-    ...(isOld ? [`last sync on ${date} UTC, older than ${ageText(delayMs)}`] : []),
+    ...(isOld ? [`last sync on ${date} UTC, more than ${ageText(delayMs)} ago`] : []),
   ];
   if (warnings.length > 0) return {state: 'warn', lines: warnings};
   return {state: 'up', lines: [`last sync on ${date} UTC`]};

@@ -35,7 +35,10 @@ export type CopyIntent = (typeof copyIntents)[number];
 export interface GroupAt {
   readonly array: string;
   readonly group: string;
-  /** A node that uses this array. Messages name it when an operator must run a command on it. */
+  /**
+   * The name of a node that uses this array. Messages use it to tell the operator where to run a
+   * command.
+   */
   readonly node: string;
 }
 
@@ -53,11 +56,14 @@ export interface CopyOrder {
   /** True if the replica must be updated before the replication is reversed. */
   readonly finalSync: boolean;
   /**
-   * True if a schedule made this request, not an operator. A scheduled request does not fail if
-   * there is nothing to do for the group.
+   * True if the scheduler made this request, not an operator. A scheduled request also succeeds if
+   * it does not apply to the group.
    */
   readonly scheduled: boolean;
-  /** The commands that this run has sent and that may have taken effect, in order. */
+  /**
+   * The commands sent so far for this request, oldest first. It includes commands whose outcome is
+   * unknown.
+   */
   readonly ran: readonly CopyCommandKind[];
   /** The current wall time, used to compute the replica's age. */
   readonly nowMs: number;
@@ -83,29 +89,29 @@ export const copyReasons = {
   'array-unreadable': 'the array of this node did not answer, or its answer was not understood',
   'changing': 'the group is being started or stopped; its state will be checked again',
   'copy-stale': 'a volume lacks data that was written on the other array',
-  'failover': 'the links are down, and an operator chose to continue without the other array',
-  'final-sync': 'the copy is updated before the direction is reversed',
+  'failover': 'the links between the arrays are down, and an operator chose to fail over anyway',
+  'final-sync': 'the replica gets a last update before replication is reversed',
   'group-missing': 'the array does not have the group',
   'links-unknown': 'it is not known whether the arrays reach each other',
   'never-synced': 'a volume has never had a complete copy',
   'no-effect': 'the command was sent, but the state of the array has not changed',
-  'no-order': 'the links are down, and using the local copy needs an operator',
+  'no-order': 'the links between the arrays are down, so an operator must confirm the failover',
   'no-volumes': 'the group has no volume',
-  'not-needed': 'there is nothing to do for this kind of group',
+  'not-needed': 'the group does not need this command, because it is updated automatically',
   'other-missing': 'the other array does not have the group',
   'other-unreadable': 'the other array did not answer, or its answer was not understood',
-  'primary': 'this side can already write to the volumes',
-  'promoted-elsewhere': 'the other side was promoted and has newer data',
+  'primary': 'the volumes on the local array are already writable',
+  'promoted-elsewhere': 'the other array was promoted and has newer data',
   'reached': 'the group already has the wanted state',
-  'reverse': 'replication is stopped and the copy is complete: the direction is reversed',
+  'reverse': 'replication is stopped and the replica is complete, so replication will be reversed',
   'roles-conflict': 'the two arrays report contradictory states of the group',
-  'split': 'the links are down, but this command needs both arrays',
-  'step': 'this command is the next step',
+  'split': 'the links between the arrays are down, but this command needs both arrays',
+  'step': 'the next command of the procedure is sent to the array',
   'stopped-before': 'replication was already stopped, so the other array may have newer data',
-  'syncing': 'data is being copied; the state is checked again',
-  'target-unknown': 'the target of the group is not an array of this service',
+  'syncing': 'the array is still copying data; ha waits and checks again',
+  'target-unknown': 'the group replicates to an array that this service does not use',
   'word-unknown': 'the array reported a state that ha does not know',
-  'wrong-role': 'this command is not possible for a group in this role',
-  'wrong-status': 'the group is not started',
+  'wrong-role': "the group's current role does not allow this command",
+  'wrong-status': "the group's replication is not running",
 } as const;
 export type CopyReason = keyof typeof copyReasons;

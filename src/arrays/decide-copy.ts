@@ -1,7 +1,7 @@
 /**
  * Decides the next step for a remote copy group. The arrays are queried again before every command,
- * so an interrupted run can continue at any point. If a state, a link or the other side is unknown,
- * nothing is permitted.
+ * so an interrupted operation can be resumed at any point. No command is sent if a state that the
+ * decision needs is unknown.
  */
 
 import {copyCommand, type CopyCommandKind} from './copy-commands.ts';
@@ -78,7 +78,9 @@ function swap(sight: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const {here, service} = order;
   const hasTurned = order.ran.includes('reverse');
   if (known.role === 'Secondary-Rev') {
-    const text = `role of ${here.group} is Secondary-Rev: a swap is only possible for a Secondary`;
+    const text =
+      `can not swap ${here.group}: its role is Secondary-Rev, ` +
+      'but a swap needs the role Secondary';
     return decide('refused', 'wrong-role', text);
   }
   if (!isWritable(known.role)) {
@@ -91,8 +93,8 @@ function swap(sight: CopySight, order: CopyOrder, known: Known): CopyDecision {
   if (!hasTurned) {
     const rest =
       known.status === 'Started'
-        ? 'there is nothing to do. To swap back, type this command ' +
-          `on ${nodeOf(known.group, order)}`
+        ? 'there is nothing to do. To reverse replication, ' +
+          `run the swap on ${nodeOf(known.group, order)}`
         : `replication is ${known.status}. To start it: ha sync resume ${service}`;
     const text = `role of ${here.group} is already ${known.role} on ${here.array}: ${rest}`;
     return decide('refused', 'wrong-role', text);
@@ -108,11 +110,15 @@ function update(order: CopyOrder, {group, role, status}: Known): CopyDecision {
   }
   if (order.ran.includes('sync')) return decide('done', 'reached', `${here.group} is updated`);
   if (role !== 'Primary') {
-    const text = `role of ${here.group} is ${role}, and only the Primary can send an update`;
+    const text =
+      'can not update the replica from this array: ' +
+      `the role of ${here.group} is ${role}, not Primary`;
     return decide(scheduled ? 'done' : 'refused', 'wrong-role', text);
   }
   if (scheduled && group.options.some((one) => one.startsWith('Period '))) {
-    const text = `${here.group} has the option Period: the array updates it by itself`;
+    const text =
+      'no update is needed: ' +
+      `the array updates ${here.group} on its own schedule (option Period)`;
     return decide('done', 'not-needed', text);
   }
   if (status !== 'Started') {
@@ -143,10 +149,13 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
     const loss = `ha sync revert ${order.service} --force`;
     const hint =
       role === 'Primary-Rev'
-        ? `. To discard what was written on ${here.array}: ${loss}; to keep it: ` +
+        ? '. The group was promoted by a failover. To discard the data written ' +
+          `on ${here.array} since then: ${loss}. To keep that data, run: ` +
           recoverLine(here)
         : '';
-    const text = `role of ${here.group} is not Primary (${role}). refuse to start rcopy${hint}`;
+    const text =
+      'can not start replication from this array: ' +
+      `the role of ${here.group} is ${role}, not Primary${hint}`;
     return decide('refused', 'wrong-role', text);
   }
   const partner = partnerOf(sight, order, group);
@@ -177,7 +186,9 @@ function revert(sight: CopySight, order: CopyOrder, {group, role}: Known): CopyD
     return decide('done', 'reached', `${here.group} is ${role}`);
   }
   if (role !== 'Primary-Rev') {
-    const text = `role of ${here.group} is ${role}: only a Primary-Rev can be reverted`;
+    const text =
+      `can not revert ${here.group}: its role is ${role}, ` +
+      'but a revert needs the role Primary-Rev';
     return decide('refused', 'wrong-role', text);
   }
   const partner = partnerOf(sight, order, group);

@@ -39,7 +39,9 @@ export function wordsUnknown(group: CopyGroup, array: string): CopyDecision | nu
   ] as const;
   const odd = words.find(([, word]) => word.known === null);
   if (odd === undefined) return null;
-  const text = `${array}: ${odd[0]} of ${group.name} is "${odd[1].text}", which ha does not know`;
+  const text =
+    `${array}: the ${odd[0]} of ${group.name} is "${odd[1].text}", ` +
+    'and ha does not recognize this value';
   return decide('unknown', 'word-unknown', text);
 }
 
@@ -48,18 +50,20 @@ export function otherOf(group: CopyGroup, {others}: CopyOrder): GroupAt | CopyDe
   const found = others.find(({array}) => array === group.target);
   if (found !== undefined) return found;
   const names = others.map(({array, group: rcg}) => `${rcg} on ${array}`).join(', ') || 'none';
-  const text = `target ${group.target} not found in rcg names (${names})`;
+  const text =
+    `${group.name} replicates to the array ${group.target}, ` +
+    `but the service has no group on that array (configured peer groups: ${names})`;
   return decide('refused', 'target-unknown', text);
 }
 
-/** The node on which to type commands for the array at the other end. */
+/** Returns the name of a node that uses the group's target array, for use in a message. */
 export function nodeOf(group: CopyGroup, {others}: CopyOrder): string {
   return others.find(({array}) => array === group.target)?.node ?? `a node of ${group.target}`;
 }
 
 /**
- * Returns the command that copies a promoted array's data to the other array, overwriting the other
- * array's data. Messages suggest it to the operator. ha never sends it.
+ * Returns the array command that overwrites the other array with the promoted array's data. ha
+ * never sends this command. It only suggests it to the operator in messages.
  */
 export function recoverLine({array, group}: GroupAt): string {
   return `setrcopygroup recover -f -waittask ${group} on ${array}`;
@@ -85,7 +89,7 @@ export function partnerOf(
   const unknown = wordsUnknown(remote.group, at.array);
   if (unknown !== null) return unknown;
   if (remote.group.target !== order.here.array) {
-    const text = `${at.group} on ${at.array} has the target ${remote.group.target}`;
+    const text = `${at.group} on ${at.array} replicates to the array ${remote.group.target}`;
     return decide('refused', 'roles-conflict', `${text}, not ${order.here.array}`);
   }
   return {at, role: remote.group.role.known!, status: remote.group.status.known!};

@@ -1,11 +1,11 @@
 /**
- * Decides whether the volumes on this side may be promoted, which makes them writable, and with
- * which command. A start and the first half of a swap need this decision. Volumes without a
- * complete copy are restricted:
- * - `New`, `NotSynced`: never promoted
- * - `Stale`: promoted only with `--force`
- * - `Syncing`: promoted after the copy is complete. If the other array is unreachable, promoted
- * only with `--force`.
+ * Decides whether the local volumes may be promoted (made writable), and with which command. Both a
+ * service start and a swap of the replication direction use this decision. The status of a volume
+ * can restrict the promotion:
+ * - `New`, `NotSynced`: never promoted.
+ * - `Stale`: promoted only with `--force`.
+ * - `Syncing`: ha waits until the sync is complete. If the other array is unreachable, the volume
+ *   is promoted only with `--force`.
  */
 
 import {copyCommand, type CopyCommandKind} from './copy-commands.ts';
@@ -37,8 +37,8 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
   const {here, service} = order;
   const {group, role, status} = known;
   const done = decide('done', 'primary', `role of ${here.group} is already ${role}. skip`);
-  // The role of the other side does not matter in two cases: replication runs from this side, or
-  // this run has just promoted this side.
+  // There is no need to check the other array if the local array is replicating to it, or if this
+  // request has just promoted the local array.
   if ((role === 'Primary' && status === 'Started') || order.ran.includes('promote')) return done;
   if (remote.kind !== 'group') {
     const text = `role of ${here.group} is already ${role}, replication is ${status}`;
@@ -50,7 +50,7 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
     return decide(
       'unknown',
       'word-unknown',
-      `role of ${where} is "${theirs.text}", which ha does not know`,
+      `role of ${where} is "${theirs.text}", which ha does not recognize`,
     );
   }
   if (!isWritable(theirs.known)) return done;
@@ -66,7 +66,8 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
     return decide(
       'done',
       'primary',
-      `${text}. The data written on ${group.target} is missing on ${here.array}`,
+      `${text}. The forced start uses ${here.array}, ` +
+        `which lacks the data written on ${group.target}`,
     );
   const wasPromoted = theirs.known === 'Primary-Rev' && role === 'Primary';
   const reason = wasPromoted ? 'promoted-elsewhere' : 'roles-conflict';
@@ -163,9 +164,9 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
 }
 
 /**
- * Decides a promotion while replication is stopped. If this run has stopped replication, this side
- * is promoted. If replication was stopped before this run, the other side may have newer data. Then
- * this side is promoted only with `--force`.
+ * Decides whether to promote the local volumes while replication is stopped. If this request
+ * stopped replication itself, the promotion is safe. If replication was already stopped, the other
+ * array may have newer data, so `--force` is required.
  */
 function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): CopyDecision {
   if (partner.status !== 'Stopped') {
@@ -183,8 +184,8 @@ function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
   const {array} = partner.at;
   const text = `replication of ${group.name} was already stopped, so ${array} may have newer data`;
   const {service} = order;
-  // The message says how to fetch the newer data. A `Primary` sends it when replication is resumed.
-  // A `Primary-Rev` needs the command `recover`.
+  // Tell the operator how to get the newer data from the other array. The command depends on that
+  // array's role: resume replication for `Primary`, or `recover` for `Primary-Rev`.
   const resume =
     partner.role === 'Primary'
       ? `ha sync resume ${service} --node ${partner.at.node}`
@@ -220,7 +221,9 @@ function failover(order: CopyOrder, {group, role, status}: Known): CopyDecision 
     );
   }
   if (status === 'Started') {
-    const text = `the links to ${group.target} are down, but ${group.name} is still Started`;
+    const text =
+      `the links to ${group.target} are down; ` +
+      `waiting for the array to stop ${group.name}, which is still Started`;
     return decide('wait', 'changing', text);
   }
   const kind = role === 'Secondary-Rev' ? 'promote' : 'failover';

@@ -1,6 +1,6 @@
 /**
- * Decides the next step for a device group with SRDF/S. The state is read again before every
- * command. A state that is not in these tables permits nothing.
+ * Decides the next step for an SRDF/S device group. The group's state is read again before every
+ * command. In a state that this file does not list, every action is refused.
  */
 
 import type {CopyIntent} from './copy-types.ts';
@@ -21,9 +21,9 @@ export type SrdfDecision =
   | {readonly kind: 'wait'; readonly text: string}
   | {readonly kind: 'refused'; readonly text: string}
   /**
-   * `words` are the arguments of `symrdf`. `takes` is true if the command makes the local array the
-   * active one. The other array's writes are then blocked or later discarded, so a start needs
-   * proof P3 for such a command.
+   * Run `symrdf` with the arguments in `words`. `takes` is true if the command makes the local
+   * array the active one, which blocks or later discards writes on the other array. A service start
+   * may run such a command only with proof that the other node is off or was reset (P3).
    */
   | {
       readonly kind: 'run';
@@ -61,13 +61,13 @@ const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
   refuse(`${side}, ${state}: "${intent}" is not possible in this state`);
 
 /**
- * Decides a start on side R1. Its devices are writable unless the other side was promoted. So a
- * start sends no command: it is either possible at once, or refused.
+ * Decides a service start on R1, the sending array. Its devices are writable unless R2 was
+ * promoted. So no command is needed: the start is either allowed or refused.
  */
 function startFirst(known: Known): SrdfDecision {
   const {word, state, writable} = known;
-  // While the arrays do not reach each other, the state is `Partitioned`, even if the other side
-  // was promoted. But after such a promotion, the devices here are not writable.
+  // Check whether R2 was promoted. The state alone is not enough, because it is `Partitioned`
+  // whenever the links are down. But a promotion of R2 also makes the local devices read-only.
   if (word === 'failedover' || writable === false) {
     const text = `R1, ${state}: the other side was promoted and has newer data`;
     return refuse(
@@ -97,7 +97,10 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
     // devices are writable, it was promoted, and the start needs no command.
     if (known.writable === true) return done(known);
     if (known.writable === null)
-      return refuse(`R2, ${state}: the states of its devices differ or are unknown`);
+      return refuse(
+        `R2, ${state}: can not tell whether the local devices are writable, ` +
+          'because their states differ or are unknown',
+      );
     if (order.forced) return run(known, 'failover', true);
     return refuse(
       `R2, ${state}: the local copy lacks the data written since replication stopped. ${way}`,
@@ -143,7 +146,10 @@ const tables: Readonly<Record<CopyIntent, Table>> = {
     }
     return order.ran.length > 0
       ? done(known)
-      : refuse(`R1, ${known.state}: run the swap on a node that uses the R2 array`);
+      : refuse(
+          `R1, ${known.state}: this node uses the R1 array, ` +
+            'but the swap must run on a node that uses the R2 array',
+        );
   },
   revert: unfit,
 };

@@ -7,14 +7,15 @@ import {standbyStatus, type CopyGroup} from './remote-copy.ts';
 export interface GroupWanted {
   readonly name: string;
   /**
-   * The arrays that the other nodes of the service use. A group with two copies has one row per
-   * copy. The row whose target is one of these arrays is used.
+   * The arrays that the service's other nodes use. A group that replicates to two arrays is listed
+   * twice, and these names select the right row.
    */
   readonly targets: readonly string[];
 }
 
 /**
- * Returns the wanted group. Returns `missing` only if every row certainly describes another group.
+ * Finds a group in the array's list. The result is `missing` only if the group is certainly not
+ * there. If an unreadable row might be the group, the result is `unreadable`.
  */
 export function groupIn(
   read: Result<readonly CopyGroup[], string>,
@@ -31,8 +32,8 @@ export function groupIn(
   const meant = rows.filter(({target}) => targets.includes(target));
   const among = meant.length > 0 ? meant : rows;
   const used = among.filter(({status}) => status.text !== standbyStatus);
-  // A group with two copies may have two matching rows. The row that is not `Started` is used,
-  // because that copy may have been promoted.
+  // A group that replicates to two arrays may have two matching rows. Prefer the row that is not
+  // `Started`, because its target array may have been promoted.
   const group = used.find(({status}) => status.known !== 'Started') ?? used[0] ?? among[0];
   if (group === undefined) return {kind: 'missing'};
   return group.fault === null ? {kind: 'group', group} : unreadable(group);

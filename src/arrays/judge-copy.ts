@@ -21,7 +21,10 @@ export interface CopyStatus {
   readonly lines: readonly string[];
 }
 
-/** `nowMs` is the wall time. */
+/**
+ * Returns the group's status (up, warn or down) with its messages. `nowMs` is the current
+ * wall-clock time.
+ */
 export function judgeCopy(sight: GroupSight, expected: CopyExpectation, nowMs: number): CopyStatus {
   if (sight.kind === 'unreadable') {
     return {state: 'warn', lines: [`array ${expected.array} is not accessible: ${sight.why}`]};

@@ -1,7 +1,6 @@
 /**
- * Removes two things from the output of an array: the prompt of its command line, and the message
- * of the ssh client about the missing terminal. Nothing else is removed: a line that merely
- * contains a `%` is data.
+ * Cleans up an array's output. It removes the array's command prompt, and ssh's warning that there
+ * is no terminal. All other text is kept, even if it contains the prompt character `%`.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';

@@ -1,7 +1,7 @@
 /**
- * The protocol between a host and the proxy of an array. It is the protocol of the OpenSVC proxy:
- * the request is a form with the command, and the reply has three values in JSON. A reply has
- * exactly the bytes that the OpenSVC proxy would send, because some clients compare texts.
+ * The protocol between a host and an array proxy, which is the same as in the OpenSVC proxy. The
+ * request is an HTML form with the command. The response is JSON with the exit code, stdout and
+ * stderr. It matches OpenSVC's response byte for byte, because some clients compare it as text.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';
@@ -49,7 +49,8 @@ export function readForm(text: string): Result<ProxyRequest, string> {
   if (twice !== undefined) return err(`the field ${JSON.stringify(twice)} occurs twice`);
   const services = serviceFields.flatMap((field) => form.get(field) ?? []);
   const [service = ''] = services;
-  if (services.some((one) => one !== service)) return err('path and svcname are not the same');
+  if (services.some((one) => one !== service))
+    return err('the fields path and svcname name different services');
   const [array, command, uuid] = ['array', 'cmd', 'uuid'].map((key) => form.get(key) ?? '');
   const fields = {'path or svcname': service, array, 'cmd': command, uuid};
   const missing = Object.entries(fields).find(([, value]) => value === '');

@@ -1,9 +1,9 @@
 /**
- * Parses `showrcopy groups`, either comma-separated (`-csvtable`) or as a table for people. A group
- * with two copies has one row per copy, each with its own volumes.
- * - If a line is unreadable, the state of its group is unknown, because the line may report a stale
- * volume. The other groups are still used.
- * - If the output ends in the middle of a line, no group is used.
+ * Parses the output of `showrcopy groups`, in CSV (`-csvtable`) or in the default table format. A
+ * group that replicates to two arrays appears twice, each time with its own volumes.
+ * - An unreadable line makes the state of its group unknown, because it might report a stale
+ *   volume. The other groups are not affected.
+ * - If the output ends in the middle of a line, all of it is rejected.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';
@@ -36,8 +36,8 @@ type Row =
   | {readonly kind: 'volume'; readonly fields: readonly string[]}
   | {readonly kind: 'blank'}
   /**
-   * A line that cannot be parsed. `name` is the name of the group that begins in this line. It is
-   * empty if the name is unreadable, and null if the line belongs to a volume.
+   * A line that cannot be parsed. For a group's line, `name` is the group's name, or empty if the
+   * name is unreadable too. For a volume's line, `name` is null.
    */
   | {readonly kind: 'odd'; readonly name: string | null; readonly why: string}
   | {readonly kind: 'heading'};
@@ -132,8 +132,8 @@ function gather(rows: readonly Row[]): Read<readonly CopyGroup[]> {
         row.kind === 'odd' ? row.why : `volume ${row.fields[0]} is listed without a group`;
       const own: Draft | undefined = open ?? groups.at(-1);
       if (own !== undefined) own.fault ??= why;
-      // This line may belong to a group whose first line is missing. So a group without a name is
-      // added. Otherwise the array would seem not to have the missing group.
+      // This line may belong to a group whose header line was lost. Add a nameless, unreadable
+      // group, so that callers do not conclude that the group they look for does not exist.
       if (open === null) begin([], why);
     }
     if (groups.length > groupsMax) return err(`the array lists more than ${groupsMax} groups`);

@@ -1,7 +1,7 @@
 /**
- * Parses `showrcopy links`, which shows whether the arrays reach each other. An unreadable line may
- * describe a link to any array, and this link may be up. So if there is such a line, no array
- * counts as unreachable.
+ * Parses `showrcopy links`, which shows whether the arrays can reach each other. If any line is
+ * unreadable, no array is reported as unreachable, because that line might describe a working link
+ * to it.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';

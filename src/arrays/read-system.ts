@@ -16,7 +16,8 @@ export function readSystem(text: string): Result<ArraySystem, string> {
   const rows = rowsOf(text);
   if (!rows.ok) return rows;
   const row = rows.value.find((fields) => fields.length >= systemColumns && fields[0] !== 'ID');
-  if (row === undefined) return err('the output of showsys does not describe an array');
+  if (row === undefined)
+    return err("the output of showsys has no row with the array's name and model");
   const [, name = '', model = '', serial = ''] = row;
   return ok({name, model, serial});
 }
@@ -25,7 +26,9 @@ export function readUserRole(text: string, username: string): Result<string, str
   const rows = rowsOf(text);
   if (!rows.ok) return rows;
   const row = rows.value.find((fields) => fields.length >= 3 && fields[0] === username);
-  return row === undefined ? err(`showuser does not list ${username}`) : ok(row[2]!);
+  return row === undefined
+    ? err(`the array's command showuser does not list the account ${username}`)
+    : ok(row[2]!);
 }
 
 function rowsOf(text: string): Result<readonly (readonly string[])[], string> {

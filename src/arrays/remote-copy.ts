@@ -9,15 +9,15 @@ export const groupStatuses = ['Started', 'Stopped', 'Starting', 'Stopping'] as c
 export type GroupStatus = (typeof groupStatuses)[number];
 
 /**
- * `-Rev`: a failover has reversed the direction of the copy. For example, `Primary-Rev` was the
- * receiving side before.
+ * The roles of a group. The suffix `-Rev` means that a failover has reversed the roles:
+ * `Primary-Rev` is the former secondary.
  */
 export const groupRoles = ['Primary', 'Secondary', 'Primary-Rev', 'Secondary-Rev'] as const;
 export type GroupRole = (typeof groupRoles)[number];
 
 /**
- * `Async`: the array sends every write immediately, but the host does not wait until the target
- * array has received it.
+ * The replication modes. With `Async`, the array sends each write immediately, but the host does
+ * not wait for it to arrive.
  */
 export const groupModes = ['Sync', 'Periodic', 'Async'] as const;
 export type GroupMode = (typeof groupModes)[number];
@@ -32,7 +32,7 @@ export const volumeStatuses = [
 ] as const;
 export type VolumeStatus = (typeof volumeStatuses)[number];
 
-/** A word that the array printed. `known` is null if ha does not know the word. */
+/** A status, role or mode as the array printed it. `known` is null if ha does not recognize it. */
 export interface Word<Known extends string> {
   readonly known: Known | null;
   readonly text: string;
@@ -78,8 +78,8 @@ export function wordOf<Known extends string>(list: readonly Known[], text: strin
 }
 
 /**
- * A group can have copies on two other arrays. These two arrays then also list a pair with each
- * other. This pair has the status `Backup` while the primary array works.
+ * The status of a standby replication path. If a group replicates to two secondary arrays, these
+ * two also list a path to each other. That path has this status while the primary array works.
  */
 export const standbyStatus = 'Backup';
 

@@ -15,8 +15,8 @@ export const agentCodes = {
   },
   HA_CONF_OCF_PARAMETER: {
     severity: 'warning',
-    sentence: 'Neither ha nor the agent knows a key in an [ocf#N] section.',
-    remedy: 'Correct the name; the agent lists its parameters with "meta-data".',
+    sentence: 'A key in an [ocf#N] section is neither a key of ha nor a parameter of the agent.',
+    remedy: 'Correct the key\'s name. To list the agent\'s parameters, run it with "meta-data".',
   },
   HA_CONF_OCF_REQUIRED: {
     severity: 'error',
@@ -31,17 +31,18 @@ export const agentCodes = {
   HA_CONF_OCF_DEPRECATED: {
     severity: 'note',
     sentence: 'A parameter of an agent is deprecated.',
-    remedy: 'The metadata of the agent names the new parameter.',
+    remedy: "Use the replacement that the agent's metadata names.",
   },
   HA_CONF_OCF_TIMEOUT: {
     severity: 'warning',
     sentence: 'A timeout is shorter than the agent recommends.',
-    remedy: 'Write a longer timeout. Otherwise an action that would succeed may be aborted.',
+    remedy: 'Increase the timeout. Otherwise ha may abort an action that is only slow.',
   },
   HA_CONF_OCF_PROMOTABLE: {
     severity: 'error',
     sentence: 'An agent supports promotion, but ha only starts resources and never promotes them.',
-    remedy: 'If a plain start is enough (pgsql, mysql), write unpromoted = yes.',
+    remedy:
+      'If the agent also works without promotion, as pgsql and mysql do, write unpromoted = yes.',
   },
   HA_CONF_HAST_FILE: {
     severity: 'warning',
@@ -59,7 +60,7 @@ export const agentCodes = {
   HA_CONF_DRBD_FENCING: {
     severity: 'warning',
     sentence:
-      'After it loses its peer, DRBD keeps writing before the peer is marked as outdated. ' +
+      'When DRBD loses its peer, it keeps writing without first marking the peer as outdated. ' +
       'A takeover may lose these writes.',
     remedy:
       'Add the fence-peer handler from docs/hooks.md to the resource on both nodes, ' +
@@ -68,8 +69,8 @@ export const agentCodes = {
   HA_CONF_DRBD_ROLES: {
     severity: 'warning',
     sentence:
-      'A setting in drbd.conf allows two primaries, or promotes a node without ha. ' +
-      'Both nodes could write.',
+      'A setting in drbd.conf allows two primaries, ' +
+      'or lets DRBD promote a node by itself. Both nodes could then write at once.',
     remedy: 'Remove this setting from drbd.conf on both nodes, then type "drbdadm adjust all".',
   },
   HA_CONF_UNIT_MISSING: {
@@ -85,20 +86,21 @@ export const agentCodes = {
   HA_CONF_UNIT_ENABLED: {
     severity: 'warning',
     sentence:
-      'A unit is enabled on this host, so systemd starts it at boot, ' +
-      'even if its service runs on another node.',
+      'A systemd unit is enabled, so it starts at boot on this host, ' +
+      'even if ha runs the service on another node.',
     remedy: 'Type "systemctl disable" with the name of the unit.',
   },
   HA_CONF_UNIT_ONESHOT: {
     severity: 'warning',
-    sentence: 'A unit of Type=oneshot becomes inactive when its command ends, so it is never up.',
+    sentence:
+      'A unit of Type=oneshot becomes inactive when its command ends, so ha never sees it as up.',
     remedy: 'Write RemainAfterExit=yes into the unit.',
   },
   HA_CONF_UNIT_TIMEOUT: {
     severity: 'warning',
     sentence:
-      'ha would time out on a start or stop before systemd does, ' +
-      'and so miss the failure that systemd reports.',
+      "ha's start or stop timeout is shorter than the unit's, " +
+      'so ha would give up before systemd reports the result.',
     remedy:
       'Make start_timeout longer than TimeoutStartSec=, ' +
       'and stop_timeout longer than TimeoutStopSec=.',

@@ -121,7 +121,7 @@ function readAlert(
   const named = values.get('nodes');
   const strange = named?.find((node) => !nodes.includes(node));
   if (strange !== undefined) {
-    const message = `the key "nodes" expected nodes of the cluster, found ${quote(strange)}`;
+    const message = `the key "nodes" lists ${quote(strange)}, which is not a node of the cluster`;
     report('HA_CONF_UNKNOWN_NODE', values.placeOf('nodes'), message);
   }
   return [
@@ -147,7 +147,9 @@ function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
   const [kind] = written;
   if (kind === undefined || written.length > 1) {
     const found = kind === undefined ? 'none of them' : written.join(' and ');
-    const message = `expected mail, webhook or command, found ${found}`;
+    const message =
+      'an alert needs exactly one of the keys mail, ' +
+      `webhook and command, but this one has ${found}`;
     const hint = 'Write one of these keys. To use several of them, write an [alert#N] for each.';
     const code = kind === undefined ? 'HA_CONF_MISSING_KEY' : 'HA_CONF_BAD_VALUE';
     report(code, values.place, message, hint);

@@ -36,8 +36,8 @@ export const arbitratorKeys = {
 } as const satisfies KeyTable;
 
 /**
- * How often a lease is renewed per TTL. If renewals fail, a node may have to start stopping its
- * services after half of the TTL. Four renewals leave time to retry a failed one before that.
+ * The number of lease renewals per TTL. A node whose renewals fail may have to begin stopping its
+ * services after half the TTL. With four renewals per TTL, one can fail and be retried before then.
  */
 const renewalsPerLease = 4;
 const endpointsMax = limits.cluster.endpoints.most;
@@ -65,7 +65,7 @@ export function readArbitrator(
       'HA_CONF_TOO_MANY',
       second,
       message,
-      'Keep one arbitrator, because all nodes must use the same arbiter.',
+      'Keep only one such section: all nodes must use the same etcd.',
     );
   }
   if (!/^arbitrator#[1-9]\d{0,2}$/.test(first.name)) {
@@ -75,7 +75,7 @@ export function readArbitrator(
   const values = readSection(first, arbitratorKeys, {report, nodes});
   for (const key of ['type', 'endpoints'] as const) {
     if (values.has(key)) continue;
-    const message = `[${first.name}] expected the key "${key}", found none`;
+    const message = `[${first.name}] lacks the required key "${key}"`;
     const hint =
       key === 'type' ? 'Write type = etcd.' : 'Write endpoints = https://192.0.2.1:2379 ...';
     report('HA_CONF_MISSING_KEY', first, message, hint);
@@ -99,7 +99,7 @@ export function readArbitrator(
 function checkEndpoints(endpoints: readonly string[], place: Place, report: Report): void {
   if (endpoints.length > endpointsMax) {
     const found = `found ${endpoints.length}`;
-    const message = `the key "endpoints" expected at most ${endpointsMax} URLs, ${found}`;
+    const message = `the key "endpoints" may list at most ${endpointsMax} URLs, ${found}`;
     report('HA_CONF_TOO_MANY', place, message, 'Write one URL for each etcd member.');
   }
   const plain = endpoints.filter((url) => url.startsWith('http:'));
@@ -111,7 +111,8 @@ function checkEndpoints(endpoints: readonly string[], place: Place, report: Repo
   // worse than one, because etcd stops as soon as either of them fails.
   if (endpoints.length === 2) {
     const message =
-      '"endpoints" lists two etcd members, and such an etcd stops if either one fails';
+      '"endpoints" lists two etcd members. ' +
+      'An etcd cluster of two stops working if either member fails';
     report('HA_CONF_ARBITER_FEW', place, message);
   }
 }

@@ -10,8 +10,8 @@ import {sendMail} from './mail.ts';
 import {postHook} from './webhook.ts';
 
 /**
- * Grace period after the alert's timeout, ms. A delivery that has not ended by then counts as
- * failed.
+ * Extra time that a delivery gets after its configured timeout, ms. If it has not finished by then,
+ * it counts as failed.
  */
 const beyondMs = 5_000;
 const answerCharsMax = 300;

@@ -1,7 +1,7 @@
 /**
- * The process that sends the alerts. The daemon starts it if there is an `[alert#N]`. The daemon
- * writes the settings to the standard input of this process, because they may contain secrets. Each
- * line contains all settings, and replaces the line before. The process ends when the daemon ends.
+ * The process that sends the alerts. The daemon starts it if there is an `[alert#N]`, and it exits
+ * when the daemon exits. It reads its settings from standard input, because they may contain
+ * secrets. Each input line is a complete set of settings that replaces the previous one.
  */
 
 import {createInterface} from 'node:readline';

@@ -26,7 +26,7 @@ export interface WatchPorts {
 
 /** If more services or nodes than this have the same fault, they share one alert. */
 const singlyMax = 3;
-/** An alert includes the events from this long before the fault began or ended, ms. */
+/** An alert lists recent events. The list begins this long before the fault began or ended, ms. */
 const beforeMs = 60_000;
 
 export class Watch {
@@ -36,13 +36,13 @@ export class Watch {
   #alerts: readonly AlertConfig[] = [];
   #book: readonly Entry[] | null = null;
   /**
-   * The last saved list of faults as JSON, or the error message if saving failed. It is used to
-   * skip saving an unchanged list, and to report each error only once.
+   * The result of the last attempt to save the list of faults: the saved JSON, or an error message.
+   * Comparing with it avoids writing the same list twice, and logging the same error twice.
    */
   #saved = '';
   #keeping: Promise<void> = Promise.resolve();
   #sequence = 0;
-  /** The place of this node among the living nodes, see `Turn`. */
+  /** This node's position among the live nodes, starting at 0. See `Turn`. */
   #rank = 0;
 
   constructor(ports: WatchPorts) {
@@ -107,8 +107,8 @@ export class Watch {
       const answer = await (this.#ports.deliver ?? deliver)(alert, message, this.#sequence);
       this.#note(alert, {what, entries}, answer);
       await this.#keep();
-      // If this alert failed, the others for the same receiver would also fail, each after its
-      // timeout. So they wait for the next round.
+      // After a failure, the remaining alerts for this receiver would probably time out too. They
+      // are left for the next check of the cluster.
       if (!answer.ok) return;
     }
   }
@@ -155,9 +155,9 @@ export class Watch {
     const nowMs = this.#ports.nowMs();
     this.#book = (this.#book ?? []).map((entry) => {
       const id = ids.get(faultOf(entry));
-      // If another node has sent an alert meanwhile, the entry now has that node's id. Restore the
-      // id that this node has sent, because the message that the fault is over must carry the same
-      // id.
+      // During the delivery, the entry may have adopted the id from another node's alert. If our
+      // delivery succeeded, switch back to our id. The receiver needs the same id in the later
+      // message that the fault is over.
       if (id === undefined || (id !== entry.id && !ok)) return entry;
       return afterTry({...entry, id}, alert.name, {...outcome, nowMs});
     });
@@ -167,7 +167,8 @@ export class Watch {
   }
 
   /**
-   * Saves the list of faults, then gives the notes about sent alerts to the daemon. Never rejects.
+   * Saves the list of faults. Then tells the daemon which alerts were sent, so that other nodes can
+   * ask for them. Never rejects.
    */
   #keep(): Promise<void> {
     this.#keeping = this.#keeping.then(() => this.#save());
@@ -196,7 +197,10 @@ export class Watch {
 
 const isHeard = (state: string): boolean => state === 'alive' || state === 'degraded';
 
-/** Names one occurrence of a fault. Unlike the id, this name never changes. */
+/**
+ * Returns a local key for one occurrence of a fault. The fault's `id` can not serve as this key,
+ * because it may be replaced by another node's id.
+ */
 const faultOf = ({cause, sinceMs}: Entry): string => `${sinceMs} ${cause.key}`;
 
 interface Due {

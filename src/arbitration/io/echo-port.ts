@@ -56,8 +56,8 @@ function socketPort(socket: IcmpSocket): EchoPort {
 }
 
 /**
- * Pings with ping(8), if no raw socket can be opened. Each request starts one process. While a
- * process for a target is still running, further requests to this target are skipped.
+ * The fallback for hosts where no raw socket can be opened: runs ping(8) once per request. A target
+ * is skipped while its previous ping process is still running.
  */
 export function programPort(intervalMs: number): EchoPort {
   const answers: Answer[] = [];

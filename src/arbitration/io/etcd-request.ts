@@ -29,8 +29,8 @@ export interface HttpQuestion {
 const answerBytesMax = 256 * 1_024;
 
 /**
- * Error codes of Node and OpenSSL for a server that is not the expected one, or that refuses this
- * client.
+ * Matches the Node.js and OpenSSL error codes for a TLS failure: the server's certificate is not
+ * trusted, or the server rejects this client.
  */
 const tlsPattern = /^(?:ERR_TLS_|ERR_SSL_|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|HOSTNAME_|EPROTO)/;
 
@@ -78,8 +78,8 @@ export class HttpClient {
   }
 
   /**
-   * Returns the HTTP agents, which keep their connections between requests. If etcd refuses this
-   * node, the session closes the agents. Then the next request reads the certificates again.
+   * Returns the HTTP agents, which keep connections open between requests. They are created on
+   * first use and after `close`, so the certificate files are read again then.
    */
   async #connect(): Promise<Agents | null> {
     if (this.#agents !== null) return this.#agents;

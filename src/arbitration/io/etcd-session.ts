@@ -27,8 +27,8 @@ interface Target {
 }
 
 /**
- * The maximum number of tries per request. A script that changes several users may make two tokens
- * in a row invalid.
+ * The maximum number of attempts per request. Two are not enough: each change of an etcd user
+ * invalidates the token, and a script may change several users in a row.
  */
 const triesMax = 3;
 /** The placeholder for the token if etcd has no users. Requests are then sent without a token. */
@@ -50,7 +50,8 @@ export class EtcdSession {
   async ask(endpoint: string, request: Request, timeoutMs: number): Promise<Asked> {
     const asked = await this.#askUntilKnown({endpoint, endMs: this.#nowMs() + timeoutMs}, request);
     if (asked.ok) return asked;
-    // The certificates may have been replaced. So the next request reads them again.
+    // The operator may have replaced the certificate files. Closing the connections makes the next
+    // request read them again.
     if (asked.fault !== 'unreachable') this.#http.close();
     return {ok: false, fault: asked.fault, detail: `${endpoint}: ${asked.detail}`};
   }
@@ -92,7 +93,7 @@ export class EtcdSession {
     return {
       ok: false,
       fault: 'credentials',
-      detail: `etcd gave no token to ${user}`,
+      detail: `etcd accepted the login of ${user}, but returned no token`,
       cause: 'other',
     };
   }

@@ -38,8 +38,8 @@ export class EtcdArbiter {
   /** The index of the member that answered last. It is tried first. */
   #favourite = 0;
   /**
-   * True if our entries are signed with the current key. Initially false, because a reload may have
-   * changed the key.
+   * True once this node's etcd entries are known to be signed with the current cluster key. It
+   * starts as false, because a configuration reload may have changed the key.
    */
   #isSealed = false;
 
@@ -102,9 +102,9 @@ export class EtcdArbiter {
   }
 
   /**
-   * Renews the lease, then reads from a majority of etcd. The renewal counts only if both answers
-   * have the same raft term. Otherwise an old leader may have renewed a lease that the new leader
-   * has already ended.
+   * Renews the lease, and confirms the renewal with a quorum read. The renewal counts only if both
+   * responses have the same raft term. If the terms differ, a deposed etcd leader may have renewed
+   * a lease that the new leader has already revoked.
    */
   async #renew(
     question: ArbiterQuestion & {readonly kind: 'renew'},
@@ -129,8 +129,8 @@ export class EtcdArbiter {
   }
 
   /**
-   * Signs this node's entries with the current key. Otherwise they would look foreign after the old
-   * key is removed.
+   * Rewrites this node's entries with a signature from the current cluster key. Otherwise they
+   * would fail verification once the old key is removed.
    */
   async #sealAnew({rows}: ArbiterOutcome & {readonly ok: true}, untilMs: number): Promise<void> {
     const own = rows.find(({node}) => node === this.#context.self);
@@ -197,8 +197,8 @@ export class EtcdArbiter {
         this.#favourite = index;
         return asked;
       }
-      // Keeps the first fault that an operator must correct. The fault `unreachable` may end by
-      // itself, so it is returned only if there is no other.
+      // Of all members' errors, report the first one that is not `unreachable`, because it needs an
+      // operator. An unreachable member may recover by itself.
       if (worst.fault === 'unreachable') worst = asked;
     }
     this.#favourite = (this.#favourite + 1) % Math.max(1, endpoints.length);

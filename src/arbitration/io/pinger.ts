@@ -1,7 +1,7 @@
 /**
- * Pings each of this node's targets once per interval. Each round reports the replies that have
- * arrived since the previous round, with the times of their requests. A reply's age counts from its
- * request, so a late reply is already old.
+ * Pings each of this node's targets once per interval. After each interval it reports the replies
+ * that have arrived. A reply is dated with the time of its request, so a delayed reply does not
+ * make a target look recently reachable.
  */
 
 import type {PingConfig} from '../../config/types.ts';
@@ -18,11 +18,11 @@ export interface PingerPorts {
   readonly report: (round: PingRound) => void;
   /** The monotonic clock, ms. */
   readonly nowMs: () => number;
-  /** The port that sends the requests. Tests replace it. */
+  /** Opens the object that sends the pings. Tests replace it with a fake. */
   readonly open?: (intervalMs: number) => Promise<EchoPort>;
 }
 
-/** The number of recent rounds whose answers count. Answers to older requests prove nothing. */
+/** A reply counts only if its request was sent within this many ping intervals. */
 const roundsKept = 8;
 /** The sequence number of an echo has 16 bits. */
 const sequenceModulus = 0x10000;

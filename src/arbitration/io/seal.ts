@@ -17,13 +17,16 @@ const purpose = 'understudy arbiter 1';
 const tagBytes = 16;
 const pattern = /^(\d{1,5}) ([\da-f]{32}) (.*)$/s;
 
-/** The first key signs. Any of the keys can verify. */
+/**
+ * Creates the signer for arbiter entries. It signs with the first cluster key, and accepts a
+ * signature from any of the keys.
+ */
 export function createSeal(keys: () => readonly SealKey[]): Seal {
   return {
     close: (key, text) => {
       const [first] = keys();
       if (first === undefined)
-        throw new Error('there is no cluster key to sign the arbiter entries with');
+        throw new Error('can not sign the entries for the arbiter: there is no cluster key');
       return `${first.id} ${tagOf(first, key, text).toString('hex')} ${text}`;
     },
     open: (key, value) => {

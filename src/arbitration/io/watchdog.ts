@@ -1,8 +1,8 @@
 /**
- * Opens, feeds and releases the watchdog of this node, when the engine requests it. The watchdog is
- * fed only while this node may run services. This is checked right before each feed.
- * Each call to the driver has a deadline. If the driver blocks, this is reported. The blocked call
- * still occupies one of the threads that Node.js uses for files.
+ * Opens, feeds and releases this node's watchdog when the engine requests it. Before each feed, it
+ * checks that this node may still run services. Every call to the driver has a timeout, and a call
+ * that hangs is reported. A hanging call can not be cancelled, so it keeps one thread of the
+ * Node.js thread pool busy.
  */
 
 import {detectVirtualMachine} from '../../drivers/host/virtual-machine.ts';
@@ -35,8 +35,8 @@ const callMsMax = 3_000;
  */
 const failuresMax = 3;
 /**
- * A driver may set a longer timeout than requested, but at most this many times the requested
- * timeout.
+ * Drivers may round the requested timeout up. This is the largest accepted ratio of the actual
+ * timeout to the requested one.
  */
 const roundingMax = 2;
 
@@ -57,8 +57,8 @@ export class Watchdog {
   }
 
   /**
-   * Called once when the daemon starts. Reports a watchdog that is still armed, because it resets
-   * this node if nobody feeds it.
+   * Called once at daemon startup. Reports if the watchdog is already armed, for example by the
+   * previous daemon. Such a watchdog will reset this node unless it is fed.
    */
   async lookForLeft(order: WatchdogOrder | undefined): Promise<void> {
     const isLeft = order !== undefined && (await isCounting(order.device).catch(() => false));
@@ -116,9 +116,9 @@ export class Watchdog {
   }
 
   /**
-   * Called when the daemon ends. Waits until the watchdog is no longer being opened or released. If
-   * it was being opened, it is disarmed again. A watchdog that was already armed stays armed,
-   * unless the engine has released it.
+   * Called at daemon shutdown. Waits for an open or release that is in progress. A watchdog that is
+   * just being opened is disarmed again. One that was armed earlier stays armed, unless the engine
+   * has released it.
    */
   async close(): Promise<void> {
     this.#isEnding = true;
@@ -132,8 +132,9 @@ export class Watchdog {
     const {timeoutMs, identity} = device;
     const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, order);
     const mayRelease = device.nowayout !== true;
-    // An unsuitable watchdog is released. If its driver does not allow this, closing the device
-    // would reset this node. It then stays open and is fed, but an expired lease proves only P2.
+    // Disarm and close a watchdog that is unsuitable. With nowayout this is impossible, and closing
+    // it would reset the node. So such a watchdog stays open and is fed, but does not count as
+    // proof of a reset.
     if (unfit !== null && (mayRelease || this.#isEnding)) {
       await within(device.release(), callMsMax);
       return {state: 'failed', detail: unfit};
@@ -183,8 +184,8 @@ function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null 
 }
 
 /**
- * Waits for `work`, but at most for `ms`. After that time, calls `late` and rejects. `work` itself
- * continues, so `late` can arrange a cleanup for the moment when `work` ends.
+ * Waits for `work`, with a timeout of `ms`. On a timeout, it calls `late` and rejects. `work` is
+ * not cancelled, so the caller can use `late` to clean up after it.
  */
 function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Promise<Value> {
   return new Promise((resolve, reject) => {
@@ -204,8 +205,8 @@ function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Pro
 }
 
 /**
- * Releases a watchdog that was opened only after the deadline. Opening has armed it, and nobody
- * feeds it, so it would reset this node.
+ * Disarms a watchdog whose open call finished after the timeout. Opening armed it and nobody will
+ * feed it, so it would otherwise reset this node.
  */
 function releaseLate(device: WatchdogDevice): void {
   device.release().catch(ignore);

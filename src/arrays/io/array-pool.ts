@@ -5,8 +5,8 @@ import {createArrayClient, type ArrayAccessor} from './array-client.ts';
 import {arrayQuestions, type ArrayQuestions} from './array-questions.ts';
 
 /**
- * The service and group for which a command is sent. A proxy has a list of allowed commands for
- * each service.
+ * Identifies on whose behalf a command is sent. An array proxy needs this, because it allows
+ * different commands for each service.
  */
 export interface Asking {
   readonly service: string;
@@ -30,8 +30,8 @@ export function createArrayPool({find, connect = createArrayClient}: ArrayPoolOp
     get(name, {service, group}) {
       const config = find(name);
       const byProxy = config?.access.method === 'proxy';
-      // All callers share one connection to an array. But a proxy has rules for each service, so
-      // each service and group has its own connection to a proxy.
+      // A direct connection to an array is shared by all callers. A connection through a proxy is
+      // specific to one service and group, because the proxy's rules are per service.
       const key = byProxy ? [name, service, group].join('\n') : name;
       const known = open.get(key);
       // Reuse the connection unless its access settings or its timeout have changed.

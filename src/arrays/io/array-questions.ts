@@ -1,6 +1,7 @@
 /**
- * Queries an array for its groups, its links, its identity and the login account's role. Services
- * that probe at the same time share one response. A decision always uses a fresh query.
+ * Queries an array for its groups, its links, its identity and the login account's role. Status
+ * checks that run at about the same time share one cached response. A decision to change a group
+ * always queries the array again.
  */
 
 import {err, ok, type Result} from '../../kernel/result.ts';
@@ -13,16 +14,16 @@ import type {ArrayAccessor} from './array-client.ts';
 export type Answer<Value> = Result<Value, string>;
 
 /**
- * The maximum age of a shared answer, ms. The probes of one round share an answer, but the next
- * round gets a new one.
+ * How long a response is cached, ms. It is long enough for services that are probed together to
+ * share it, and short enough for their next probes to query the array again.
  */
 export const roundMs = 4_000;
 
 export interface ArrayQuestions {
   readonly accessor: ArrayAccessor;
   /**
-   * Returns the groups. The answer may be shared, and up to `maxAgeMs` old. If this is 0, the array
-   * is queried now.
+   * Returns the array's groups. A cached response is used if it is at most `maxAgeMs` old. Pass 0
+   * to force a new query.
    */
   groups(maxAgeMs: number, signal: AbortSignal): Promise<Answer<readonly CopyGroup[]>>;
   links(signal: AbortSignal): Promise<Answer<readonly CopyLink[]>>;
@@ -36,16 +37,16 @@ export interface ArrayQuestions {
 interface Kept {
   readonly sinceMs: number;
   /**
-   * The signal of the caller that sent the query. If this caller cancels the query, the other
-   * callers get no answer. They then send a new query.
+   * The abort signal of the caller that started the query. If that caller aborts, the other callers
+   * that were waiting for the response start a new query.
    */
   readonly signal: AbortSignal;
   readonly answer: Promise<Answer<readonly CopyGroup[]>>;
 }
 
 /**
- * Creates the queries for one array. `only` limits the group query to one group, for a proxy that
- * does not allow listing all groups. If it is null, all groups are listed at once.
+ * Creates the query functions for one array. If `only` names a group, only that group is queried,
+ * because a proxy may not allow listing all groups. If `only` is null, all groups are listed.
  */
 export function arrayQuestions(
   accessor: ArrayAccessor,

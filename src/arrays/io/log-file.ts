@@ -95,8 +95,8 @@ export class LogFile {
     try {
       await rename(this.#path, `${this.#path}.1`);
     } catch (error) {
-      // The file stays in use after a failed rename. The next try follows when another `#bytesMax`
-      // bytes were written.
+      // Keep writing to the current file if the rename fails. Resetting the counter postpones the
+      // next rotation by another `#bytesMax` bytes.
       this.#bytes = 0;
       this.#tell(`the log can not be rotated: ${String(error)}`);
       this.#isTurning = false;

@@ -1,7 +1,7 @@
 /**
- * Reaches an array through a proxy. The certificate of the proxy is verified before anything is
- * sent, so with a wrong certificate the command had no effect. If the connection breaks after the
- * first byte of the request, it is unknown whether the command was carried out.
+ * Sends commands to an array through a proxy. The proxy's certificate is verified before anything
+ * is sent, so after a certificate error the command has certainly not run. If the connection breaks
+ * once sending has begun, the command may or may not have run.
  */
 
 import {readFile} from 'node:fs/promises';
@@ -28,7 +28,7 @@ export function byProxy(target: ProxiedArray): Way {
   return {
     close: () => undefined,
     async send(words, _table, bounds) {
-      // `table` is not needed: the proxy always requests comma-separated tables from the array.
+      // The parameter `table` is ignored, because the proxy always asks the array for CSV output.
       const signal = AbortSignal.any([
         bounds.signal,
         AbortSignal.timeout(Math.max(1, Math.round(bounds.deadlineMs))),
@@ -122,7 +122,7 @@ function judge(status: number, text: string): Attempt {
 function textOf(error: unknown): string {
   const {code, name, message = String(error)} = error as Partial<NodeJS.ErrnoException>;
   if (name === 'TimeoutError') return 'no answer in time';
-  if (name === 'AbortError') return 'cancelled, or no answer in time';
+  if (name === 'AbortError') return 'the request was cancelled or timed out';
   // Node.js adds advice for programmers to some error messages. It is removed here.
   const [line = ''] = message.split(/\n|; if the root CA /);
   return code === undefined || line.includes(code) ? line : `${code}: ${line}`;

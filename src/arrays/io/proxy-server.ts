@@ -70,7 +70,8 @@ export class ProxyServer {
       maxHeaderSize: headerBytesMax,
     });
     this.#server.maxConnections = connectionsMax;
-    // Each connection has one request, so the limit on connections also limits the requests.
+    // Allow only one request per connection, so that the connection rate limit is also a request
+    // rate limit.
     this.#server.maxRequestsPerSocket = 1;
   }
 
@@ -181,7 +182,7 @@ export class ProxyServer {
     const words = order.command.split(' ');
     const table = words[0]!.startsWith('show');
     const deadlineMs = table ? array.config.questionMs : this.#config.commandMs;
-    // The command runs to its end even if the client disconnects, so this signal never fires.
+    // A signal that never fires: the command must finish even if the client disconnects.
     const {signal} = new AbortController();
     const reply = await array.ask(words, {deadlineMs, signal, table});
     if (reply.kind === 'answered') return {status: 200, ...reply};
@@ -199,8 +200,8 @@ function clientsOf({arrays}: ProxyConfig): ReadonlyMap<string, ArrayAccessor> {
 }
 
 /**
- * Anybody who knows the uuid of a node may send commands in the name of this node. So the log
- * contains only the first characters of the uuid.
+ * Returns the request's fields for the log. The node's uuid works like a password, so only its
+ * first characters are logged.
  */
 function shown({service, uuid, array, command}: ProxyRequest): Record<string, string> {
   return {service, node: `${uuid.slice(0, 8)}...`, array, command};

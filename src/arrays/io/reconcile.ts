@@ -1,7 +1,7 @@
 /**
  * Brings a remote copy group to the requested state. It repeats three steps: read the arrays'
- * state, decide, send one command. A command's effect is judged from the next reading, not from its
- * response. So a lost response does not end the run.
+ * state, decide, and send one command. The next read shows whether the command worked, so a lost
+ * response does not abort the operation.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -80,7 +80,7 @@ export async function reconcile(task: Reconciliation): Promise<Reconciled> {
     }
     task.log(decision.text);
     const failure = await send({command, place}, task, restMs);
-    // `ran` also contains the commands whose answer was lost, because no command may be sent twice.
+    // Record the command even if its response was lost, so that it is never sent twice.
     if (failure?.kind !== 'unsent') ran.push(command.kind);
     if (failure !== null && failure.kind !== 'look') {
       return end(failure.kind === 'unknown' ? 'unknown' : 'failed', failure.text);
@@ -89,8 +89,8 @@ export async function reconcile(task: Reconciliation): Promise<Reconciled> {
 }
 
 /**
- * Reads the arrays' state and decides the next step. Also returns the peer group as `other`. The
- * peer is found by the name of its array, because two peer groups may have the same name.
+ * Reads the arrays' state and decides the next step. `other` is the peer group on the target array.
+ * It is looked up by array name, because group names need not be unique across arrays.
  */
 async function decideNow(
   task: Reconciliation,
@@ -103,7 +103,7 @@ async function decideNow(
   return {decision: decideCopy(sight, order), other};
 }
 
-const notAsked: GroupSight = {kind: 'unreadable', why: 'the array was not asked'};
+const notAsked: GroupSight = {kind: 'unreadable', why: 'this array was not queried'};
 
 async function look(task: Reconciliation): Promise<CopySight> {
   const {order, signal, arrays} = task;
@@ -115,7 +115,7 @@ async function look(task: Reconciliation): Promise<CopySight> {
     local,
     remote: notAsked,
     link: 'unknown',
-    linkWhy: 'the arrays were not asked for their links',
+    linkWhy: 'the state of the links between the arrays was not queried',
   } as const;
   if (own === null || local.kind !== 'group' || !needsBoth(order, local.group)) return alone;
   const {target} = local.group;
@@ -130,8 +130,8 @@ async function look(task: Reconciliation): Promise<CopySight> {
 }
 
 /**
- * True if the request needs the state of both arrays. Other requests do not query the remote array,
- * so it can not delay them.
+ * True if the request needs the remote array's state too. Other requests skip that query, so that a
+ * slow remote array does not delay them.
  */
 function needsBoth({intent}: Reconciliation['order'], {role, status}: CopyGroup): boolean {
   if (intent === 'update' || intent === 'break' || intent === 'quiesce') return false;
@@ -170,7 +170,9 @@ function lineOf({words, at}: CopyCommand, place: GroupAt | undefined): string {
 
 type Failure =
   | {readonly kind: 'unsent' | 'failed' | 'unknown'; readonly text: string}
-  /** Only the state on the arrays can show whether the command succeeded. */
+  /**
+   * The response does not say whether the command worked, so the arrays' state must be read again.
+   */
   | {readonly kind: 'look'};
 
 /** Sends a command. Returns null if the array reported success and printed no error. */
@@ -202,9 +204,9 @@ function logOutput(reply: ArrayReply, log: (line: string) => void): void {
 const outputLinesMax = 20;
 
 /**
- * Judges the reply to a command. Returns null for a success. If the reply is unclear, the arrays'
- * state must decide (`look`). That is not possible for `sync`, whose effect the state does not
- * show.
+ * Interprets the response to a command. Returns null on success. An unclear response returns
+ * `look`, which tells the caller to check the arrays' state. For `sync` it is reported as unknown
+ * or failed instead, because the state does not show whether a sync has run.
  */
 function failureOf(reply: ArrayReply, kind: CopyCommandKind, head: string): Failure | null {
   if (reply.kind === 'unsent') return {kind: 'unsent', text: `${head}not sent: ${reply.why}`};

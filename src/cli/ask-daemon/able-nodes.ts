@@ -9,8 +9,9 @@ import type {NodeName} from '../../kernel/ids.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../status/model.ts';
 
 /**
- * Returns the service's nodes that are alive, not frozen, not drained, and not at the disaster
- * site, in configuration order. A freeze of the service itself on a node is not considered.
+ * Returns the nodes that could run the service, in configuration order. Such a node is alive, is
+ * neither frozen nor drained, and is not at the disaster site. This does not check whether the
+ * service itself is frozen on the node.
  */
 export function ableNodes(view: DaemonView, service: ServiceView): readonly NodeName[] {
   return service.nodes.filter((name) => {
@@ -32,8 +33,8 @@ export function afterStopOn(node: NodeName, view: DaemonView, service: ServiceVi
   const stuck = instances.find((one) => one.state === 'STOP_FAILED' && one.node !== node)?.node;
   if (stuck !== undefined) {
     return (
-      `${frozen}. ${stuck} failed to stop it, so it may ` +
-      `still run on ${stuck}. See: ha explain ${name}`
+      `${frozen}. It may still run on ${stuck}, ` +
+      `because ${stuck} failed to stop it. See: ha explain ${name}`
     );
   }
   const isHeld = instances.filter((one) => isFrozenInstance(one) || isFailed(one));

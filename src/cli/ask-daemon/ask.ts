@@ -18,8 +18,8 @@ import type {SeenView, ViewQuestion} from '../terminal/seen-view.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * A request fails if the daemon sends nothing for this long, ms. The first limit is for the daemon
- * of this node, which answers in milliseconds. The second is for the daemon of another node.
+ * How long the daemon may stay silent before a request times out, ms. This value is for the local
+ * daemon, which normally answers in milliseconds. The next one is for a remote daemon.
  */
 const localSilenceMs = 5_000;
 const remoteSilenceMs = 15_000;
@@ -71,9 +71,9 @@ export async function ask(
 export type Failed = number;
 
 /**
- * Asks for a part of the status. `about` is the name of one service, or null for all services
- * without their resources. If the daemon is too old to know this request, it is asked for the whole
- * status.
+ * Requests the status of the service `about`. If `about` is null, requests a summary of all
+ * services without their resources. An older daemon that does not support this request is asked for
+ * the full status instead.
  */
 export async function askPart(
   place: Pick<Invocation, 'paths' | 'world'>,
@@ -94,9 +94,9 @@ export async function askPart(
 }
 
 /**
- * Returns the status from this node or from `--node`. On a failure it prints the reason and returns
- * the exit code. `about` is the name of one service, or null for all services without their
- * resources. If no service has that name, all services are returned.
+ * Returns the status from the local daemon, or from the one named by `--node`. On a failure, prints
+ * the reason and returns the exit code. `about` selects one service. With null or an unknown name,
+ * all services are returned; with null, their resources are left out.
  */
 export async function askView(
   invocation: Pick<Invocation, 'paths' | 'world' | 'flags'>,

@@ -45,8 +45,8 @@ export async function confirmLoss(
   if (exit === exitCodes.noSuch) return null;
   if (exit !== exitCodes.done) return exit;
   const warning =
-    `This starts ${service.name} on ${node} with the data ` +
-    `that ${node} has. The data listed above will be lost.`;
+    `This starts ${service.name} on ${node}, ` +
+    "using that node's replica. The data listed above will be lost.";
   return confirm(invocation, {flag: 'yes', warning});
 }
 
@@ -82,7 +82,7 @@ export async function confirmSite(
   ];
   if (lines.length > 0) invocation.world.stderr.write(`${printableLines(lines.join('\n'))}\n`);
   const site = isThere ? 'its disaster site' : 'its main site';
-  const what = `This starts ${name} at ${site}, on ${node}, with the data that ${node} has`;
+  const what = `This starts ${name} on ${node} at ${site}, using that node's data`;
   const warning = exit === exitCodes.done || lines.length > 0 ? `${what}: see above.` : `${what}.`;
   return confirm(invocation, {flag: 'yes', warning});
 }

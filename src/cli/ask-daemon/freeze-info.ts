@@ -12,8 +12,9 @@ import {limits} from '../../kernel/limit-table.ts';
 const whyCharsMax = limits.running.whyChars.most;
 
 /**
- * Returns the details of the freeze, or an exit code if `--for` is invalid. Despite its name,
- * `untilMs` is the length of the freeze here. Each daemon adds it to its own clock.
+ * Builds the freeze request from `--for` and `--why`. Returns an exit code if `--for` is invalid.
+ * In the request, `untilMs` is a duration and not a point in time: each daemon computes the end
+ * from its own clock.
  */
 export function freezeInfo(invocation: Invocation, by: string): FreezeInfo | number {
   const {flags, command, world} = invocation;

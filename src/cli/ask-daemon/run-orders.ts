@@ -22,12 +22,14 @@ export interface Step {
    */
   readonly node: NodeName | null;
   readonly command: Command;
-  /** What the step does, such as `stop web on node1`. The wait line and error messages show it. */
+  /** A description of the step, such as `stop web on node1`, for progress and error messages. */
   readonly title: string;
   /**
-   * Says what a failure means. If a `needed` or `each` step fails, the whole command fails. If a
-   * `wanted` or `finally` step fails, only a warning is printed. Once the command has failed,
-   * `needed` and `wanted` steps are skipped, but `each` and `finally` steps still run.
+   * How the step's failure affects the command, and whether the step runs after an earlier failure:
+   * - `needed`: fails the command; skipped after a failure
+   * - `each`: fails the command; always runs
+   * - `wanted`: only prints a warning; skipped after a failure
+   * - `finally`: only prints a warning; always runs
    */
   readonly duty: 'needed' | 'wanted' | 'each' | 'finally';
   /**
@@ -35,13 +37,13 @@ export interface Step {
    */
   readonly endsDaemon?: boolean;
   /**
-   * True if `--dry-run` prints only the title of this step, because the dry run of the start
-   * already includes the step.
+   * True if `--dry-run` should print only this step's title. The details are left out because the
+   * start step's dry run already shows them.
    */
   readonly toldByStart?: boolean;
   /**
-   * True if the step also counts as done on a node that does not know the service. Such a node
-   * never starts the service.
+   * True if the step succeeds even when the service is not configured on the node. That is safe,
+   * because such a node never starts the service.
    */
   readonly mayLack?: boolean;
 }
@@ -57,18 +59,21 @@ interface StepEnd {
 }
 
 /**
- * Returns the closing message of a successful command, for example how to undo it. `failed`
- * contains the `wanted` and `finally` steps that failed.
+ * Builds the last message of a successful command, such as how to undo it. `failed` lists the
+ * optional steps that failed.
  */
 export type Afterword = (failed: readonly Step[]) => string;
 
 /**
- * Timeout for the steps that are still sent after Ctrl-C, ms. It is long enough for a live node to
- * accept the request.
+ * The timeout for cleanup steps that are sent even after Ctrl-C, ms. It is long enough for a live
+ * node to accept the request.
  */
 const restMs = 1_000;
 
-/** Runs the steps in order. At the end it prints the text of `after` if no needed step failed. */
+/**
+ * Runs the steps in order, and returns the exit code. If the command succeeds, it prints the text
+ * that `after` returns.
+ */
 export async function runSteps(
   invocation: Invocation,
   steps: readonly Step[],
@@ -100,8 +105,8 @@ export async function runSteps(
     line.close();
     release();
   }
-  // If the wait ended during a step, the later steps were not sent. The output lists them as not
-  // done.
+  // If `--wait` timed out or the user pressed Ctrl-C during a step, the remaining steps were never
+  // sent. Report them as skipped.
   const isCut = left.length > 0 && worstExit(steps, ends) === exitCodes.running;
   for (const step of isCut ? left : []) note(step, notOrdered(step));
   const exit = isCut ? exitCodes.failed : worstExit(steps, ends);
@@ -173,8 +178,8 @@ function hintsAfter(
   {command}: Step,
   {exit, text}: Pick<StepEnd, 'exit' | 'text'>,
 ): Pick<StepEnd, 'hints'> {
-  // No hint is added if the message already suggests an `ha` command, unless the exit code is
-  // `noProof`.
+  // Always add the hint if the command failed for lack of proof. After other failures, add it only
+  // if the message does not already suggest an `ha` command.
   const isRefused = exit === exitCodes.failed || exit === exitCodes.unsafe;
   const isOpen = isRefused && !/\bha [a-z]/.test(text);
   if ((exit !== exitCodes.noProof && !isOpen) || !('service' in command)) return {};
@@ -198,8 +203,8 @@ function counts({duty}: Step): boolean {
 }
 
 /**
- * Returns the exit code of the whole command: that of the first failed step, or else of the first
- * step that is still running. Only `needed` and `each` steps count.
+ * Returns the exit code of the whole command. This is the code of the first failed step, or else of
+ * the first step that is still running. Optional steps are ignored.
  */
 function worstExit(steps: readonly Step[], ends: readonly StepEnd[]): number {
   const needed = new Set(steps.filter(counts).map(({title}) => title));

@@ -1,10 +1,9 @@
 /**
- * Shows the progress during a wait. It is printed on stderr, so that a pipe gets only results.
- * - A terminal gets the log of the action, and below it one line with the current step and the
- * elapsed time.
- * - Other outputs get one line for each step.
- * - If the program is called by a name from OpenSVC, such as `svcmgr`, other outputs get the log
- * instead.
+ * Shows a command's progress while `ha` waits. It goes to stderr, so that stdout has only results.
+ * - On a terminal: the action's log, followed by a status line with the current step and the
+ *   elapsed time.
+ * - Without a terminal: one line per step.
+ * - Without a terminal, if called by an OpenSVC name such as `svcmgr`: the action's log.
  */
 
 import {formatAge} from '../../kernel/duration.ts';

@@ -40,8 +40,8 @@ export interface CommandSpec extends NamedCommand {
 }
 
 /**
- * The command table, and a function that runs a command of it. Only a few commands need this, such
- * as `ha help` and `ha report`.
+ * Gives a command access to the other commands: it can list them and run them. Only a few commands
+ * need this, such as `ha help` and `ha report`.
  */
 export interface Program {
   readonly commands: readonly CommandSpec[];

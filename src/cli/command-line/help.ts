@@ -15,7 +15,7 @@ const pageWidth = 80;
 export function overviewHelp(commands: readonly CommandSpec[]): string {
   const examples = [
     ['ha status', 'is everything in order?'],
-    ['ha explain web', 'why is web on its node, or down?'],
+    ['ha explain web', 'why does web run there, or not run?'],
     ['ha switch web', 'move web to the other node'],
     ['ha freeze web --for 2h', 'no automatic actions for two hours'],
   ] as const;
@@ -53,8 +53,8 @@ export function commandHelp(command: CommandSpec): string {
  */
 export function suggestion(name: string, commands: readonly CommandSpec[]): string {
   const names = commands.flatMap((command) => [command.name, ...(command.aliases ?? [])]);
-  // If the typed word is the prefix of exactly one command, suggest that command. Otherwise `ha
-  // stat` would suggest `start`, which differs by one letter but changes the cluster.
+  // Prefer a command that begins with the typed word, if there is exactly one. By edit distance
+  // alone, `ha stat` would suggest `start` and not the harmless `status`.
   const begun = names.filter((candidate) => name !== '' && candidate.startsWith(name));
   const meant = begun.length === 1 ? begun[0]! : nearest(name, names);
   return meant === null ? '' : `. Did you mean "${meant}"?`;

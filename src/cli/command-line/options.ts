@@ -1,7 +1,10 @@
 /** Every option of every command. An option has the same spelling and meaning in all commands. */
 
 interface OptionSpec {
-  /** `maybe`: the value is optional and written after `=`. `values`: the option may be repeated. */
+  /**
+   * Whether the option takes a value. With `maybe`, the value is optional and must follow `=`. With
+   * `values`, the option may be repeated.
+   */
   readonly takes: 'nothing' | 'value' | 'values' | 'maybe';
   readonly short?: string;
   /** Name of the value in the help, for example DIR. */
@@ -22,16 +25,20 @@ export const options = {
   'help': {takes: 'nothing', short: 'h', help: 'show this help'},
   'json': {takes: 'nothing', help: 'print JSON, for scripts'},
   'node': {takes: 'value', short: 'n', value: 'NODE', help: 'send the command to this node'},
-  'wait': {takes: 'maybe', value: 'TIME', help: 'wait at most this long; default: no limit'},
-  'no-wait': {takes: 'nothing', help: 'return at once, with exit code 75'},
+  'wait': {
+    takes: 'maybe',
+    value: 'TIME',
+    help: 'wait at most this long for the result; default: no limit',
+  },
+  'no-wait': {takes: 'nothing', help: 'do not wait for the result; exit with code 75'},
   'dry-run': {takes: 'nothing', help: 'show what would be done, and do nothing'},
-  'force': {takes: 'nothing', help: 'act even if ha would refuse; see docs/commands.md'},
+  'force': {takes: 'nothing', help: 'override a safety check; docs/commands.md says which'},
   'yes': {takes: 'nothing', short: 'y', help: 'do not ask for confirmation; needed in scripts'},
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
   'all': {takes: 'nothing', help: 'show all; freeze: whole cluster; drill: all faults'},
   'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
-  'why': {takes: 'value', value: 'TEXT', help: 'the reason, shown in every status'},
-  'settled': {takes: 'nothing', help: 'first let starts and takeovers finish'},
+  'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
+  'settled': {takes: 'nothing', help: 'wait for running starts and takeovers before freezing'},
   'check': {takes: 'nothing', help: 'act as a Nagios plugin: one line, exit code 0 to 3'},
   'svg': {takes: 'value', value: 'FILE', help: 'save the graph as an SVG file'},
   'compact': {takes: 'nothing', short: 'c', help: 'one line per service'},
@@ -46,10 +53,10 @@ export const options = {
   'keep': {
     takes: 'maybe',
     value: 'TIME',
-    help: 'leave services running; restart the daemon within TIME (default: 10m)',
+    help: 'keep the services running; you must restart the daemon within TIME (default: 10m)',
   },
   'confirm-stopped': {takes: 'nothing', help: 'confirm that no part of the service still runs'},
-  'i-have-checked': {takes: 'nothing', help: 'confirm that you have checked that the node is off'},
+  'i-have-checked': {takes: 'nothing', help: 'confirm that you have verified that the node is off'},
   'log-level': {takes: 'value', value: 'LEVEL', help: 'log level: error warn info debug'},
   'launcher': {
     takes: 'value',
@@ -58,11 +65,11 @@ export const options = {
   },
   'seeds': {takes: 'value', value: 'N', help: 'number of runs; default: 100'},
   'from': {takes: 'value', value: 'SEED', help: 'the first seed; default: 1'},
-  'dense': {takes: 'nothing', help: 'three times the usual number of faults'},
+  'dense': {takes: 'nothing', help: 'inject three times as many random faults'},
   'kill': {
     takes: 'values',
     value: 'NODE',
-    help: 'fault: the daemon dies, the services keep running',
+    help: 'fault: kill the daemon, but leave the services running',
   },
   'power-off': {takes: 'values', value: 'NODE', help: 'fault: the node loses power'},
   'pause': {
@@ -73,7 +80,7 @@ export const options = {
   'cut': {
     takes: 'values',
     value: 'LINK',
-    help: 'fault: cut a link, all links, or one end (hb#1/node2)',
+    help: 'fault: cut a link (hb#1), all links (all), or a link on one node (hb#1/node2)',
   },
   'deafen': {
     takes: 'values',
@@ -83,7 +90,7 @@ export const options = {
   'disk-fail': {
     takes: 'values',
     value: 'DISK',
-    help: 'fault: a disk fails on all nodes, or on one (hb#9/node1)',
+    help: 'fault: a disk fails on all nodes (hb#9), or on one node (hb#9/node1)',
   },
   'arbiter-fail': {
     takes: 'values',
@@ -103,39 +110,68 @@ export const options = {
   'stop-fail': {
     takes: 'values',
     value: 'SVC',
-    help: 'fault: a stop fails on all nodes, or on one (web/node1)',
+    help: 'fault: stopping the service fails on all nodes (web), or on one node (web/node1)',
   },
   'start-fail': {takes: 'values', value: 'SVC', help: 'fault: a start fails'},
   'during': {
     takes: 'value',
     value: 'TIME',
-    help: 'total simulated time, or time to watch after a drill; default: 3m after the fault',
+    help:
+      'how long to simulate, or how long to watch the cluster after a drill; ' +
+      'default: until 3m after the fault',
   },
-  'save': {takes: 'value', value: 'FILE', help: 'save the failing seed or the report to this file'},
+  'save': {
+    takes: 'value',
+    value: 'FILE',
+    help: 'save the failed simulation run, or the drill report, to this file',
+  },
   'kw': {takes: 'values', value: 'KEY', help: 'section.key, or section.key=value; can be repeated'},
-  'eval': {takes: 'nothing', help: 'print the value as this node reads it'},
-  'impersonate': {takes: 'value', value: 'NODE', help: 'print the value as NODE reads it'},
-  'rid': {takes: 'value', value: 'A,B', help: 'only these resources, by id, family or type'},
-  'tags': {takes: 'value', value: 'A+B,C', help: 'only resources with tags A and B, or with tag C'},
-  'subset': {takes: 'value', value: 'A,B', help: 'only resources of these subsets'},
+  'eval': {
+    takes: 'nothing',
+    help: 'print the value that applies on this node, with references resolved',
+  },
+  'impersonate': {
+    takes: 'value',
+    value: 'NODE',
+    help: 'print the value that applies on NODE, with references resolved',
+  },
+  'rid': {
+    takes: 'value',
+    value: 'A,B',
+    help: 'act only on these resources; give ids (fs#1), id prefixes (fs) or types',
+  },
+  'tags': {
+    takes: 'value',
+    value: 'A+B,C',
+    help: 'act only on resources that have both tags A and B, or tag C',
+  },
+  'subset': {
+    takes: 'value',
+    value: 'A,B',
+    help: 'act only on resources whose key "subset" has one of these values',
+  },
   'upto': {
     takes: 'value',
     value: 'RID',
-    help: 'start resources in order, ending with this resource or family',
+    help: 'start only the resources up to and including this one (fs#1, or fs for all fs#N)',
   },
   'downto': {
     takes: 'value',
     value: 'RID',
-    help: 'stop resources in reverse order, ending with this resource or family',
+    help: 'stop only the resources down to and including this one (fs#1, or fs for all fs#N)',
   },
   'at': {
     takes: 'value',
     value: 'SNAPSHOT',
-    help: 'the snapshot: a name, a time, or an age such as 2h',
+    help: 'the snapshot to test; give its name, a time, or an age such as 2h',
   },
-  'move': {takes: 'value', value: 'SNAPSHOT', help: 'continue the test with another snapshot'},
-  'end': {takes: 'nothing', help: 'end the test, and delete the clone'},
-  'role': {takes: 'value', value: 'ROLE', help: 'what a token permits: look, operate or admin'},
+  'move': {
+    takes: 'value',
+    value: 'SNAPSHOT',
+    help: 'switch the running recovery test to another snapshot',
+  },
+  'end': {takes: 'nothing', help: 'end the recovery test, and delete its clone'},
+  'role': {takes: 'value', value: 'ROLE', help: "the token's role: look, operate or admin"},
   'once': {takes: 'nothing', help: 'exit after the demonstration'},
 } as const satisfies Readonly<Record<string, OptionSpec>>;
 

@@ -90,8 +90,8 @@ function withValue(word: string, command: Parsable): string {
 }
 
 /**
- * Returns the first sentence of an error of `parseArgs`. The second one is about `--`, and does not
- * help here.
+ * Returns the first sentence of a `parseArgs` error message. The rest is advice about `--` that
+ * would only confuse our users.
  */
 function firstSentence(message: string): string {
   return message.split(/\. |\n/)[0]!.replace(/\.$/, '');

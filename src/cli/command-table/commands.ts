@@ -69,7 +69,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'explain',
     aliases: ['why'],
     group: 'Look',
-    summary: 'explain why a service is on its node, or is down',
+    summary: 'explain why a service runs on its node, or is down',
     operands: ['SVC'],
     needed: 1,
     options: look,
@@ -102,7 +102,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'schedule',
     group: 'Look',
-    summary: 'show the last and next run of tasks and copies',
+    summary: 'show the last and next run of tasks and sync jobs',
     operands: ['SVC'],
     needed: 0,
     options: look,
@@ -119,7 +119,7 @@ export const commands: readonly CommandSpec[] = [
     operands: [],
     needed: 0,
     options: [...base, 'node'],
-    examples: [['ha metrics', 'for the textfile collector of node_exporter']],
+    examples: [['ha metrics', 'print metrics for the textfile collector of node_exporter']],
     load: async () => (await import('../verbs/metrics.ts')).metrics,
   },
   {
@@ -132,7 +132,10 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       ['ha start web', 'start web on the first node that can run it'],
       ['ha start web --node node2', 'start web on node2'],
-      ['ha start web --upto fs --dry-run', 'show the commands that start a part of web'],
+      [
+        'ha start web --upto fs --dry-run',
+        'show the commands that would start web up to its file systems',
+      ],
       ['ha start web --force', "start web even if the node's replica lacks the latest writes"],
     ],
     load: change('start'),
@@ -157,7 +160,7 @@ export const commands: readonly CommandSpec[] = [
     operands: ['SVC'],
     needed: 1,
     options: [...order, 'rid', 'tags', 'subset', 'force'],
-    examples: [['ha restart web', 'web stays on its node']],
+    examples: [['ha restart web', 'stop web, then start it again on the same node']],
     load: change('restart'),
   },
   {
@@ -193,9 +196,12 @@ export const commands: readonly CommandSpec[] = [
     options: [...order, 'rid', 'force'],
     examples: [
       ['ha sync nodes web', 'copy the service files of web to its other nodes'],
-      ['ha sync all web', 'copy also to the disaster recovery site'],
+      ['ha sync all web', 'also copy the files to the disaster recovery site'],
       ['ha sync nodes web --dry-run', 'show what would change'],
-      ['ha sync nodes web --force', 'overwrite newer or changed files'],
+      [
+        'ha sync nodes web --force',
+        'also overwrite files that are newer or were edited on the other nodes',
+      ],
     ],
     load: async () => (await import('../verbs/sync.ts')).sync,
   },
@@ -207,14 +213,14 @@ export const commands: readonly CommandSpec[] = [
     needed: 1,
     options: [...order, 'at', 'move', 'end', 'to', 'yes', 'svg'],
     examples: [
-      ['ha dr status', 'show the age of each copy'],
+      ['ha dr status', 'show the age of each replica'],
       ['ha dr status web --svg FILE', 'also save a graph of the age over time'],
-      ['ha dr test web', 'mount a clone of the copy of web'],
-      ['ha dr test web --at 2h', 'mount the data of two hours ago'],
+      ['ha dr test web', 'test the replica of web by mounting a clone of it'],
+      ['ha dr test web --at 2h', 'mount a clone of the data as it was two hours ago'],
       ['ha dr test web --end', 'delete the clone'],
       ['ha dr failover web --to dr1', 'move web to dr1; asks first if data would be lost'],
-      ['ha dr failback web', 'overwrite the other nodes with the current data'],
-      ['ha dr setup-user | sh', 'create an account for ZFS replication, instead of root'],
+      ['ha dr failback web', 'overwrite the data on the other nodes with that of the active node'],
+      ['ha dr setup-user | sh', 'create an account, so that ZFS replication needs no root login'],
       ['ha dr check-user', 'test that account'],
       ['ha dr adopt saveconfig.json', 'print [share#N] sections for existing iSCSI disks'],
     ],
@@ -223,11 +229,16 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'takeover',
     group: 'Act',
-    summary: 'start a service whose node does not answer',
+    summary: 'take over a service from a node that does not answer',
     operands: ['SVC'],
     needed: 1,
     options: [...order, 'yes'],
-    examples: [['ha takeover web', 'refused with exit code 106 if the proof is too weak']],
+    examples: [
+      [
+        'ha takeover web',
+        'take web over; exits with 106 without enough proof that its old node has stopped it',
+      ],
+    ],
     load: change('takeover'),
   },
   {
@@ -282,7 +293,12 @@ export const commands: readonly CommandSpec[] = [
     operands: ['SVC'],
     needed: 1,
     options: freezing,
-    examples: [['ha freeze-stop web --node node1', 'another node may start web']],
+    examples: [
+      [
+        'ha freeze-stop web --node node1',
+        'stop and freeze web on node1; another node may then start it',
+      ],
+    ],
     load: maintain('freezeStop'),
   },
   {
@@ -303,7 +319,10 @@ export const commands: readonly CommandSpec[] = [
     needed: 0,
     options: freezing,
     examples: [
-      ['ha drain node1 --why "kernel update"', 'empty node1 until you type ha undrain node1'],
+      [
+        'ha drain node1 --why "kernel update"',
+        'keep all services off node1 until you type ha undrain node1',
+      ],
     ],
     load: nodes('drain'),
   },
@@ -314,7 +333,9 @@ export const commands: readonly CommandSpec[] = [
     operands: ['NODE'],
     needed: 0,
     options: order,
-    examples: [['ha undrain node1', 'services do not move back automatically']],
+    examples: [
+      ['ha undrain node1', 'allow services on node1 again; they do not move back automatically'],
+    ],
     load: nodes('undrain'),
   },
   {
@@ -324,7 +345,12 @@ export const commands: readonly CommandSpec[] = [
     operands: ['NODE'],
     needed: 1,
     options: [...order, 'i-have-checked'],
-    examples: [['ha confirm-dead node1 --i-have-checked', 'you have seen that node1 is off']],
+    examples: [
+      [
+        'ha confirm-dead node1 --i-have-checked',
+        'tell the cluster that you have verified that node1 is off',
+      ],
+    ],
     load: nodes('confirmDead'),
   },
   {
@@ -350,7 +376,10 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       ['ha daemon', 'run the daemon in the foreground'],
       ['ha daemon stop', 'stop the services of this node, then the daemon'],
-      ['ha daemon stop --keep', 'leave the services running, for an upgrade'],
+      [
+        'ha daemon stop --keep',
+        'stop only the daemon and leave the services running, as for an upgrade',
+      ],
       ['ha daemon reload', 'read the configuration again'],
     ],
     load: async () => (await import('../verbs/daemon.ts')).daemon,

@@ -17,7 +17,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha init', 'asks for the settings; never overwrites a file'],
       [
         'ha init --nodes node1,node2 --iface eth0,eth1',
-        'asks only for the other settings; --yes skips all questions',
+        'ask only for the remaining settings; add --yes to skip all questions',
       ],
     ],
     load: async () => (await import('../verbs/init.ts')).init,
@@ -29,7 +29,7 @@ export const setupCommands: readonly CommandSpec[] = [
     operands: [],
     needed: 0,
     options: [...base, 'port', 'ssh', 'yes'],
-    examples: [['ha invite', 'shows a code, valid for ten minutes']],
+    examples: [['ha invite', 'show a code for ha join, valid for ten minutes']],
     load: async () => (await import('../verbs/invite.ts')).invite,
   },
   {
@@ -40,8 +40,8 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 1,
     options: [...base, 'port', 'ssh'],
     examples: [
-      ['ha join node1', 'with the code that ha invite shows on node1'],
-      ['ha join node1 --ssh', 'without a code; needs ssh as root'],
+      ['ha join node1', 'join the cluster of node1, with the code that ha invite shows there'],
+      ['ha join node1 --ssh', 'join over ssh as root, without a code'],
     ],
     load: async () => (await import('../verbs/join.ts')).join,
   },
@@ -53,9 +53,12 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [...base, 'json', 'yes'],
     examples: [
-      ['ha witness add blue', 'on the third machine: create an access code for the cluster blue'],
-      ['ha witness use', 'on each node of that cluster; asks for the code'],
-      ['ha witness', 'on a node: test the witness; on the witness: list its clusters'],
+      ['ha witness add blue', 'on the third machine: create an access code for the cluster "blue"'],
+      ['ha witness use', 'on each node of that cluster: enter the code to use the witness'],
+      [
+        'ha witness',
+        'test the connection to the witness; on the witness itself, list its clusters',
+      ],
       ['ha witness renew blue', 'replace the access code of the cluster blue'],
       ['ha witness remove blue', 'revoke the access of the cluster blue'],
       [
@@ -73,7 +76,10 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 1,
     options: [...base, 'dry-run', 'nodes'],
     examples: [
-      ['ha import opensvc --dry-run', 'show what would be written and what would change'],
+      [
+        'ha import opensvc --dry-run',
+        'show the files that would be written, and what would work differently',
+      ],
       ['ha import opensvc', 'from /etc/opensvc; never overwrites a file'],
       ['ha import keepalived --nodes node1,node2', 'from /etc/keepalived/keepalived.conf'],
     ],
@@ -88,7 +94,7 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'all'],
     examples: [
       ['ha check', 'list each problem with its line and how to fix it'],
-      ['ha check --all', 'also show each timing rule with its values and slack'],
+      ['ha check --all', 'also show each timing rule, with its values and its safety margin'],
     ],
     load: async () => (await import('../verbs/check.ts')).check,
   },
@@ -130,7 +136,10 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'role'],
     examples: [
       ['ha web', 'run the HTTP server in the foreground'],
-      ['ha web token add alice --role operate', 'create a token that permits commands'],
+      [
+        'ha web token add alice --role operate',
+        'create a token with which alice may run commands over HTTP',
+      ],
       ['ha web token list', 'list who has a token'],
       ['ha web certificate', 'print the certificate that clients must trust'],
       ['ha web openapi', 'print the OpenAPI description'],
@@ -147,7 +156,7 @@ export const setupCommands: readonly CommandSpec[] = [
     examples: [
       ['ha alert test', 'send a test message through each [alert#N], and show the result'],
       ['ha alert test alert#2', 'test only alert#2'],
-      ['ha alert list', 'list the faults, and who got an alert'],
+      ['ha alert list', 'list recent faults, and who was alerted about each'],
     ],
     load: async () => (await import('../verbs/alert.ts')).alert,
   },
@@ -159,9 +168,9 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [...base, 'json', 'all'],
     examples: [
-      ['ha timeline', 'a table of services and faults'],
+      ['ha timeline', 'show a table of what each fault would do to each service'],
       ['ha timeline web', 'show step by step what a power loss does to web'],
-      ['ha timeline web --all', 'every fault step by step'],
+      ['ha timeline web --all', 'show step by step what each fault does to web'],
     ],
     load: async () => (await import('../verbs/timeline.ts')).timeline,
   },
@@ -174,7 +183,7 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'kw', 'eval', 'impersonate', 'dry-run'],
     examples: [
       ['ha config print', 'print the merged configuration, with all defaults'],
-      ['ha config print web --eval', 'print web.conf as this node reads it'],
+      ['ha config print web --eval', 'print web.conf with the values that apply on this node'],
       ['ha config create web --kw app#1.start=/opt/web', 'create web.conf with this key'],
       ['ha config get web app#1.start', 'print one value as it is written in the file'],
       ['ha config set web env.port=8080', 'set one key, unless the new value causes an error'],
@@ -193,7 +202,7 @@ export const setupCommands: readonly CommandSpec[] = [
     options: ['help', 'once', 'launcher'],
     examples: [
       ['ha demo', 'watch a takeover, then try commands yourself'],
-      ['ha demo --once', 'exits with 0 only if everything worked'],
+      ['ha demo --once', 'run the demo and exit; the exit code is 0 only if every step worked'],
     ],
     load: async () => (await import('../demo/demo.ts')).demo,
   },
@@ -206,14 +215,17 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'for'],
     examples: [
       ['ha carp watch eth0', 'show each change of master'],
-      ['ha carp watch eth0 --for 10s', 'exit with 1 if there are two masters or wrong signatures'],
+      [
+        'ha carp watch eth0 --for 10s',
+        'watch for 10s; exit with 1 if two masters or wrong signatures were seen',
+      ],
     ],
     load: async () => (await import('../verbs/carp.ts')).carp,
   },
   {
     name: 'hook',
     group: 'Set up',
-    summary: 'pass on events from devd, udev, hastd and DRBD',
+    summary: 'notify the daemon of devd, udev, hastd or DRBD events',
     operands: ['SOURCE', 'EVENT', 'WORD', 'WORD', 'WORD'],
     needed: 1,
     options: [...base, 'dry-run'],
@@ -268,13 +280,16 @@ export const setupCommands: readonly CommandSpec[] = [
       ...(['seeds', 'from', 'nodes', 'dense', 'save'] as const),
     ],
     examples: [
-      ['ha simulate --power-off node1', 'what would happen to your services'],
+      [
+        'ha simulate --power-off node1',
+        'show what a power loss of node1 would do to your services',
+      ],
       [
         'ha simulate --cut all --pause node2=30s@1m',
-        'cut all links, and pause node2 for 30s after 1m',
+        'cut all links; one minute later, pause the daemon of node2 for 30s',
       ],
-      ['ha simulate --seeds 1000', '1000 runs with random faults, ten simulated minutes each'],
-      ['ha simulate --dense --seeds 1000', 'three times the usual number of faults'],
+      ['ha simulate --seeds 1000', 'simulate 1000 runs of ten minutes each, with random faults'],
+      ['ha simulate --dense --seeds 1000', 'simulate 1000 runs with three times as many faults'],
       ['ha simulate --from 7 --seeds 1', 'repeat only the run with seed 7'],
       ['ha simulate --save seed.txt', 'save a failing seed'],
       ['ha simulate night.txt', 'simulate your own scenario'],
@@ -284,7 +299,7 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'drill',
     group: 'Set up',
-    summary: 'cause a real fault, and compare with the forecast',
+    summary: 'cause a real fault, and check how the cluster reacts',
     operands: [],
     needed: 0,
     options: [
@@ -296,14 +311,14 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha drill --cut hb#1=30s', 'cut a link for 30 seconds'],
       ['ha drill --power-off node1', 'test a power loss; you cut the power of node1 by hand'],
       ['ha drill --pause node2=20s --dry-run', 'show only the forecast'],
-      ['ha drill --all', 'one fault after the other, with a report'],
+      ['ha drill --all', 'cause a series of faults, one at a time, and write a report'],
     ],
     load: async () => (await import('../verbs/drill.ts')).drill,
   },
   {
     name: 'replay',
     group: 'Set up',
-    summary: 'check if this version decides as the journal recorded',
+    summary: 're-check the takeover decisions in the journal',
     operands: ['FILE'],
     needed: 0,
     options: [...base, 'json', 'all', 'limit', 'service'],
@@ -320,7 +335,9 @@ export const setupCommands: readonly CommandSpec[] = [
     operands: [],
     needed: 0,
     options: [...base, 'json'],
-    examples: [['ha version', 'after an upgrade they differ until the daemon restarts']],
+    examples: [
+      ['ha version', 'show both versions; after an upgrade they differ until the daemon restarts'],
+    ],
     load: async () => (await import('../verbs/version.ts')).version,
   },
 ];

@@ -37,8 +37,9 @@ export function findingLines(directory: string, findings: readonly Finding[]): r
 }
 
 /**
- * A hint may end with `type: (COMMANDS)`. These stay in one line: if they were pasted with a line
- * break before `>`, they would print a secret and leave its file empty.
+ * Wraps a hint to the page width. A shell command at its end, written as `type: (COMMANDS)`, is
+ * never wrapped. Pasting it with a line break before `>` would print a secret on the screen instead
+ * of writing it to its file.
  */
 function hintLines(hint: string): readonly Line[] {
   const [text = '', ...commands] = hint.split(/(?<= type:) (?=\()/);

@@ -46,7 +46,8 @@ export async function editService(
       return exit;
     }
     const answer = count === triesMax ? null : await world.ask('Edit again? (yes/no) ');
-    if (!/^y/i.test(answer ?? '')) return keep(invocation, copy, 'your text has new errors');
+    if (!/^y/i.test(answer ?? ''))
+      return keep(invocation, copy, 'your changes would add errors to the configuration');
   }
 }
 

@@ -72,8 +72,8 @@ function configText(config: ClusterConfig): string {
 }
 
 /**
- * Renames the quorum's field `policy`, so that it is printed as `no_quorum`. The table `words` can
- * not do this, because it maps `policy` to `placement`, for services.
+ * Renames the quorum field `policy`, so that it is printed as `no_quorum`. The general rename table
+ * `words` can not be used, because it already maps a service's `policy` to `placement`.
  */
 function quorumWords(quorum: QuorumConfig | null): object | null {
   if (quorum === null) return null;
@@ -81,7 +81,10 @@ function quorumWords(quorum: QuorumConfig | null): object | null {
   return {noQuorum, ...rest};
 }
 
-/** Returns the fields for the `track` keys of a service, or none if tracking is not configured. */
+/**
+ * Converts a service's tracking settings to the fields that are printed as `track` keys. Empty if
+ * tracking is not configured.
+ */
 function trackWords(track: TrackConfig | undefined): object {
   if (track === undefined) return {};
   const {usesPing, devices: trackInterface, delayMs: trackDelayMs} = track;

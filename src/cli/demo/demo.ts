@@ -101,8 +101,8 @@ async function tend(stage: World, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await Promise.race([gone, new Promise((resolve) => setTimeout(resolve, tendMs))]);
     if (signal.aborted) return;
-    // If a daemon does not start, the error is ignored: `revive` starts the daemon again `reviveMs`
-    // after it has ended. Until then the picture shows that the daemon is missing.
+    // A failed start can be ignored here, because `revive` retries after `reviveMs`. Meanwhile the
+    // screen shows that the daemon is down.
     await stage.revive(reviveMs).catch(() => undefined);
   }
 }

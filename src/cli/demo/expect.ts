@@ -58,7 +58,7 @@ export function serverRuns(node: DemoNodeName | null): Expectation {
   return {
     what: node === null ? 'no web server runs' : `only the web server of ${node} runs`,
     holds: (sight) => webServersIn(sight).join(' ') === wanted,
-    seen: (sight) => pids(sight) || 'none in the process table',
+    seen: (sight) => pids(sight) || 'no web server in the process table',
     ...(node === null ? {} : {shown: pids}),
   };
 }
@@ -66,7 +66,7 @@ export function serverRuns(node: DemoNodeName | null): Expectation {
 export function daemonRuns(node: DemoNodeName, runs: boolean): Expectation {
   const pids = (sight: Sight): string => `pid ${sight.nodes[node].daemonPids.join(', ')}`;
   return {
-    what: runs ? `the daemon of ${node} runs` : `no daemon of ${node} is left`,
+    what: runs ? `the daemon of ${node} runs` : `the daemon of ${node} has exited`,
     holds: (sight) => sight.nodes[node].daemonPids.length > 0 === runs,
     seen: (sight) => (sight.nodes[node].daemonPids.length > 0 ? pids(sight) : 'no such process'),
     ...(runs ? {shown: pids} : {}),
@@ -82,8 +82,8 @@ export function stateIs(node: DemoNodeName, state: ServiceState): Expectation {
 }
 
 /**
- * Expects that the node was in this state at least once since the last action of the demo. This is
- * read from the journal, because the state may have lasted only an instant.
+ * Expects that the node entered this state after the demo's last action. It checks the journal and
+ * not the current status, because the state may have been very brief.
  */
 export function passedThrough(node: DemoNodeName, state: ServiceState): Expectation {
   return {

@@ -46,8 +46,8 @@ export interface NodePaths {
  */
 const diskBytes = 1_024 * 1_024;
 /**
- * If the path of the system's temporary directory is longer than this, the demo uses /tmp. The path
- * of a socket can have about 100 characters, and the demo adds about 40.
+ * The longest temporary directory path that the demo accepts; with a longer one it uses /tmp. A
+ * socket path is limited to about 100 characters, and the demo appends about 40.
  */
 const parentCharsMax = 50;
 

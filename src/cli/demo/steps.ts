@@ -93,8 +93,8 @@ export const story: readonly Step[] = [
   {
     title: 'silence: node2 no longer hears node1',
     why:
-      'There are no heartbeats on the two networks and the disk. But node1 could also be cut ' +
-      'off and still run the service. Silence is no proof, so node2 waits.',
+      'node2 gets no heartbeats over the two networks or the disk. ' +
+      'But node1 may only be cut off and still run the service, so node2 waits for proof.',
     act: null,
     expected: [peerIs('node2', 'silent'), serverRuns(null)],
     withinMs: actionMs,

@@ -15,9 +15,9 @@ export interface WebLauncher {
 }
 
 /**
- * The daemon expects that `start` returns when the server listens, and that `stop` returns when the
- * server has ended. `status` returns 0 for up and 3 for down. The server is started through
- * `setsid`, or through daemon(8) on FreeBSD, so that it continues to run if our daemon ends.
+ * Returns the launcher script. `start` returns once the server listens, `stop` returns once it has
+ * exited, and `status` exits with 0 for up and 3 for down. The server is detached with `setsid`, or
+ * daemon(8) on FreeBSD, so that it survives an exit of the ha daemon.
  */
 export function webLauncher({node, server, port, directory}: WebLauncher): string {
   return `#!/bin/sh

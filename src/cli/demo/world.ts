@@ -66,8 +66,8 @@ export class World {
   }
 
   /**
-   * Returns the processes of the demo. A process has no command line for an instant while it starts
-   * another program. So if a daemon is missing in the table, the table is read again.
+   * Returns the demo's processes, which it finds by their command lines. A command line is briefly
+   * empty during an exec. So if a running daemon is not found, the process table is read once more.
    */
   async #processes(): Promise<readonly ProcessLine[]> {
     const table = await processesNaming(this.#paths.directory);
@@ -141,8 +141,8 @@ export class World {
     this.#http.close();
     for (const name of demoNodes) this.#nodes[name].kill();
     const deadlineMs = performance.now() + endMs;
-    // Kill the demo's processes until none is found twice in a row, because a script that is still
-    // running may start another server.
+    // Keep killing the demo's processes until two scans in a row find none. One scan is not enough,
+    // because a script that is still running may start another server.
     for (let emptyLooks = 0; emptyLooks < 2 && performance.now() < deadlineMs;) {
       const left = await processesNaming(this.#paths.directory);
       emptyLooks = left.length === 0 ? emptyLooks + 1 : 0;

@@ -8,8 +8,8 @@ import {readGrants, rightsFault} from '../../zfs/rights.ts';
 import {solarisProfile} from './copy-account.ts';
 
 /**
- * The pseudo-command that `ha dr check-user` sends over ssh. `ha dr serve` on the receiver responds
- * with a list of what is wrong with the account. No real program has this name.
+ * A special command line that `ha dr check-user` sends over ssh. It is not a real program:
+ * `ha dr serve` on the receiver recognizes it, and responds with the account's problems.
  */
 export const checkLine = 'ha-copy-check';
 

@@ -27,7 +27,7 @@ export function disksOfComstar(text: string, tell: Tell): readonly ServedDisk[] 
   return printed['LU Name'].flatMap((disk) => {
     const [count = '0'] = disk.rows.get('View Entry Count') ?? [];
     if (disk.views.length === 0 && count === '0')
-      tell(disk.line, 'no host may use this disk, so no section is written for it');
+      tell(disk.line, 'this disk is not exported to any host, so it gets no [share#N] section');
     else if (disk.views.length === 0) {
       const command = `stmfadm list-view -l ${disk.name}`;
       throw new AdoptFault(disk.line, `the output of "${command}" is missing below this disk`);

@@ -39,10 +39,10 @@ function clausesOf(text: string): readonly Clause[] {
     if (token === '"') throw new AdoptFault(line, 'expected a closing ", found none');
     if (token === '{') {
       const last = inside.inner.at(-1);
-      if (last === undefined) throw new AdoptFault(line, 'expected a word before {, found none');
+      if (last === undefined) throw new AdoptFault(line, 'this { has no keyword before it');
       stack.push(last);
     } else if (token === '}') {
-      if (stack.length === 1) throw new AdoptFault(line, 'expected a { before this }, found none');
+      if (stack.length === 1) throw new AdoptFault(line, 'this } has no matching {');
       stack.pop();
     } else if (!/^[#;\n]/.test(token)) {
       const word = quoted ?? token;
@@ -53,7 +53,7 @@ function clausesOf(text: string): readonly Clause[] {
     if (token === '\n') line += 1;
   }
   if (stack.length > 1) {
-    throw new AdoptFault(stack.at(-1)!.line, 'expected a closing } for this block, found none');
+    throw new AdoptFault(stack.at(-1)!.line, 'this block has no closing }');
   }
   return top.inner;
 }
@@ -79,14 +79,16 @@ function accessOf(target: Clause, all: readonly Clause[], tell: Tell): ServedDis
   if (clients.length === 0 && !isOpen) {
     tell(
       target.line,
-      'this target allows no client: write the clients that may use the disk into the key ' +
-        '"clients"',
+      'this target allows no clients. List the clients that may use the disk in the key "clients"',
     );
     return {};
   }
   const [proof, ...others] = proofs;
   if (others.length > 0)
-    tell(others[0]!.line, 'a disk can have only one CHAP user: this user is ignored');
+    tell(
+      others[0]!.line,
+      'this CHAP user is ignored, because ha supports only one CHAP user per disk',
+    );
   if (proof?.words[0] === 'chap-mutual') {
     tell(proof.line, 'mutual CHAP is not supported: switch it off in the clients');
   }
@@ -112,17 +114,24 @@ function diskOf(clause: Clause, all: readonly Clause[], tell: Tell): ServedDisk 
   }
   const [dev] = allOf(disk, 'path');
   if (dev === undefined) {
-    tell(disk.line, 'this disk has no path, so no section is written for it');
+    tell(disk.line, 'this disk has no path, so it gets no [share#N] section');
     return null;
   }
   const option = (key: string): string | undefined =>
     disk.inner.find(({words}) => words[0] === 'option' && words[1] === key)?.words[2];
   const [naa, serial] = [option('naa'), allOf(disk, 'serial')[0]];
   if (naa === undefined) {
-    tell(disk.line, 'this disk has no "option naa", so clients will treat it as a different disk');
+    tell(
+      disk.line,
+      'this disk has no "option naa", so ha can not keep its identifier, ' +
+        'and clients will see it as a new disk',
+    );
   }
   if (serial === undefined) {
-    tell(disk.line, 'the serial of this disk is not in this file: take it from "ctladm devlist"');
+    tell(
+      disk.line,
+      'this file does not give the disk\'s serial number: look it up with "ctladm devlist"',
+    );
   }
   return {
     dev,

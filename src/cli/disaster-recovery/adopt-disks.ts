@@ -36,7 +36,7 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     const others = 'a ctl.conf, or the output of stmfadm';
     return complain(`unknown file format; use ${known}, ${others}`);
   }
-  if (disks.length === 0) return complain('this configuration serves no disk over iSCSI');
+  if (disks.length === 0) return complain('this configuration exports no disk over iSCSI');
   const names = new Set<string>();
   for (const [index, disk] of disks.entries()) {
     const {iqn = '', lun = ''} = disk;
@@ -54,10 +54,13 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     world.stdout.write(`[share#${index + 1}]\ntype = iscsi\n${lines.join('\n')}\n\n`);
   }
   world.stderr.write(
-    'If values differ at another site, write dev@NODE, clients@NODE or portals@NODE.\n',
+    'If a node at another site needs other values, add dev@NODE, clients@NODE or portals@NODE.\n',
   );
   if (disks.some((disk) => disk['chap_file'] !== undefined)) {
-    world.stderr.write('Secrets are not copied: write each into its chap_file, mode 0600.\n');
+    world.stderr.write(
+      'CHAP secrets are not copied. ' +
+        'Write each secret into the file that chap_file names, with mode 0600.\n',
+    );
   }
   return exitCodes.done;
 }

@@ -83,7 +83,8 @@ function diskOf(found: {
     naa: `6001405${digits.slice(0, 25).padEnd(25, '0')}`,
     serial: wwn,
     vendor: 'LIO-ORG',
-    // The kernel has 16 bytes for the product name of a disk, including the final NUL.
+    // LIO uses the disk's name as its product name, cut to 15 characters, unless
+    // `emulate_model_alias` is off.
     product: attributes?.emulate_model_alias === 0 ? model : name.slice(0, 15),
     ...(user === undefined ? {} : {chap_user: user, chap_file: `/etc/ha/chap.${name}`}),
   };

@@ -1,7 +1,8 @@
 /**
- * The shell commands that `ha dr setup-user` prints, so that ZFS copies need no root login at the
- * receiver. The commands can be run again at any time. The account for incoming copies has no
- * password. The SSH key of each sender can only run `ha dr serve` for the datasets of this sender.
+ * Builds the shell script that `ha dr setup-user` prints. It creates an account for receiving ZFS
+ * replication, so that senders need not log in as root. The account has no password. Each sender's
+ * SSH key may only run `ha dr serve`, and only for that sender's datasets. The script is safe to
+ * run again.
  */
 
 import {shellWord} from '../../kernel/shell-word.ts';
@@ -41,8 +42,8 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
   });
   const datasets = [...new Set(senders.flatMap((one) => one.datasets))].toSorted();
   return [
-    '# Copies that this node receives: an account without ' +
-      'a password; each SSH key may run only "ha dr serve".',
+    '# For incoming replication: create an account without a password. ' +
+      'Its SSH keys may run only "ha dr serve".',
     `id ${copyUser} >/dev/null 2>&1 || {`,
     ...made.map((line) => `  ${line}`),
     '}',
@@ -58,9 +59,9 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
 }
 
 /**
- * Returns shell commands that replace a file with `lines`. The old lines of a node that reported no
- * SSH keys are kept, so that replication with that node keeps working. `silent` has a grep pattern
- * for each such node.
+ * Returns shell commands that replace a file's content with `lines`. `silent` has one grep pattern
+ * for each node that reported no SSH keys. The file's existing lines for those nodes are kept, so
+ * that replication with them keeps working.
  */
 function replaced(
   path: string,
@@ -73,8 +74,8 @@ function replaced(
     ...silent.map((pattern) => {
       const node = pattern.replaceAll(/[ ^$]/g, '');
       const said =
-        `${node} has no key yet, or its daemon is not running: run ` +
-        `"ha dr setup-user | sh" on ${node}, then again on this node`;
+        `${node} has no SSH key yet, or its daemon is not running: ` +
+        `run "ha dr setup-user | sh" first on ${node}, then again on this node`;
       return `grep -s '${pattern}' ${path} >>${path}.new || echo '${said}' >&2`;
     }),
     `mv ${path}.new ${path}`,
@@ -82,9 +83,9 @@ function replaced(
 }
 
 /**
- * Returns commands that let the account write the replicas. Before the first transfer, a replica's
- * dataset does not exist, so the rights are granted on its parent. When the commands are run again
- * later, they grant the rights only on the dataset itself.
+ * Returns shell commands that grant the account write access to the replicas. If a replica's
+ * dataset does not exist yet, the rights are granted on its parent. Running the commands again
+ * after the first transfer narrows the rights to the dataset itself.
  */
 function rightsScript(datasets: readonly string[]): readonly string[] {
   const above = [...new Set(datasets.map(parentOf))].filter((parent) => parent !== '');
@@ -124,8 +125,8 @@ export function senderScript(receivers: readonly Keyed[]): readonly string[] {
   ]);
   const known = receivers.flatMap(({node, keys}) => keys.map((key) => `${node} ${key}`));
   return [
-    '# Copies that this node sends: the SSH key of ' +
-      'this node, and the SSH settings for each receiver.',
+    '# For outgoing replication: create an SSH key for this node, ' +
+      'and SSH settings for each receiver.',
     '[ -e ~/.ssh/id_ed25519 ] || {',
     "  mkdir -p -m 700 ~/.ssh && ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519",
     '}',

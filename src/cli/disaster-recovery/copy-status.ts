@@ -59,7 +59,8 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
   const answer = await ask(invocation, {op: 'copy-lags', node: nodeFlag(invocation), service});
   if (!answer.ok) return answer.error.message;
   const {data, text} = answer.value;
-  if (!Array.isArray(data)) return text || 'the daemon has no history of the copies';
+  if (!Array.isArray(data))
+    return text || 'the daemon has no record of how old the replicas were in the past';
   const traces = data as readonly LagTrace[];
   const nowMs = world.wallMs();
   if (typeof svg !== 'string') {
@@ -100,7 +101,7 @@ function lines(rows: readonly Row[]): readonly Line[] {
     const where = `${row.rid} on ${row.node}`;
     const oldest = oldestOf(row);
     return [
-      ...(oldest === null ? [] : [[`${where}: the oldest dataset is ${oldest}`]]),
+      ...(oldest === null ? [] : [[`${where}: the most outdated dataset is ${oldest}`]]),
       ...(row.fault === null ? [] : [[`${where}: the last transfer failed: ${row.fault}`]]),
     ];
   });

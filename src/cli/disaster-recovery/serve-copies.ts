@@ -31,7 +31,7 @@ export async function serve({world}: Invocation, names: string): Promise<number>
   const words = parseWords(line);
   const refusal =
     words === null
-      ? 'only a simple command is allowed'
+      ? 'only a single command without shell syntax is allowed'
       : (refusalOf(words, datasets) ?? (await strayProperties(words, ask)));
   if (words === null || refusal !== null) {
     world.stderr.write(`ha: refused: ${refusal}: ${printable(line)}\n`);
@@ -61,14 +61,14 @@ function withProfile({platform}: World, words: readonly string[]): readonly stri
 }
 
 /**
- * Refuses a `zfs receive` that would also receive the mount point of the source. Such a command is
- * allowed only if the ZFS of this host is too old for `-x mountpoint`. Returns the reason of the
- * refusal, or null.
+ * Returns an error message for a `zfs receive` without `-x mountpoint`, which would let the sender
+ * set the mount point. Returns null for other commands, and if this host's ZFS is too old to
+ * support `-x`.
  */
 async function strayProperties(words: readonly string[], ask: Ask): Promise<string | null> {
   if (!takesAllProperties(words)) return null;
   const [pool = ''] = words.at(-1)!.split('/');
   const asked = ['zfs', 'get', '-H', '-o', 'value', 'receive_resume_token', pool];
   const {kind, code} = await ask(asked);
-  return kind === 'exited' && code === 2 ? null : 'receive without -x mountpoint is not allowed';
+  return kind === 'exited' && code === 2 ? null : 'zfs receive is allowed only with -x mountpoint';
 }

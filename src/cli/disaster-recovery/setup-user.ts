@@ -46,11 +46,11 @@ export async function setupUser(
       partners.map(async (one) => ({...one, keys: (await keysOf(invocation, one.node))[kind]})),
     );
   const lines = [
-    `# ZFS copies on ${own}, without a root login on the receiving nodes. As root, type on ` +
-      'each node:',
+    `# This script sets up ${own} for ZFS replication without root logins. ` +
+      'As root, type on each node:',
     '#   ha dr setup-user | sh',
-    '# Repeat it after the first transfer, to restrict ' +
-      'the account to the replicas. Then, on the senders:',
+    '# Run it again after the first transfer, ' +
+      "to limit the account's rights to the replicas. Then test it on each sending node:",
     '#   ha dr check-user',
     'set -e',
     ...(receivers.length === 0 ? [] : senderScript(await keyed(receivers, 'host'))),
@@ -122,8 +122,8 @@ async function checkOne(partner: CopyPartner): Promise<Checked> {
   const isShell = /not found|no such (?:file|command)|unknown command/i.test(said.stderr);
   if (isShell) {
     const fault =
-      `the SSH key of this node opens a shell on ${node}, but should ` +
-      `only run "ha dr serve": type "ha dr setup-user | sh" on ${node}`;
+      `this node's SSH key gives a full shell on ${node}, but should be limited ` +
+      `to "ha dr serve". To fix this, type "ha dr setup-user | sh" on ${node}`;
     return {...partner, faults: [fault]};
   }
   const words = {to: datasets[0]!, node, last: null, receiver: said.stderr, sender: ''};

@@ -39,8 +39,8 @@ interface Target {
   /** Name of a node, link, disk or service. */
   readonly id: string;
   /**
-   * The node on which the link, disk or service `id` fails. `*` means on every node. If `id` is
-   * itself a node, this field is not used and is also `*`.
+   * The node on which the link, disk or service fails, or `*` for all nodes. If the target is
+   * itself a node, this field is unused and set to `*`.
    */
   readonly node: string;
 }
@@ -102,8 +102,8 @@ function readFault(
   text: string,
   config: ClusterConfig,
 ): Result<Fault, string> {
-  // The target may be the path of a device, and this path may contain `=` or `@`. So a `=` or `@`
-  // is a separator only if it is the last one in the text and no `/` follows it.
+  // Split off `@TIME` and `=DURATION`. A device path may contain `@` or `=` too, so only the last
+  // one counts as a separator, and only if no `/` follows it.
   const [, rest = '', at] = /^(.*?)(?:@([^@/]*))?$/s.exec(text) ?? [];
   const [, target = '', lasts] = /^(.*?)(?:=([^=/]*))?$/s.exec(rest) ?? [];
   const atMs = at === undefined ? 0 : parseDuration(at);
@@ -149,7 +149,7 @@ function diskIdOf(text: string, {disks}: ClusterConfig): string {
 
 function unknown(kind: string, text: string, names: readonly string[]): string {
   const known = [...new Set(names)];
-  if (known.length === 0) return `expected a ${kind}, but none is configured`;
+  if (known.length === 0) return `needs a ${kind}, but none is configured`;
   const near = nearest(text, known);
   const help = near === null ? `Known: ${known.join(', ')}` : `Did you mean "${near}"?`;
   return `expected a ${kind} of this configuration, found "${text}". ${help}`;

@@ -26,15 +26,15 @@ export class Lookout {
   readonly #runs = new Map<NodeName, ReadonlySet<ServiceName>>();
   readonly #silent = new Set<NodeName>();
   /**
-   * The nodes that each node considers alive. `#alive` has the current state, and `#aliveBefore`
-   * the state before the fault.
+   * For each node, the nodes that it currently sees as alive. `#aliveBefore` is the same map from
+   * before the fault.
    */
   readonly #alive = new Map<NodeName, ReadonlySet<NodeName>>();
   #aliveBefore: ReadonlyMap<NodeName, ReadonlySet<NodeName>> = new Map();
   readonly #tally = new Tally();
   /**
-   * The node whose power a person cuts, or null. As soon as this node is silent, its services count
-   * as stopped.
+   * In a power-off drill, the node whose power is cut; otherwise null. Once this node is silent,
+   * its services count as stopped.
    */
   readonly #dark: NodeName | null;
   #isOver = false;
@@ -111,9 +111,8 @@ export class Lookout {
   }
 
   /**
-   * True if the node hears every other node that it heard before the fault. The drill waits for
-   * this, because a link needs some time to recover, and the next drill is refused until all nodes
-   * are heard again.
+   * True if the node again hears all nodes that it heard before the fault. Links take a while to
+   * recover. The drill waits for them, because the next drill would be refused until then.
    */
   #isWhole(node: NodeName, before: ReadonlySet<NodeName>): boolean {
     if (node === this.#dark) return true;

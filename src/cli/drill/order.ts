@@ -8,12 +8,12 @@ import type {Fault} from './fault-options.ts';
 
 export interface DrillPlan {
   /**
-   * The fault for the simulation. Its duration may differ from the typed one: a killed daemon
-   * starts again after `restartMs`, and a node without power stays off.
+   * The fault as it is simulated for the forecast. Its duration may differ from what the user
+   * typed: a killed daemon restarts after `restartMs`, and a powered-off node stays off.
    */
   readonly fault: Fault;
   readonly orders: readonly (DrillOrder & {readonly node: NodeName})[];
-  /** The node whose power a person cuts. Null for other faults. */
+  /** In a power-off drill, the node whose power the operator cuts by hand. Null in other drills. */
   readonly dark: NodeName | null;
   /** Time from the beginning of the fault to its end, in ms. */
   readonly forMs: number;
@@ -31,7 +31,7 @@ export function planDrill(
   if (fault === undefined) return err('no fault was given: add one, such as --cut hb#1=30s');
   if (second !== undefined) return err('a drill causes one fault at a time: give only one');
   const {option, id, node, forMs, atMs} = fault;
-  if (atMs > 0) return err('the fault of a drill begins at once: remove @TIME');
+  if (atMs > 0) return err('a drill can not delay its fault: remove @TIME');
   const isOfNode = option === 'kill' || option === 'pause' || option === 'power-off';
   if (isOfNode && id === local) {
     return err(`${local} can not observe its own failure: run this drill from another node`);
@@ -45,7 +45,7 @@ export function planDrill(
   }
   if (forMs === null || forMs > drillMsMax) {
     const longest = formatDuration(drillMsMax);
-    return err(`--${option} expected a duration of at most ${longest}, such as ${id}=30s`);
+    return err(`--${option} needs a duration of at most ${longest}, such as ${id}=30s`);
   }
   if (option !== 'cut' && option !== 'deafen' && option !== 'disk-fail' && option !== 'pause') {
     return err(`--${option} can only be simulated: ha simulate --${option} ${id}`);

@@ -9,9 +9,11 @@ export interface Entry {
   readonly expected: readonly string[];
   readonly seen: readonly string[];
   /**
-   * `not made`: the series ended before this fault. `left out`: the forecast says that the fault
-   * would do harm. `otherwise`: the result differs from the forecast. `failed`: the fault could not
-   * be caused.
+   * The outcome of one fault:
+   * - `not made`: not tested, because the series ended earlier
+   * - `left out`: skipped, because the forecast says that it would do harm
+   * - `as forecast`, `otherwise`: tested, and the result did or did not match the forecast
+   * - `failed`: the fault could not be injected
    */
   readonly result: 'not made' | 'left out' | 'as forecast' | 'otherwise' | 'interrupted' | 'failed';
   /** The lines that were shown during the fault, with their times. */
@@ -37,8 +39,8 @@ export const isPassed = ({entries, stopped}: DrillReport): boolean =>
 const advice = 'Type "ha status", then "ha explain SVC". Repeat the drill when the cause is known.';
 const afterwards = 'Type "ha status" to see whether the cluster is healthy.';
 const limits =
-  'Not part of this drill: a power loss. It needs a person who cuts the power: "ha drill ' +
-  '--power-off NODE".';
+  'This drill did not test a power loss, because somebody must cut the power by hand. ' +
+  'To test it: "ha drill --power-off NODE".';
 
 const countOf = ({entries}: DrillReport, wanted: Entry['result']): number =>
   entries.filter(({result}) => result === wanted).length;
@@ -47,9 +49,11 @@ function verdictOf(report: DrillReport): string {
   const {entries, stopped, interrupted} = report;
   const left = countOf(report, 'left out');
   return [
-    `${countOf(report, 'as forecast')} of ${entries.length} faults were caused and went as ` +
-      'forecast.',
-    ...(left === 0 ? [] : [`Left out, because a service would stay down or run twice: ${left}.`]),
+    `${countOf(report, 'as forecast')} of ${entries.length} ` +
+      'faults were tested and had the forecast result.',
+    ...(left === 0
+      ? []
+      : [`Faults left out, because a service would stay down or run twice: ${left}.`]),
     ...(stopped === null ? [] : [`The drill ended early: ${stopped}`]),
     ...(stopped === null ? [] : [interrupted ? afterwards : advice]),
   ].join('\n');

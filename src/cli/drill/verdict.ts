@@ -29,7 +29,7 @@ export function judgeDrill(
         return {
           service,
           asForecast: false,
-          text: `${service}: ${fateOf(one)}; there was no forecast for it`,
+          text: `${service}: ${fateOf(one)}; there was no forecast for this service`,
         };
       }
       const isSame = String(one.after) === String(wanted.after);

@@ -1,7 +1,8 @@
 /**
- * Finds empty disks for heartbeats, which overwrite the beginning of a disk. A disk counts as empty
- * if its first MiB contains only zeros. A disk with old heartbeats is not empty, because another
- * cluster may still use it. `ha check` on the other nodes shows whether they have the same disk.
+ * Finds empty disks that can be used for heartbeats. Heartbeats overwrite the beginning of a disk,
+ * so its first MiB must contain only zeros. A disk with old heartbeats is not offered, because
+ * another cluster may still use it. Whether the other nodes see the same disk is not checked here;
+ * `ha check` on those nodes shows it.
  */
 
 import {constants} from 'node:fs';

@@ -27,8 +27,8 @@ const againMs = 1_000;
 const roleMs = 5_000;
 const loggerMs = 2_000;
 /**
- * The exit code if the peer's state is unknown. DRBD gives this code no meaning, so it treats the
- * call as failed and keeps the writes blocked.
+ * The exit code for an unknown peer state. DRBD treats it as a failure of the handler, and keeps
+ * the writes blocked.
  */
 const unknownCode = 1;
 
@@ -40,7 +40,9 @@ export async function fencePeer(invocation: Invocation, disk: string): Promise<n
   const answer = await askOnAndOn(invocation, disk);
   if (!answer.ok) {
     const text = `${disk}: the state of the DRBD peer is unknown: ${answer.error.message}`;
-    const way = `start the daemon; if the other node is off, type: drbdadm resume-io ${disk}`;
+    const way =
+      'start the ha daemon. If you are sure that the other node is off, ' +
+      `unblock writes with: drbdadm resume-io ${disk}`;
     world.stderr.write(`ha: ${printable(text)}; ${printable(way)}\n`);
     await tellSyslog(`${text}; ${way}`);
     return unknownCode;
@@ -53,9 +55,9 @@ export async function fencePeer(invocation: Invocation, disk: string): Promise<n
 }
 
 /**
- * On a Primary, DRBD blocks all writes and calls this command only once. If the command fails, an
- * operator must unblock them. So it retries for up to `answerMsMax`, in case the daemon is
- * restarting. If no writes are blocked, it asks only once.
+ * Asks the daemon for the peer's state. If DRBD is blocking writes, this retries for up to
+ * `answerMsMax`, in case the daemon is restarting. That matters because DRBD calls the handler only
+ * once: after a failure, an operator must unblock the writes. Otherwise it asks only once.
  */
 async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<CallEnd>> {
   const signal = AbortSignal.timeout(answerMsMax);
@@ -73,9 +75,8 @@ async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<
 }
 
 /**
- * True if DRBD blocks the writes of this node. This is the case only if the node is already
- * Primary. DRBD also calls this command before it makes a node Primary. In that case no writes are
- * blocked, and a failed attempt can be repeated.
+ * True if this node is DRBD Primary, which means that its writes are blocked while this handler
+ * runs. DRBD also calls the handler before a promotion, but then no writes are blocked.
  */
 async function isWritten(disk: string): Promise<boolean> {
   const argv = ['drbdsetup', 'status', disk, '--verbose'];

@@ -57,9 +57,9 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
 }
 
 /**
- * Returns the errors that the change would add. With such errors the daemon would not start, so the
- * file is then not changed. The file `monitor` is not checked: a heartbeat needs one line for each
- * node, and `hb -a` adds only one line at a time.
+ * Returns the configuration errors that the change would add. The caller rejects such a change,
+ * because the daemon would no longer start. The file `monitor` is exempt: `hb -a` adds one line at
+ * a time, so that file is incomplete until every node has its line.
  */
 async function errorsBy(
   {paths}: OpenhaLine,

@@ -1,8 +1,8 @@
 /**
- * OpenSVC has the command `SERVICE.cluster start|stop` for a cluster manager such as OpenHA. The
- * command acts on this node only, because the cluster manager decides what the other nodes do.
- * Other commands of OpenSVC are refused for such a service, so that nobody bypasses the cluster
- * manager.
+ * Implements OpenSVC's `SERVICE.cluster start|stop`, which a cluster manager such as OpenHA calls.
+ * It acts only on this node, because the cluster manager coordinates the nodes. Other OpenSVC
+ * commands that would start, stop or move such a service are refused, so that nobody bypasses the
+ * cluster manager.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -28,20 +28,21 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
     // for it. A request to the daemon would deadlock.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
-      `${program}: the daemon called this command, which would call the ` +
-        `daemon again. Define the service in ${files} in ${paths.conf}\n`,
+      `${program}: the daemon can not use this command as a service script, because the command ` +
+        `calls the daemon and would deadlock. Define the service in ${files} in ${paths.conf}\n`,
     );
     return exitCodes.configuration;
   }
   return act({world, paths, flags: {}, words: []}, {name, action});
 }
 
-const managed = 'a cluster manager controls this service: use its commands, or add --cluster';
+const managed =
+  'a cluster manager controls this service: ' +
+  "use the cluster manager's commands, or add --cluster to bypass it";
 
 /**
- * Returns true if a cluster manager controls the service, and prints that the action is refused.
- * Returns false if the daemon does not answer. The action then fails by itself, and reports the
- * reason.
+ * Returns true, and prints a refusal, if a cluster manager controls the service. Also returns false
+ * if the daemon does not answer, because the action that follows will report that error.
  */
 export async function isManaged(
   world: World,

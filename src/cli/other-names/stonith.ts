@@ -60,8 +60,8 @@ function mayRun(one: InstanceView): boolean {
 }
 
 /**
- * True if the node is no obstacle to a start here: it is this node, it is off, or it is silent and
- * so will be fenced by `stonith`.
+ * True if the node does not prevent a local start of the service. That holds for the local node,
+ * for a node that is off, and for a silent node, which this command will fence.
  */
 function isSettled({nodes}: EngineView, name: string): boolean {
   const node = nodes.find((one) => one.name === name);

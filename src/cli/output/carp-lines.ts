@@ -39,7 +39,7 @@ export class CarpReport {
     const silent = [...this.#said].flatMap(([vhid, {heardMs, silentMs}]) => {
       if (nowMs - heardMs < silentMs) return [];
       this.#said.delete(vhid);
-      return [`vhid ${vhid}: no host answers any more`];
+      return [`vhid ${vhid}: no host sends advertisements any more`];
     });
     return [...groups, ...silent, ...this.#drops()];
   }
@@ -73,7 +73,9 @@ export class CarpReport {
   /** The summary at the end of the watch. */
   summary(): readonly string[] {
     const {dropped, missigned} = this.#listener;
-    const strange = `${missigned} packets were signed with another password or for other addresses`;
+    const strange =
+      `${missigned} packets had a wrong signature: ` +
+      'their sender uses another password or other addresses';
     return [
       ...[...dropped].map(
         ([fault, count]) => `dropped ${count} packets: each ${carpFaults[fault]}`,
@@ -89,7 +91,7 @@ function twoMasters(masters: readonly Advertiser[]): string {
 }
 
 function named({from, advbase, advskew, isSigned}: Advertiser): string {
-  const strange = isSigned === false ? ', signed with another password or for other addresses' : '';
+  const strange = isSigned === false ? ', wrong signature: its password or addresses differ' : '';
   return `${from} (advbase ${advbase}, advskew ${advskew}${strange})`;
 }
 

@@ -16,13 +16,13 @@ import {table} from '../../status/table.ts';
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and a watchdog guards each node',
   B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'a takeover relies on the other node to stop its services in time',
+  C: 'a takeover trusts that the silent node has stopped its services in time',
   D: 'a takeover relies on silence alone, or needs an operator',
 };
 
 /**
- * Shows the grade, the watchdogs that are too weak to prove that their node was reset (proof P3),
- * and the worst scenarios.
+ * Formats the configuration's grade. Below it come warnings about watchdogs that can not prove a
+ * reset, and the worst failure scenarios.
  */
 export function gradeLines(
   {grade, scenarios}: Pick<Timeline, 'grade'> & {readonly scenarios: readonly Scenario[]},
@@ -35,7 +35,7 @@ export function gradeLines(
       labelled(
         'P3 is P2',
         'warn',
-        `The watchdog of ${node} gives a weaker proof than it could: ${why}.`,
+        `The watchdog of ${node} can not prove that the node was reset: ${why}.`,
       ),
     ),
     ...scenarios.flatMap(({kind, text, remedy}, at) => {
@@ -91,8 +91,8 @@ const statusTones: Readonly<Record<RuleStatus, Tone>> = {
 };
 
 /**
- * Shows how many timing rules hold, which ones do not and how to correct them, and the rule with
- * the least slack.
+ * Summarizes the timing rules: how many are met, which ones are violated and how to fix them, and
+ * which rule has the smallest margin.
  */
 export function ruleSummaryLines(
   list: readonly Inequality[],

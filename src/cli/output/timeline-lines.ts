@@ -85,7 +85,8 @@ export function forecastLines(
   const has = `class ${serviceClass} needs proof ${proofNeeded}, has ${proof}${by}`;
   const head: Line = [strong(service), `: ${has}; grade ${grade.grade}`];
   if (contender === null) {
-    const alone = orders.length === 0 ? 'its only node' : 'the only node of its main site';
+    const alone =
+      orders.length === 0 ? 'its only node' : "the only node at the service's main site";
     return [
       head,
       blank,
@@ -117,10 +118,9 @@ function orderLines({service, byOrder = []}: ServiceForecast): readonly Line[] {
 }
 
 /**
- * Selects the faults that are shown without `--all`:
- * - the death of the node that runs the service
- * - a fault after which the service may run twice or, if there is none, a fault after which the
- * service stays down
+ * Selects the faults to show without `--all`. The first is the loss of the node that runs the
+ * service. The second is a fault that could make the service run twice, or else one that would
+ * leave it down.
  */
 function worst(faults: readonly FaultForecast[]): readonly FaultForecast[] {
   const [death] = faults;

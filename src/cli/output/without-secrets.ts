@@ -12,8 +12,8 @@ export const leftOut = '(left out)';
 export function withoutSecrets(text: string): string {
   let isHidden = false;
   /**
-   * The indentation of the last line that began a new key. Null after a section header or an empty
-   * line, because the next line does not continue a value.
+   * The indentation of the current key's line, used to detect continuation lines. Null after a
+   * section header or an empty line, where no value can continue.
    */
   let depth: number | null = null;
   const lines = text.split('\n').map((line) => {

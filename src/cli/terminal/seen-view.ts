@@ -18,8 +18,8 @@ export interface SeenView {
 export interface ViewQuestion {
   readonly node: NodeName | null;
   /**
-   * The requested part: the name of one service, or null for all services without their resources.
-   * Absent for the whole status.
+   * Which part of the status to request: a service name for that service, null for all services
+   * without their resources, or undefined for the full status.
    */
   readonly about?: string | null | undefined;
   /** True to also get the alarms of the other services, if `about` names one service. */
@@ -30,8 +30,8 @@ export interface ViewQuestion {
 export interface ViewMemory {
   part(question: ViewQuestion, askWhole: () => Promise<Result<CallEnd>>): Promise<Result<CallEnd>>;
   /**
-   * Returns the status that the daemon last saved in a file, for the case that it does not answer.
-   * Only the first call reads the file.
+   * Returns the status that the daemon last saved to disk. It is used when the daemon does not
+   * answer. The file is read once and then cached.
    */
   last(read: () => Promise<SeenView | null>): Promise<SeenView | null>;
 }

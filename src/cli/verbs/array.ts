@@ -85,8 +85,8 @@ async function pinnedOf(
   const refusal = await confirm(invocation, {
     flag: 'yes',
     warning:
-      `${config.name} shows the host key ${fingerprint}. Compare it with the key that the ` +
-      'array itself displays. If you accept it, ha will trust this key from now on.',
+      `${config.name} presents the SSH host key ${fingerprint}. Compare it with the key ` +
+      "shown on the array's own console. If you accept it, ha will trust this key from now on.",
   });
   if (refusal !== null) return refusal;
   if (invocation.flags['dry-run'] === true)
@@ -161,7 +161,7 @@ async function factsOf(questions: ArrayQuestions, system: string): Promise<Facts
     system,
     role:
       role === null
-        ? 'not checked: it depends on the account in the password file'
+        ? 'not checked: ha does not know which account the password file is for'
         : roleText(role),
     groups: groups.ok ? [...new Set(groups.value.map(nameOf))].join(' ') : groups.error,
     links: links.ok ? linkText(links.value) : links.error,
@@ -169,8 +169,8 @@ async function factsOf(questions: ArrayQuestions, system: string): Promise<Facts
 }
 
 /**
- * Returns the name of the group. If the group cannot be read, adds the reason. `ha array check`
- * still succeeds then, because perhaps no service needs this group.
+ * Formats a group's name for the output, with the reason if the group is unreadable. An unreadable
+ * group does not make `ha array check` fail, because it may not belong to any service.
  */
 function nameOf({name, fault}: CopyGroup): string {
   return fault === null ? name : `${name || 'a group'} (not readable: ${fault})`;

@@ -47,7 +47,8 @@ export async function start(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;
   const {view, service} = target;
-  // `ha start` selects the best node. OpenSVC's commands act on the node where they are typed.
+  // Without `--node`, `ha start` picks the best node. An OpenSVC command starts the service on the
+  // local node instead.
   const isOurs = ownNames.has(invocation.world.programName);
   const node = target.asked ?? (isOurs ? bestNode(view, service) : view.node);
   const select = selectionOf(invocation);
@@ -127,8 +128,8 @@ export async function stop(invocation: Invocation): Promise<number> {
       return `The service stays stopped until you type: ha start ${service.name}`;
     const later = nodes.map((node) => `ha freeze ${service.name} --node ${node}`);
     return (
-      `The service is not frozen on ${nodes.join(', ')}, and may start there when ` +
-      `the daemon is back. As soon as the daemon is back, type: ${later.join('; ')}`
+      `The service could not be frozen on ${nodes.join(', ')}, so it may start there when ` +
+      `the daemon there is back. As soon as that daemon is back, type: ${later.join('; ')}`
     );
   });
 }
@@ -203,8 +204,8 @@ export async function takeover(invocation: Invocation): Promise<number> {
   const refused = await confirm(invocation, {
     flag: 'yes',
     warning:
-      `This starts ${service.name} on ${node} without an answer from the node that ran it. ` +
-      `If that node is alive, use: ha switch ${service.name}`,
+      `This starts ${service.name} on ${node}, although the node that ran it does not answer. ` +
+      `If the old node is alive, use this instead: ha switch ${service.name}`,
   });
   if (refused !== null) return refused;
   return runSteps(invocation, [

@@ -110,9 +110,9 @@ function differenceLines(
 function arbiterLines(id: string | undefined, view: DaemonView | null): readonly Line[] {
   if (id === undefined || view?.arbiter?.state !== 'failed') return [];
   const effect =
-    'Services keep running. But until the arbiter ' +
-    'answers, it can not provide the proof for a takeover.';
-  const text = `${id} does not answer this node: ${view.arbiter.detail}. ${effect}`;
+    'Services keep running, ' +
+    'but takeovers that rely on the arbiter are not possible until it answers.';
+  const text = `${id} does not answer requests from this node: ${view.arbiter.detail}. ${effect}`;
   return [blank, ...labelled('away', 'bad', `${text} Type: ha witness check`)];
 }
 

@@ -14,8 +14,8 @@ import {printJson} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /**
- * The default time of `--keep`: how long the other nodes raise no alarm about the stopped daemon.
- * It is long enough for an upgrade, and short enough that a forgotten restart is noticed soon.
+ * The default for `--keep`: how long the other nodes tolerate the stopped daemon before they raise
+ * an alarm. It allows time for an upgrade, but a forgotten restart is still noticed soon.
  */
 const keepMsDefault = 600_000;
 const keepMsMax = 86_400_000;
@@ -36,7 +36,7 @@ export async function daemon(invocation: Invocation): Promise<number> {
       return misuse(
         invocation.world,
         invocation.command,
-        `expected stop, reload or nothing, found "${action}"`,
+        `expected stop, reload or no argument, found "${action}"`,
       );
   }
 }
@@ -93,7 +93,7 @@ async function untilGone(invocation: Invocation): Promise<number> {
     await new Promise((resolve) => setTimeout(resolve, gonePollMs));
   }
   invocation.world.stderr.write(
-    'ha: the daemon has confirmed the stop, but its process still runs\n',
+    'ha: the daemon accepted the stop command, but has not exited yet\n',
   );
   return exitCodes.running;
 }

@@ -53,14 +53,15 @@ export async function drill(invocation: Invocation): Promise<number> {
   const stuck = stuckIn(view);
   for (const one of forecast.services) {
     const on = stuck.get(one.service);
-    const fate = on === undefined ? fateOf(one) : `no forecast, because its stop failed on ${on}`;
+    const fate =
+      on === undefined ? fateOf(one) : `no forecast, because the service failed to stop on ${on}`;
     world.stderr.write(`forecast: ${printable(one.service)}: ${fate}\n`);
   }
   const late = forecastWithoutRestart(config, view, {plan: plan.value, afterMs});
   for (const one of late?.services ?? []) {
     if (one.twiceMs === 0) continue;
     const fate = `${one.service}: ${fateOf(one)}`;
-    world.stderr.write(`if the daemon does not start again in time: ${printable(fate)}\n`);
+    world.stderr.write(`forecast if the daemon is restarted too late: ${printable(fate)}\n`);
   }
   if (flags['dry-run'] === true) return exitCodes.done;
   const refused = await refusal(invocation, {view, forecast});
@@ -113,6 +114,8 @@ function harmOf({services}: Rehearsal): string {
   const [back, lost] = [named(true), named(false)];
   return [
     ...(back === '' ? [] : [`Interrupted: ${back}.`]),
-    ...(lost === '' ? [] : [`Down until an operator starts them: ${lost}.`]),
+    ...(lost === ''
+      ? []
+      : [`These services will stay down until an operator starts them: ${lost}.`]),
   ].join(' ');
 }

@@ -36,10 +36,10 @@ export async function events(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Selects the records for `ha history`: changes of state, decisions, orders and alarms. Most
- * records of plans are left out. These are shown:
- * - the beginning of a restart in place, because such a restart does not change the state
- * - the end of a plan that did not succeed
+ * Selects the journal records for `ha history`: state changes, decisions, commands and alarms.
+ * Records about running start and stop sequences ("plans") are left out, with two exceptions:
+ * - a local restart of a resource, because no state change would show it
+ * - a sequence that did not succeed
  */
 function isHistory({kind, cause, data}: EventRecord): boolean {
   if (kind === 'plan') return cause.reason === 'restarting-resource';
@@ -68,7 +68,7 @@ function badLimit({world, command, flags}: Invocation): number {
 
 async function show(invocation: Invocation, wish: Wish): Promise<number> {
   const {service, follow, wanted} = wish;
-  // The history leaves out some records, so more records are read than shown.
+  // `ha history` filters the records, so it must read more than it will show.
   const limit = wanted === null ? wish.limit : limitMax;
   const node = nodeFlag(invocation);
   const question: Question = {op: 'events', node, service, sinceSeq: 0, limit, follow};

@@ -75,7 +75,10 @@ function carryOut(
   return runSteps(invocation, steps, () => (down === '' ? lift : `${lift}\n${down}`));
 }
 
-/** The arguments that select the same service, node or cluster in another command. */
+/**
+ * Returns the arguments that name the same freeze target, for a suggested command such as
+ * `ha unfreeze`.
+ */
 function wordsFor(invocation: Invocation, {scope}: Reach): string {
   if (scope.kind === 'cluster') return '--all';
   const node = nodeFlag(invocation);

@@ -95,8 +95,8 @@ interface Outcome {
 async function carryOut({paths}: Invocation, conf: string, imported: Imported): Promise<Outcome> {
   const written = await writeImported(conf, imported);
   const {findings} = await loadConfiguration({...paths, conf});
-  // A missing secret.key is not reported, because the user creates it next, with `ha init`.
-  // The notes already list the values of variables, with the namespace that they come from.
+  // Two findings are not reported. A missing secret.key is expected, because `ha init` creates it
+  // afterwards. Missing files for environment variables are already listed in the import's notes.
   const known = ['HA_CONF_SECRET_MISSING', 'HA_CONF_VALUE_MISSING'];
   return {written, findings: findings.filter(({code}) => !known.includes(code))};
 }

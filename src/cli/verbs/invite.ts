@@ -46,7 +46,7 @@ export async function invite(invocation: Invocation): Promise<number> {
   }
   if (flags['ssh'] === true) return overSsh(invocation);
   if (!world.canAsk && flags['yes'] !== true) {
-    const why = 'without a terminal, add --yes to accept the new node';
+    const why = 'there is no terminal to ask for confirmation: add --yes to accept the new node';
     return misuse(world, command, why);
   }
   return withCode(invocation, port);
@@ -130,10 +130,9 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
       ? `no node has joined: ${joined.why}`
       : `${guestLine({node: joined.node, address})} has joined the cluster`;
   await note(invocation, result);
-  // A join can fail after the new node was added to the configuration. A retry then changes no
-  // files and would print no copy commands, so they are printed even after a failure. The daemon is
-  // reloaded only after a successful join, because nodes with different configurations do not take
-  // over automatically.
+  // Reload only after a successful join. Otherwise the nodes would run different configurations,
+  // which disables automatic takeover. But print the copy commands even after a failure: the new
+  // node may already be in the files, and then a retry would not print them.
   const hasJoined = 'node' in joined;
   if (hasJoined) await tellDaemon(invocation);
   if (added !== null && added.others.length > 0) {

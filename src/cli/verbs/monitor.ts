@@ -119,8 +119,8 @@ async function frame(invocation: Invocation, journals: Journals): Promise<string
   const when = new Date(world.wallMs()).toISOString().slice(11, 19);
   const {columns, rows} = world.stdout;
   const past = typeof seen === 'number' ? [] : pastLines(seen.view, journals, columns - 1);
-  // The last column stays empty. Otherwise the code that erases the rest of a line would also erase
-  // the character in the last column.
+  // Leave the last column empty, because the "erase to end of line" escape sequence would delete a
+  // character there.
   const folded = fold([...body, ...past, blank, [dim(`${when} UTC  ${keyHelp}`)]], columns - 1);
   const lines = cut(folded, rows);
   const text = toText(lines, {colour: colourOf(world)}).trimEnd();

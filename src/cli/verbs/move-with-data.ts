@@ -67,7 +67,8 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
   }
   const {world} = invocation;
   world.stderr.write(
-    `${name} runs on ${owner}: its last writes are copied to ${node} first, so nothing is lost\n`,
+    `${name} runs on ${owner}. ` +
+      `Its latest writes will be copied to ${node} before the move, so no data is lost\n`,
   );
   // Most of the data is copied while the service still runs. So only little is left to copy during
   // the stop.

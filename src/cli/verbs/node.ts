@@ -95,7 +95,7 @@ export async function confirmDead(invocation: Invocation): Promise<number> {
     nodes.map((node) => ({
       node,
       command: {verb: 'confirm-dead', node: name},
-      title: `confirm to ${node} that ${name} is dead`,
+      title: `tell ${node} that ${name} is dead`,
       duty: node === view.node || asked !== null ? 'needed' : 'wanted',
     })),
   );

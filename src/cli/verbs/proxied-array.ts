@@ -32,8 +32,8 @@ export async function checkProxied(
   const asked = groupsOn(services, name);
   if (asked.length === 0) {
     const text =
-      `${name} can not be checked from this node: no service here uses ` +
-      'the array, and its proxy accepts requests only for such services';
+      `${name} can not be checked from this node: the array's proxy accepts ` +
+      'requests only on behalf of a service, and no service here uses the array';
     world.stderr.write(`ha: ${text}\n`);
     return exitCodes.failed;
   }
@@ -48,8 +48,8 @@ export async function checkProxied(
 }
 
 /**
- * Returns the remote copy groups of the services on this array. A start on this node also stops the
- * groups that belong to other nodes, so they are included.
+ * Returns the remote copy groups that the services use on this array. This includes the other
+ * nodes' groups, because a start on this node has to stop their replication.
  */
 function groupsOn(services: ClusterConfig['services'], array: string): readonly Asked[] {
   return services.flatMap(({name, resources}) =>

@@ -27,12 +27,12 @@ export async function proxy(invocation: Invocation): Promise<number> {
   if (action === 'check' && file === undefined) return check(invocation);
   if (action === 'import' && file !== undefined) return convert(invocation, file);
   const found = operands.map(printable).join(' ');
-  return misuse(world, command, `expected check, import FILE or nothing, found "${found}"`);
+  return misuse(world, command, `expected "check", "import FILE" or no argument, found "${found}"`);
 }
 
 async function textIn(path: string): Promise<Result<string, string>> {
   const read = await within(readMs, readBounded(path, fileBytesMax));
-  if (read === undefined) return err(`${printable(path)}: its file system does not answer`);
+  if (read === undefined) return err(`${printable(path)}: reading the file timed out`);
   if ('failure' in read) return err(`${printable(path)}: ${read.failure}`);
   return ok(decodeText(read.bytes).text);
 }

@@ -15,8 +15,8 @@ import {asRoot} from '../ask-daemon/unreachable.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /**
- * The kinds of records that contain a decision. `verdict`: a start was allowed or refused.
- * `judged`: the verdict about another node has changed.
+ * The journal record types that contain a takeover decision. `verdict` records that a start was
+ * allowed or refused. `judged` records that the assessment of another node has changed.
  */
 const kinds = ['verdict', 'judged'];
 const limitDefault = 1_000;

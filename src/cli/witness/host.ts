@@ -30,7 +30,7 @@ const programs = {'/usr/bin/etcd': 'etcd-server', '/usr/sbin/haproxy': 'haproxy'
 
 const folderOf = ({conf}: Paths): string => `${resolve(conf)}/witness`;
 
-/** Returns the record of the witness on this machine. Null if this machine is not one. */
+/** Reads the witness's saved settings from witness.json. Null if this machine is not a witness. */
 export async function recordOf(paths: Paths): Promise<Result<WitnessRecord, string> | null> {
   const path = `${folderOf(paths)}/${recordFile}`;
   if (!existsSync(path)) return null;
@@ -50,16 +50,16 @@ export interface Settling {
   /** The clusters whose password must be set again in etcd. */
   readonly changed: readonly string[];
   /**
-   * What happens to HAProxy, which serves the port. `restart`: it reads the list of revoked
-   * certificates again, and all clusters have to reconnect. `renew`: it also gets a new
+   * What to do with HAProxy, which accepts the clusters' connections. `restart` makes it reload the
+   * list of revoked certificates, and forces all clusters to reconnect. `renew` also gives it a new
    * certificate.
    */
   readonly port: 'keep' | 'restart' | 'renew';
 }
 
 /**
- * Brings the files, the units and the users of etcd into the state that the record describes.
- * Returns null, or what went wrong.
+ * Updates the witness's files, systemd units and etcd users to match `record`. Returns null on
+ * success, otherwise an error message.
  */
 export async function settle(
   paths: Paths,
@@ -144,8 +144,8 @@ export async function served(
     const bytes = await store.bytes();
     const rows: Served[] = [];
     for (const {name, sinceMs} of clusters) {
-      // `bytes` is null if etcd did not answer. Then etcd is not asked for the leases, because each
-      // request would take seconds to time out.
+      // Skip the lease query if etcd has already failed to answer (`bytes` is null). Each query
+      // would take seconds to time out.
       const nodes = bytes === null ? null : await store.holders(name);
       rows.push({name, sinceMs, nodes});
     }

@@ -33,14 +33,15 @@ function fail({world}: Invocation, why: string, exit: number = exitCodes.failed)
 }
 
 /**
- * Returns the record of this witness. If there is none, prints the reason and returns the exit
- * code.
+ * Returns the witness's saved settings. If they can not be read, prints the reason and returns the
+ * exit code.
  */
 async function known(invocation: Invocation): Promise<WitnessRecord | number> {
   const record = await recordOf(invocation.paths);
   if (record === null) {
     const why =
-      'this machine is not a witness. On the machine that is to be one, type: ha witness create';
+      'this machine is not a witness. To set one up, ' +
+      'type on the machine that you chose for it: ha witness create';
     return fail(invocation, why, exitCodes.configuration);
   }
   return record.ok ? record.value : fail(invocation, record.error, exitCodes.configuration);
@@ -51,7 +52,10 @@ function newRecord(typed: string | undefined): WitnessRecord | string {
   const [address = '', ...others] = typed === undefined ? own : [typed];
   if (!isAddress(address) || others.length > 0) {
     const found = typed ?? (own.length === 0 ? 'no address' : own.join(', '));
-    return `expected the address at which the clusters reach this machine, found ${found}`;
+    return (
+      'the witness needs exactly one address at which ' +
+      `the clusters can reach it (found: ${found})`
+    );
   }
   const authority = newAuthority(Date.now());
   return {version: 1, address, password: secret(), authority, clusters: [], ended: []};
@@ -89,7 +93,8 @@ async function settled(
   const {world, paths} = invocation;
   if (!hasSystemd()) {
     world.stderr.write(
-      'systemd is not running. Start the programs of the units in conf/witness yourself.\n',
+      'systemd is not running, so start the witness by hand: ' +
+        'run the commands from the unit files in conf/witness.\n',
     );
   }
   const fault = await settle(paths, record, how);
@@ -128,7 +133,10 @@ export async function add(invocation: Invocation): Promise<number> {
   const record = await known(invocation);
   if (typeof record === 'number') return record;
   if (record.clusters.some((one) => one.name === name)) {
-    return fail(invocation, `${name} has access already. For a new code: ha witness renew ${name}`);
+    return fail(
+      invocation,
+      `the cluster ${name} has access already. For a new code: ha witness renew ${name}`,
+    );
   }
   if (record.clusters.length >= clustersMax) {
     return fail(
@@ -160,8 +168,8 @@ async function grant(invocation: Invocation, record: WitnessRecord, name: string
 }
 
 /**
- * Makes a new code for the named cluster, and its old code becomes invalid. Without a name, the
- * certificate of the port is renewed.
+ * Replaces the named cluster's access code, which invalidates the old code. Without a cluster name,
+ * renews the witness's server certificate instead.
  */
 export async function renew(invocation: Invocation): Promise<number> {
   const record = await known(invocation);
@@ -183,7 +191,9 @@ export async function remove(invocation: Invocation): Promise<number> {
   const record = await known(invocation);
   if (typeof record === 'number') return record;
   if (!record.clusters.some((one) => one.name === name)) return noSuch(invocation, name);
-  const question = `Without this witness ${name} may have no automatic takeover. Type yes: `;
+  const question =
+    `Without this witness, the cluster ${name} may lose automatic takeover. ` +
+    'Remove its access? Type yes: ';
   if (flags['yes'] !== true) {
     const answer = world.canAsk ? await world.ask(question) : null;
     if (answer?.trim().toLowerCase() !== 'yes') {

@@ -1,6 +1,6 @@
 /**
- * The actions of `ha witness` on a node: `use` takes the code of a witness, and `check` asks the
- * arbiter.
+ * The `ha witness` actions that run on a cluster node. `use` sets the node up with a witness's
+ * access code. `check` tests the connection to the arbiter.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -135,7 +135,8 @@ export async function check(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const {arbiter} = loaded.config;
   if (arbiter === null) {
-    const how = 'On a third machine type "ha witness add NAME", then here "ha witness use".';
+    const how =
+      'Type "ha witness add NAME" on a third machine, then "ha witness use" on this node.';
     world.stderr.write(`ha: ${clusterFile} has no [${section}]. ${how}\n`);
     return exitCodes.configuration;
   }
@@ -146,8 +147,7 @@ export async function check(invocation: Invocation): Promise<number> {
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = answering > arbiter.endpoints.length / 2;
-  const effect =
-    'Services keep running, but the arbiter can not give the proof for an automatic takeover.';
+  const effect = 'Services keep running, but takeovers that rely on the arbiter are not possible.';
   if (!isEnough) world.stdout.write(`Too few members of etcd answer. ${effect}\n`);
   return isEnough ? exitCodes.done : exitCodes.unreachable;
 }
