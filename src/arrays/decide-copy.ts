@@ -105,7 +105,7 @@ function swap(sight: CopySight, order: CopyOrder, known: Known): CopyDecision {
 function update(order: CopyOrder, {group, role, status}: Known): CopyDecision {
   const {here, scheduled} = order;
   if (group.mode.known !== 'Periodic') {
-    const text = `${here.group} replicates synchronously: there is nothing to update`;
+    const text = `${here.group} replicates continuously: there is nothing to update`;
     return decide('done', 'not-needed', text);
   }
   if (order.ran.includes('sync')) return decide('done', 'reached', `${here.group} is updated`);
