@@ -1,7 +1,7 @@
 /**
- * Shares the result of one read among many callers. For example, a thousand probes at the same time
- * read the mount table only once. A caller that comes during a read waits for the next read,
- * because the running read may have missed the latest changes.
+ * Lets many callers share one read. For example, a thousand simultaneous probes read the mount
+ * table only once. A caller that arrives during a read gets the result of the next read, because
+ * the running one may miss the latest changes.
  */
 export function sharedRead<Value>(look: () => Promise<Value>): () => Promise<Value> {
   let running: Promise<Value> | null = null;

@@ -7,7 +7,10 @@
 import {formatAge} from '../kernel/duration.ts';
 
 interface Run {
-  /** The largest amount that was left so far, and the time when it was reported. */
+  /**
+   * `most` is the largest remaining amount that was reported so far. `sinceMs` is the time of that
+   * report.
+   */
   readonly most: number;
   readonly sinceMs: number;
 }

@@ -1,9 +1,7 @@
 /**
- * Keeps systemd from stopping a unit during a shutdown while a service still needs the unit.
- * Otherwise systemd would stop all units at the same time.
- * While a service uses a unit, a drop-in file tells systemd to stop this unit only after the
- * daemon. The drop-in file is removed before the service stops the unit. A reboot also removes the
- * drop-in file.
+ * Makes systemd stop the daemon before the units that its services use. By default, a system
+ * shutdown would stop all of them at the same time. The order is set by a drop-in file for each
+ * unit. The file is removed before the service stops the unit, and does not survive a reboot.
  */
 
 import {mkdir, rm, rmdir, writeFile} from 'node:fs/promises';

@@ -38,7 +38,7 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
     type: 'task',
     label: taskLabel,
     describe: ({rid}, action) => (action === 'start' ? [] : [`cancel ${rid} if it is running`]),
-    probe: async () => neutral('a task is neither up nor down'),
+    probe: async () => neutral('a task has no up or down state'),
     start: async () => ({...neverStarted, untouched: true}),
     async stop(resource, context) {
       const ended = await runs.end(keyOf(resource, context), context);
@@ -110,7 +110,8 @@ async function callOnce(
   const stored = await storedVariables(resource.type === 'task' ? resource : {}, order.context);
   const durationMs = performance.now() - sinceMs;
   if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
-  // `on_error` runs without the missing value, because it must report this failure too.
+  // A stored value that the command needs could not be read, so the command fails. The exception is
+  // `on_error`: it runs without the value, because it must report this very failure.
   if (stored.fault !== null && order.isReport !== true) {
     return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
   }

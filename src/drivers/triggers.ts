@@ -69,8 +69,7 @@ export function withTriggers(host: DriverHost, driver: Driver, resource: Resourc
 }
 
 /**
- * The commands before or after the action, in the order in which they run. The one with `blocking_`
- * is the last.
+ * Returns the commands to run before or after the action, in order. `blocking_` commands come last.
  */
 function triggersOf(
   {triggers, action}: Pick<Around, 'triggers' | 'action'>,
@@ -92,8 +91,9 @@ function linesOf({triggers}: ResourceConfig, action: ActionName, side: Side): re
 }
 
 /**
- * Runs the action and the configured commands around it within one time limit. If a command can not
- * be ended, the result is unknown, because the command may still use the resource.
+ * Runs the action with the configured commands before and after it. They all share one timeout. If
+ * a command can not be killed, the result is `unknown`, because the command may still use the
+ * resource.
  */
 export async function actBetween(around: Around, work: Work): Promise<StepOutcome> {
   const {context, action} = around;

@@ -42,8 +42,8 @@ async function missingBelow(path: string, points: readonly string[]): Promise<st
   if (point === undefined) return null;
   const found = await lstat(place).catch((error: NodeJS.ErrnoException) => error.code ?? '');
   if (found !== 'ENOENT') return null;
-  // If the file system is mounted, the path was removed or replaced, and its program may still be
-  // running.
+  // If the file system is mounted, the program file was removed or replaced. The program may then
+  // still be running, so the result is null.
   const mounts = await readMounts();
   return typeof mounts !== 'string' && mountAt(mounts, point) === null ? point : null;
 }

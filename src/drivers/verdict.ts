@@ -81,7 +81,7 @@ export function answer(state: ProbeOutcome['state'], detail: string): ProbeOutco
 }
 
 /** `ha status` shows this text for a resource that can not be probed. */
-export const lastActionCounts = 'its state is that of the last completed start or stop';
+export const lastActionCounts = 'it is assumed to be up after a start, and down after a stop';
 
 /**
  * The probe result of a resource that is neither up nor down. It does not affect the state of the

@@ -97,10 +97,7 @@ export function buildEngine(options: EngineOptions): Engine {
   return engine;
 }
 
-/**
- * The initial values for the reports of service states: this node has reported nothing yet, and no
- * other node has asked for a report.
- */
+/** The initial state of the reporting to other nodes: nothing has been sent or requested yet. */
 const nothingSaid = {
   wanted: false,
   readsAgain: false,
@@ -229,7 +226,7 @@ const noFacts: ServiceFacts = {
   underWay: null,
 };
 
-/** The values of a service that does not wait for another node. */
+/** The initial values of a service's fields for planned moves and waits: none is in progress. */
 const nothingPending = {
   handTo: 0,
   handUntilMs: null,
@@ -352,8 +349,8 @@ function interruptedPlan(
 }
 
 /**
- * OpenHA's FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START: the services are frozen on every node except
- * the first one.
+ * Freezes a service on every node except its first one, if the OpenHA setting
+ * FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START is on.
  */
 function frozenSecondary(
   engine: Engine,

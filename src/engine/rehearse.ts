@@ -102,7 +102,7 @@ function heirOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal
   return typeof target === 'number' ? service.config.nodes[target]! : {refusal: target.text};
 }
 
-/** `ha start` first lifts the freeze of the service, so the dry run does the same. */
+/** The real `ha start` unfreezes the service first, so the dry run does too. */
 function liftFreeze(copy: Engine, command: Command): boolean {
   if (command.verb !== 'start') return false;
   const {service} = command;
@@ -125,8 +125,8 @@ function takeFrom(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
 }
 
 /**
- * The last results of probes. If the state of the service has changed since, the results are
- * adapted to its new state.
+ * Returns the last probe results of a service's resources. If the service was started or stopped
+ * after that probe, the results are changed to up or down accordingly.
  */
 function lastSeen(service: ServiceRuntime): readonly ResourceProbe[] {
   const {probe, probeAtMs, sinceMs, state, config} = service;

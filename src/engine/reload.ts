@@ -23,11 +23,10 @@ import {isAlive, isOff, type PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
 
 /**
- * Returns why the new configuration must not be applied yet, and what to do. Null if it may be
- * applied.
- * If a node was removed from the configuration, this node does not hear it any more after the
- * reload. Services that still run on the removed node would then be started a second time. So that
- * node must first be off or have stopped its services.
+ * Checks whether the new configuration removes a node that may still run services. Returns an error
+ * message and a hint, or null if the reload is safe. After the reload, this node would ignore the
+ * removed node and start its services a second time. So the removed node must first be off, or have
+ * stopped its services.
  */
 export function reloadBarrier(
   engine: Engine,
@@ -36,7 +35,9 @@ export function reloadBarrier(
   for (const peer of engine.peers.values()) {
     const {name, state} = peer;
     if (config.nodes.includes(name) || hasNothing(engine, peer)) continue;
-    const line = `${name} (${state}) was removed from the cluster, but may still run services`;
+    const line =
+      `the new configuration removes ${name} (${state}) from the cluster, but ${name} may ` +
+      'still run services';
     const way = `If it is off, type: ha confirm-dead ${name} --i-have-checked`;
     return [line, isAlive(peer) ? `First type on ${name}: ha daemon stop` : way];
   }
@@ -49,7 +50,7 @@ export function reloadBarrier(
  */
 function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
   if (isOff(peer)) return true;
-  // This daemon has not heard the node. Only the data of the previous daemon is known.
+  // This daemon has never heard the node, so it relies on what the previous daemon saved.
   if (peer.incarnation === 0) return services.every(({holder}) => holder !== peer.name);
   const shared = services.filter(({config}) => config.nodes.includes(peer.name));
   return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
@@ -124,12 +125,12 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
 }
 
 /**
- * Marks the nodes whose silence proves nothing after a reload, because they may still use the old
- * configuration. There are two cases:
- * - Under the old configuration, the node does not stop a service when its lease expires. Either no
- *   other node of its site had the service, or the service's class needed no proof.
- * - The node has moved to another site. Under the old configuration, it may still start a service
- *   automatically.
+ * Called at a reload. Marks the peers that are unsafe to take over from while they may still use
+ * the old configuration. The silence of such a peer proves nothing. There are two cases:
+ * - With the old configuration, the peer keeps a service running after its lease has expired. This
+ *   is so if it was the service's only node at its site, or if the service's class needed no proof.
+ * - The peer now belongs to the other site. With the old configuration, it may still start a
+ *   service automatically.
  */
 function doubtOldFiles({peers, config, node}: Engine, before: ClusterConfig): void {
   const wanted = config.services.filter((one) => one.nodes.includes(node) && needsProof(one));
@@ -154,15 +155,15 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
   for (const service of engine.services) {
     const next = wanted.get(service.config.name);
     if (next !== undefined) {
-      // The removed nodes may not know yet that they were removed. So they stay in the list until
-      // `former-nodes.ts` removes them.
+      // A node that was removed from the service may not know this yet. So it stays in `nodes`
+      // until `former-nodes.ts` drops it.
       const former = service.config.nodes.filter((node) => !next.nodes.includes(node));
       const nodes = former.length === 0 ? next.nodes : [...next.nodes, ...former];
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
-      // Only a service with a failed start is compared with its previous configuration. Comparing a
-      // thousand large services would take too long for one turn of the event loop.
+      // A changed configuration may fix a failed start. Other services are not compared with their
+      // old configuration, because that would block the event loop if there are a thousand of them.
       if (service.state === 'START_FAILED' && isOther(before, service.config)) {
         reconsider(engine, service, before);
       }
@@ -186,8 +187,8 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
 }
 
 /**
- * True if the configuration of a service has changed. Values that were read from the same text are
- * the same object. Only the others are compared as JSON.
+ * True if a service's configuration has changed. Unchanged values are usually the same object, so
+ * the slow JSON comparison is rarely needed.
  */
 function isOther(before: ServiceConfig, now: ServiceConfig): boolean {
   const keys = new Set([...Object.keys(before), ...Object.keys(now)]) as Set<keyof ServiceConfig>;
@@ -197,8 +198,8 @@ function isOther(before: ServiceConfig, now: ServiceConfig): boolean {
 }
 
 /**
- * Stores that a new service is stopped on the nodes that have shut down. They used the previous
- * configuration, which did not have this service.
+ * Records a newly added service as STOPPED on the peers that have shut down. They can not be
+ * running it, because their configuration did not have it yet.
  */
 function noteNewToLeft(engine: Engine, service: ServiceRuntime): void {
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};
@@ -215,8 +216,8 @@ function tellIfUnlisted(engine: Engine, service: ServiceRuntime): void {
   const {state, listed, config} = service;
   if (listed.includes(engine.node) || !activeStates.includes(state)) return;
   const detail =
-    `${state} here, although ${engine.node} is no longer in the service's nodes: it keeps ` +
-    `running until it is moved or stopped. To move it: ha switch ${config.name}`;
+    `${engine.node} was removed from the service's nodes, but the service is still ${state} ` +
+    `here and keeps running until it is moved or stopped. To move it: ha switch ${config.name}`;
   notice(engine, 'alarm', service, cause('operator-order', detail));
 }
 

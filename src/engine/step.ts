@@ -165,9 +165,9 @@ function act(engine: Engine): void {
 }
 
 /**
- * Marks the services whose timers have expired. A service's `dueMs` may be outdated, so it is
- * recomputed before the service is marked. With `all` (at each heartbeat), it is recomputed for
- * every service.
+ * Queues the services whose timers have expired for evaluation. A service's `dueMs` may be
+ * outdated, so it is recomputed first. With `all`, which is set at each heartbeat, every service's
+ * `dueMs` is recomputed.
  */
 function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: boolean}): void {
   let laterMs = Infinity;
@@ -176,7 +176,8 @@ function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: b
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
-  // `laterMs` leaves out the services that are handled now. `lookAtDirty` adds their new times.
+  // `laterMs` only covers the services that are not due yet. `lookAtDirty` adds the timers of the
+  // others after it has evaluated them.
   engine.serviceDueMs = laterMs;
 }
 
@@ -192,8 +193,8 @@ function lookAtDirty(engine: Engine, reading: Reading): void {
   engine.reviewLeft = Math.max(0, engine.reviewLeft - looked.length);
   for (const service of looked) service.dirty = false;
   for (const service of looked) lookUntilCalm(engine, service, reading);
-  // `engine.serviceDueMs` may now be too early. This does no harm: at that time, `markDueServices`
-  // computes it again.
+  // `engine.serviceDueMs` only moves earlier here, so it may end up too early. That is harmless,
+  // because `markDueServices` recomputes it.
   for (const service of looked) {
     service.dueMs = serviceDueMs(service, reading.rights);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
@@ -208,8 +209,8 @@ function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
 }
 
 /**
- * Evaluates a service repeatedly until its state stops changing. The state machine can not loop
- * without new input.
+ * Evaluates a service repeatedly until its state stops changing. A few rounds are enough, because
+ * the state machine has no cycles without new input.
  */
 function lookUntilCalm(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const looksMax = 6;
@@ -266,8 +267,8 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
 }
 
 /**
- * Called when the slots on a disk were read again. The services that wait for a proof are handled
- * again, because a slot may contain it.
+ * Called after a shared disk was read. Queues the services that wait for a takeover, because the
+ * new data may show that the peer's lease has expired.
  */
 function wakeWhoWaitsForDisk(engine: Engine): void {
   for (const service of engine.services) {
@@ -283,8 +284,8 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
   engine.announce = true;
   const why = cause('journal-refused', fault ?? 'the state directory can be written again');
   notice(engine, input.failed ? 'alarm' : 'info', null, why);
-  // The alarms are updated at once, because an operator whose command could not be recorded will
-  // look at them.
+  // Update the alarms at once. An operator whose command could not be saved is likely to check them
+  // next.
   refreshAlarms(engine);
   markAllDirty(engine);
 }

@@ -11,10 +11,12 @@ import type {ResourceId} from '../kernel/ids.ts';
 import type {ResourceProbe, ServiceProbe} from './types.ts';
 
 /**
- * Merges the probes of a service's enabled resources. Optional resources, and resources that an
- * operator has stopped (`held`), may be down while the service is up. Standby resources do not
- * count, because they also run on passive nodes. A SCSI reservation may remain while the service is
- * down, because the next start on any node takes it over.
+ * Combines the probe results of a service's enabled resources into the service's state.
+ * - The service can be up while optional resources, or those that an operator has stopped (`held`),
+ *   are down.
+ * - Standby resources are ignored, because they also run on passive nodes.
+ * - The service can be down while a SCSI reservation remains. The next start takes the reservation
+ *   over, on whichever node.
  */
 export function mergeProbes(
   probes: readonly ResourceProbe[],
@@ -42,8 +44,8 @@ export function mergeProbes(
 const none: ReadonlySet<ResourceId> = new Set();
 
 /**
- * Returns the ids of the resources for which `isMeant` returns true. This is called for every probe
- * of every service. Most services have no such resource, so they share one empty set.
+ * Returns the ids of the resources that satisfy `isMeant`. Usually there are none, and a shared
+ * empty set is returned to save an allocation per probe.
  */
 function rids(
   resources: readonly ResourceConfig[],

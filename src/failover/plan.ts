@@ -42,10 +42,10 @@ export interface PlanIntent extends Grounds {
   /** The ids of the resources to start or stop. All others are not changed. */
   readonly rids?: ReadonlySet<ResourceId>;
   /**
-   * True if the action is only for some resources, and does not change the state of the service.
+   * True for a start or stop of individual resources, which leaves the service's state unchanged.
    */
   readonly within?: boolean;
-  /** `false` if only the failed resources of a running service are restarted. */
+  /** False for a repair, which only restarts the failed resources of a running service. */
   readonly whole?: boolean;
   /** True if a stop also stops the standby resources. */
   readonly force?: boolean;
@@ -119,10 +119,9 @@ function chosenOf(
 }
 
 /**
- * The time that commands such as `pre_start` in `[DEFAULT]` add to the action, ms. Commands before
- * a start have the same time limit as the first step. Commands after a start have the same time
- * limit as the last step. Commands before or after a stop add no time, because they share the time
- * limits of the steps.
+ * Returns the extra time for the service's own commands, such as `pre_start` in `[DEFAULT]`, ms.
+ * Commands before a start get the first step's timeout, and commands after it get the last step's.
+ * A stop gets no extra time, because its commands must fit into the timeouts of its steps.
  */
 function triggersMs({triggers = []}: ServiceConfig, steps: readonly PlanStep[]): number {
   const [first, last] = [steps[0], steps.at(-1)];
@@ -209,7 +208,7 @@ function budgetMs(resource: ResourceConfig, {action, requires}: PlanStep): numbe
   const stopMs = stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
-  // If the resource reports a failure, it is stopped before it is started again.
+  // A resource in a failed state is stopped before it is started, so allow time for that stop.
   const clearMs = mayBreak(resource) ? stopMs : 0;
   return lookMs + clearMs + actionMsMax(resource.startMs) + probeMs + probeMs + stopMs;
 }
@@ -253,7 +252,7 @@ function deadlineFault(enabled: readonly ResourceConfig[]): HaError | null {
       const where = `${resource.place.file}:${resource.place.line}: [${resource.rid}]`;
       const what = `${key.slice(0, -2)} time-out`;
       return fault('HA_PLAN_DEADLINE', {
-        message: `${where}: expected a ${what} between 1ms and 24h, found ${valueMs} ms`,
+        message: `${where}: the ${what} is ${valueMs} ms, but must be between 1ms and 24h`,
         hint: 'write a duration such as "30s"',
       });
     }

@@ -9,8 +9,8 @@ import type {ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {ProbeOutcome, ServiceProbe} from './types.ts';
 
 /**
- * How long a start may use the last regular probe, ms. This is 1.5 times the usual interval for a
- * stopped service.
+ * The maximum age of a regular probe result that a start may reuse, ms. This is 1.5 times the usual
+ * probe interval of a stopped service.
  */
 const countsMsMax = 90_000;
 

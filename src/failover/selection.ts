@@ -37,8 +37,8 @@ export function selectResources(
 }
 
 /**
- * Adds the SCSI reservations that belong to the selected resources. A disk must not start before
- * its reservation.
+ * Adds the SCSI reservations of the selected disks, because a disk must be reserved before it is
+ * started.
  */
 function withReservations(
   part: readonly ResourceConfig[],

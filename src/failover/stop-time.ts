@@ -16,7 +16,8 @@ export function stopAllMs(services: Iterable<ServiceConfig>): number {
   const stopsMs = stopTimes(services);
   const longestMs = Math.max(0, ...stopsMs);
   if (stopsMs.length <= plansParallelMax) return longestMs;
-  // The last stop waits at most for the total stop time divided by the number of parallel slots.
+  // The longest wait in the queue is the sum of all stop times, divided by the number of parallel
+  // stops.
   const queueMs = stopsMs.reduce((sum, stopMs) => sum + stopMs, 0) / plansParallelMax;
   return Math.ceil(queueMs) + longestMs;
 }

@@ -16,7 +16,7 @@ export type PlanId = string;
 export interface PlanStep {
   readonly rid: ResourceId;
   readonly action: 'start' | 'stop';
-  /** Time limit of the action, ms, from its beginning. */
+  /** The action's timeout, ms. */
   readonly deadlineMs: number;
   readonly probeMs: number;
   readonly optional: boolean;
@@ -51,10 +51,7 @@ export interface ActionPlan extends Grounds {
   readonly epoch: number;
   /** The steps in their order. If a start is undone, the resources are stopped in reverse order. */
   readonly steps: readonly PlanStep[];
-  /**
-   * The resources of the service that are not part of this start. If the start fails, they are
-   * stopped too.
-   */
+  /** The service's resources that this start leaves out. A rollback of the start stops them too. */
   readonly others: readonly PlanStep[];
   /**
    * False if the action only restarts the failed resources of a running service. Otherwise true.
@@ -255,8 +252,9 @@ export interface TriggerCall {
 export interface Driver<Config extends ResourceConfig = ResourceConfig> {
   readonly type: Config['type'];
   /**
-   * True if a start may use the last regular probe, and need not probe the resource again. This is
-   * for resources whose probe starts a process, and for which a second start does no harm.
+   * True if starting the resource twice is harmless. A start may then rely on the last regular
+   * probe and skip a new one. This is worth setting if a probe is expensive because it runs a
+   * process.
    */
   readonly startsAgain?: boolean;
   /** Returns one line for the status tree, as in OpenSVC. */
@@ -276,8 +274,8 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
     context: DriverContext,
   ): Promise<readonly string[]>;
   /**
-   * Called shortly before a start. Checks the program that the start will run, to save time later.
-   * Changes nothing.
+   * Called shortly before a start, to check the start program in advance and so save time later. It
+   * changes nothing.
    */
   prepare?(resource: Config): void;
   probe(resource: Config, context: DriverContext): Promise<ProbeOutcome>;

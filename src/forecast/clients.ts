@@ -20,7 +20,7 @@ export function forecastClients(ground: Ground): FaultForecast {
   };
   const nothing = {start: null, moments: []};
   if (track === undefined) {
-    const summary = 'the network interface for its clients is unknown.';
+    const summary = "it is unknown which network interface the service's clients use.";
     return {...base, ...nothing, outcome: 'absent', summary};
   }
   if (config.takeover === 'manual' || service.orchestrate !== 'ha') {

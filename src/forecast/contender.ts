@@ -1,7 +1,7 @@
 /**
- * Computes what the next node decides after a fault, and when. The next node is the one that could
- * take the service over. The real judge (src/arbitration) is asked at every moment at which its
- * answer can change.
+ * Forecasts what the takeover node decides after a fault, and when. The takeover node ("contender")
+ * is the one that would start the service next. The forecast calls the daemon's real decision code
+ * (the "judge" in src/arbitration) at every moment at which the verdict can change.
  */
 
 import {judge} from '../arbitration/judge.ts';
@@ -13,7 +13,7 @@ import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {mainNodes} from '../config/sites.ts';
 
-/** A verdict of the judge that differs from the previous one, and its time. */
+/** A change of the takeover verdict, and its time. */
 interface Look {
   readonly atMs: number;
   readonly verdict: Verdict;
@@ -47,7 +47,7 @@ function wordsOf({verdict}: Look): Pick<Moment, 'text' | 'reason'> {
   return {text: `${verdict.decision}: ${reasons[reason]}`, reason};
 }
 
-/** Widens the time span by the largest clock error that is allowed (I5). */
+/** Widens a time span by the maximum allowed clock drift (rule I5 in docs/safety.md). */
 function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {untilMs: number} {
   const ratio = config.timing.clockErrorRatio;
   return {
@@ -123,8 +123,8 @@ function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number
     const {waitMs, deadMs, stopMs} = peer.disks[index]!;
     const changeMs = seenMs(disk, phase);
     const ends = [changeMs + deadMs, changeMs + waitMs, ...silent.map((ms) => ms + stopMs)];
-    // The node notices a change of the slot only when it reads the disk again, so the time until
-    // the next read is added.
+    // The node only sees the state of a shared disk when it reads it. So the time of the next read
+    // is included too.
     return ends.flatMap((ms) => [ms, ms + againMs(disk, phase)]);
   });
   return [...silent, ...changed];

@@ -1,10 +1,10 @@
 /**
- * Computes what the next node knows about the failed node at a given time after a fault. The exact
- * times depend on chance, so there are two cases.
- * `early`: the next node notices the fault as early as possible. The last sign of life came as long
- * before the fault as possible, and disk reads take no time.
- * `late`: the next node notices the fault as late as possible. The last sign of life came just
- * before the fault, and each disk read takes as long as possible.
+ * Computes what the takeover node knows about the failed node at a given time after a fault. The
+ * timing varies, so two extremes are computed:
+ * - `early`: the fault is noticed as early as possible. The last heartbeat arrived long before the
+ *   fault, and disk reads take no time.
+ * - `late`: the fault is noticed as late as possible. The last heartbeat arrived just before the
+ *   fault, and each disk read takes the maximum time.
  */
 
 import type {
@@ -32,26 +32,27 @@ export function heardMs({timing}: ClusterConfig, phase: Phase): number {
   return phase === 'late' ? timing.delayMs : -(timing.beatMs + timing.delayMs);
 }
 
-/** When the last change of the failed node's slot on the disk was seen, relative to the fault. */
+/** Returns when the failed node's last write to the shared disk was seen, relative to the fault. */
 export function seenMs({renewMs, ioMs}: DiskConfig, phase: Phase): number {
   return phase === 'late' ? renewMs + ioMs : -(renewMs + ioMs);
 }
 
 /**
- * The longest time from the end of a time limit to the end of the next disk read, ms. 0 in the case
- * `early`.
+ * Returns the delay from the expiry of a timeout until the disk has been read again, ms. It is 0 in
+ * the `early` case.
  */
 export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
 }
 
 /**
- * The lease and watchdog times that the failed node has sent in its heartbeats. The timeout of the
- * watchdog only counts if the watchdog is armed. A service of class data always arms it.
+ * Returns the lease and watchdog timeouts that the failed node announced in its heartbeats. The
+ * watchdog timeout is 0 unless the watchdog is armed. A service of class `data` always arms it.
  */
 export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
-  // The watchdog may also be armed because of another service. `late` assumes this.
+  // Another service may have armed the watchdog. The `late` case assumes so, because it lengthens
+  // the wait.
   const isArmed = service.serviceClass === 'data' || phase === 'late';
   return {
     leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
@@ -61,9 +62,9 @@ export function ownersNumbers({config, service, owner, weak}: Ground, phase: Pha
 }
 
 /**
- * When another node can declare the failed node dead in the arbiter, relative to the fault. The
- * lease of the failed node must have ended before. `early` assumes that this lease was renewed long
- * before the fault, and `late` just before it.
+ * Returns when another node can mark the failed node as dead in the arbiter, relative to the fault.
+ * The failed node's lease must expire first. In the `early` case that lease was last renewed long
+ * before the fault, and in the `late` case just before it.
  */
 export function markedMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, phase: Phase): number {
   if (phase === 'early') return ttlMs - renewMs - timeoutMs;
@@ -93,8 +94,8 @@ function arbiterAt(
 }
 
 /**
- * What the next node knows about the majority. All remaining nodes are assumed to lose the failed
- * node at the same time, and to answer every heartbeat of the next node.
+ * Returns what the takeover node knows about the majority. It is assumed that all surviving nodes
+ * lose contact with the failed node at the same time, and keep hearing each other.
  */
 function quorumAt(
   {config}: Ground,

@@ -7,10 +7,7 @@ import type {FaultSpec} from './faults.ts';
 import type {Ground, Signs} from './types.ts';
 
 export interface Shot {
-  /**
-   * The time from the decision to fence until the agent is called. In this time the other node may
-   * fence first.
-   */
+  /** The fencing delay, which gives the other node the chance to fence first. */
   readonly turnMs: number;
   /**
    * The time from the call of the agent until `status` reports "off". The longest time includes all
@@ -36,9 +33,9 @@ export function shotOf(
 }
 
 /**
- * True if the active node fences the other node first. It has a head start, because it runs more
- * services. With a shared disk or an arbiter it never fences: either it sees there that the other
- * node is alive, or it has lost access to the disk or arbiter itself.
+ * True if the active node fences the passive one first. It wins the race because it runs more
+ * services. This only happens without a shared disk or an arbiter. With one of those, the active
+ * node either sees that its peer is alive, or has itself lost access and must not fence.
  */
 export function ownerFires({config, contender, service}: Ground, spec: FaultSpec): boolean {
   const {fences, disks, arbiter, takeover} = config;

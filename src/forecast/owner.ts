@@ -30,8 +30,8 @@ export interface OwnerForecast {
   /** How long before the end of the lease the node begins to stop the service, ms. */
   readonly reserveMs: number;
   /**
-   * The stop's time limit, ms, if a slow stop could leave the service running on both nodes. 0 if
-   * the stop always ends within `reserveMs`, or if a watchdog resets the node.
+   * The stop timeout, ms, if a slow stop could overlap with the takeover. 0 if there is no such
+   * risk, because the stop always ends within `reserveMs` or a watchdog resets the node.
    */
   readonly overdueMs: number;
 }
@@ -72,8 +72,8 @@ function watchdogOf({config, owner, service}: Ground): number | null {
 }
 
 /**
- * The watchdog is fed each time this fraction of its timeout has passed. So when the daemon dies,
- * at least three quarters of the timeout are left, or a little less after a stall.
+ * The watchdog's feeding interval, as a fraction of its timeout. So when the daemon dies, the reset
+ * is at least three quarters of the timeout away, or a little less after a stall.
  */
 const feedShare = 0.25;
 
@@ -105,7 +105,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
   const rights = rightsOf(ground, signs);
   if (!isBound || rights === null) {
     const why = !isBound
-      ? `keeps running: ${service.name} does not depend on a lease`
+      ? `keeps running, because ${service.name} needs no lease`
       : signs.links
         ? 'keeps running: the other node confirms that it will not take over'
         : 'keeps running: it renews its lease';
@@ -122,7 +122,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     moment(ground, endMs, `its lease for ${service.name} expires`),
   ];
   if (timeoutMs !== null) {
-    const text = `if the stop hangs: resets itself, or is reset by its watchdog`;
+    const text = 'resets itself if the stop hangs, or is reset by its watchdog';
     moments.push(moment(ground, [endMs[0], endMs[1] + 2 * timeoutMs], text));
   }
   const stop = {fromMs: moments[0]!.fromMs, untilMs: moments[0]!.untilMs!};
@@ -147,8 +147,8 @@ function rightsOf(
   const {beatMs, delayMs} = config.timing;
   const promisedMs = promiseMs(config);
   const reserveMs = stopReserveMs(service, leasesOf(config));
-  // Up to two beats and three network delays may pass between the last confirmed heartbeat and the
-  // fault.
+  // The last acknowledged heartbeat may have been sent up to two heartbeat intervals and three
+  // network delays before the fault.
   const promise: Range = [promisedMs - 2 * beatMs - 3 * delayMs, promisedMs];
   const {quorum} = config;
   const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [

@@ -66,8 +66,8 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
 }
 
 /**
- * Forecasts what happens on the node that runs the service. If it is fenced before the takeover,
- * all its services have ended.
+ * Forecasts what happens on the active node. If it is fenced before the takeover, the forecast ends
+ * there, with all its services down.
  */
 function ownerOf(ground: Ground, spec: FaultSpec, contender: ContenderForecast): OwnerForecast {
   const owner = forecastOwner(ground, spec.signs, spec.owner);
@@ -94,7 +94,7 @@ function contenderIsOff(
   const firstMs = Math.min(...config.links.map(({deadMs}) => deadMs)) - config.timing.beatMs;
   const lastMs = Math.max(...config.links.map(({deadMs}) => deadMs)) + config.timing.delayMs;
   const span = {fromMs: firstMs, untilMs: lastMs + fenceMsMax(config, contender)};
-  const text = `switched off by ${owner}, which runs more services and so fences first`;
+  const text = `is switched off by ${owner}, which fences first because it runs more services`;
   return {
     ...named,
     outcome: 'stays',
@@ -170,11 +170,11 @@ function staysText({owner}: Ground, {spec}: Played): string {
 function splitText({owner, service}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
-  // `condition` is set if the daemon of `owner` stops the service. The other node waits until this
-  // stop must have ended (I5). So the service runs on both nodes only if the stop takes longer than
-  // the reserved time.
+  // `condition` is set if the active node's daemon stops the service itself. The other node leaves
+  // time for this stop before it takes over. So the service only runs twice if the stop takes
+  // longer than that.
   if (condition !== null) {
-    return `runs on ${owner} too if ${condition}. Its stop_timeout allows ${time(overdueMs)}`;
+    return `also runs on ${owner} if ${condition}. Its stop_timeout allows ${time(overdueMs)}`;
   }
   switch (spec.owner) {
     case 'unattended':
@@ -182,7 +182,7 @@ function splitText({owner, service}: Ground, played: Played): string {
     case 'asleep':
       return `runs on ${owner} too when ${owner} resumes, until the daemon there stops it`;
     default:
-      return `runs on ${owner} too, until the nodes hear each other and one stops ${service.name}`;
+      return `also runs on ${owner}, until the nodes are in contact again and one of them stops it`;
   }
 }
 

@@ -63,7 +63,9 @@ function isEqual(left: Decided, right: Decided): boolean {
   );
 }
 
-/** Release 0.1 recorded `damping` if the other node had been fenced recently. */
+/**
+ * Translates an old reason code: release 0.1 recorded `damping` for what is now `fenced-recently`.
+ */
 function reasonOf({reason, clauses}: Decided): string {
   return reason === 'damping' && clauses.includes('D10') ? 'fenced-recently' : reason;
 }

@@ -1,7 +1,7 @@
 /**
- * The worst cases of a configuration, for `ha check`: faults after which a service runs twice or
- * stays down. Each fault is simulated twice, because either of the first two nodes may run the
- * service. There are also cases in which a watchdog or the fencing fails too.
+ * Finds the worst cases of a configuration for `ha check`: faults after which a service runs twice
+ * or stays down. Each fault is simulated once with the first node active and once with the second.
+ * Some cases also assume that the watchdog or the fencing fails.
  */
 
 import {stopBudgetMs} from '../config/inequalities.ts';
@@ -22,8 +22,8 @@ export interface Scenario {
 }
 
 /**
- * A case for one service: the fault (`title`), and what else must happen (`condition`). `condition`
- * is null if the fault alone is enough.
+ * One worst case for one service. `title` names the fault. `condition` says what else must go
+ * wrong, and is null if the fault alone is enough.
  */
 interface Day extends Pick<Scenario, 'kind' | 'remedy'> {
   readonly title: string;
@@ -122,8 +122,8 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
 }
 
 /**
- * Returns where a node holds its lease: `its disk`, `etcd`, or both. A node that has lost its links
- * must stop its services only if it loses these too.
+ * Names where a node keeps its lease: `its disk`, `etcd`, or both. A node without network links
+ * keeps its services running as long as it can renew a lease there.
  */
 function mainstay({disks, arbiter}: ClusterConfig): string {
   const names = [disks.length > 0 ? 'its disk' : '', arbiter === null ? '' : 'etcd'];

@@ -1,8 +1,8 @@
 /**
- * Finds out whether the watchdog of this host is too weak for proof P3. An expired lease of this
- * node then only gives proof P2. The watchdogs of other hosts can not be checked here.
- * When the daemon arms the watchdog, it checks the watchdog again. Some properties are only known
- * then.
+ * Checks whether this host's watchdog is reliable enough to prove a reset (proof P3). If it is not,
+ * an expired lease only proves that a working daemon would have stopped the service (P2). Other
+ * hosts' watchdogs can not be checked from here. The daemon repeats the check when it arms the
+ * watchdog, because some properties are only visible then.
  */
 
 import {presumedOptions} from '../arbitration/watchdog-drivers.ts';
@@ -14,13 +14,13 @@ import type {NodeName} from '../kernel/ids.ts';
 
 export interface WeakWatchdog {
   readonly node: NodeName;
-  /** Text that explains why the watchdog is too weak for proof P3. */
+  /** Why the watchdog is not reliable enough to prove a reset (proof P3). */
   readonly why: string;
 }
 
 /**
- * The placeholder for a watchdog whose name is unknown. Sometimes the name can only be read by
- * opening the device, which would arm it. Such a watchdog is assumed to be a hardware watchdog.
+ * The placeholder for a watchdog whose name is unknown. Some drivers only give the name once the
+ * device is opened, and opening would arm it. Such a watchdog is assumed to be a hardware one.
  */
 const nameNotAsked = 'its watchdog';
 
@@ -52,5 +52,8 @@ function sayUnfit(timeoutMs: number, limitsMs: readonly [number, number] = [0, 0
   if (timeoutMs >= minMs && (maxMs === 0 || timeoutMs <= maxMs)) return null;
   const limit = timeoutMs < minMs ? `${formatDuration(minMs)} or more` : formatDuration(maxMs);
   const most = timeoutMs < minMs ? limit : `${limit} at most`;
-  return `its driver allows a timeout of ${most}, but ${formatDuration(timeoutMs)} is needed`;
+  return (
+    `the watchdog driver supports a timeout of ${most}, but ${formatDuration(timeoutMs)} is ` +
+    'needed'
+  );
 }

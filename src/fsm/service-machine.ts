@@ -13,8 +13,8 @@ import type {ServiceState} from '../kernel/words.ts';
 import type {ServiceEvent, ServiceIntent} from './types.ts';
 
 /**
- * The freeze and the failure of the service that were saved before the daemon restarted. Null if
- * there was none.
+ * The service's saved freeze and failure from before the daemon restarted. Each is null if there
+ * was none.
  */
 export interface ServiceInput {
   readonly frozen: 'stop' | 'start' | null;
@@ -80,12 +80,11 @@ export const serviceMachine = setup({
         'probe.done': [
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
-          // This rule must come before the rule for a freeze. Otherwise FROZEN_START would hide
-          // that the service could not be stopped.
+          // A failed stop is checked before the freeze. Otherwise FROZEN_START would hide the
+          // failure.
           {guard: 'stopFailed', target: 'STOP_FAILED'},
-          // There is no rule for a service that was frozen while it was stopped, so it stays
-          // UNKNOWN. FROZEN_STOP would tell the other nodes that the service does not run, but the
-          // probe has not proved that.
+          // A service that was frozen while stopped deliberately stays UNKNOWN. FROZEN_STOP would
+          // tell the other nodes that it is not running, and the probe has not shown that.
           {guard: 'frozenStart', target: 'FROZEN_START'},
         ],
         'stop': [
@@ -176,8 +175,8 @@ export const serviceMachine = setup({
         'plan.unknown': {target: 'STOP_FAILED', actions: 'thenFail'},
         'freeze': {target: 'FROZEN_START', actions: 'frozenAsStarted'},
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
-        // The engine reports this only if somebody has stopped the service by hand during a freeze,
-        // or has moved it to another node by hand.
+        // A running service only gets this event if somebody has stopped it by hand during a
+        // freeze, or has moved it to another node by hand.
         'probe.done': {guard: 'probedDown', target: 'STOPPED'},
         'declare': [{guard: 'declaredUp'}, {target: 'STOPPED'}],
       },
@@ -232,8 +231,8 @@ export const serviceMachine = setup({
     FOUND_STOPPED: {
       always: [
         {guard: 'frozen', target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
-        // The service had failed before it was stopped. START_FAILED records this, so that the
-        // service is not simply started here again.
+        // The service was stopped because it had failed. START_FAILED keeps it from being restarted
+        // here right away.
         {guard: 'mustFail', target: 'START_FAILED'},
         {target: 'STOPPED', actions: 'rest'},
       ],

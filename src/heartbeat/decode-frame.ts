@@ -239,8 +239,8 @@ function readClaims(
 }
 
 /**
- * Returns one service's entries in the extension `looks`: the numbers of probe requests, and of
- * answers to them. The number 0 means no entry.
+ * Reads one service's probe requests and responses from the extension `looks`. The number 0 marks
+ * an empty entry.
  */
 function readLooks(view: DataView, rows: readonly number[], index: number): readonly LookNumber[] {
   return rows.flatMap((rowAt) => {
@@ -313,8 +313,8 @@ function readFlags(bits: number): FrameFlags {
   };
 }
 
-// All nodes of a healthy cluster send the same checksum of the configuration. So its text is
-// cached.
+// Caches the text form of the last configuration checksum. In a healthy cluster, all heartbeats
+// have the same checksum.
 let digestHigh = -1;
 let digestLow = -1;
 let digestText = '';

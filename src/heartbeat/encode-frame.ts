@@ -230,8 +230,9 @@ function writeLoad(start: number, {steps, score}: NodeLoad): number {
 }
 
 /**
- * Writes the list of heard nodes. Entries about one incarnation of a node form a group. A group
- * takes 11 bytes, and 10 more for each link or disk.
+ * Writes the acknowledgements: the last heartbeat received from each node on each link or disk. The
+ * entries are grouped by node and incarnation. A group has an 11-byte header and 10 bytes per
+ * entry.
  */
 function writeHeard(frame: Frame, end: number): {position: number; groupCount: number} {
   const {heard} = frame;

@@ -51,9 +51,9 @@ export class LaterLife {
     if (incarnation > this.#incarnation) this.#heard.clear();
     this.#incarnation = incarnation;
     this.#namedMs = nowMs;
-    // A repeated heartbeat number means that the peer has heard nothing new from the daemon with
-    // the higher incarnation. The exception is 0, which a peer reports while two machines may use
-    // our name. That daemon may then still run, so 0 counts as a sign of life.
+    // If the peer reports the same sequence number as before, it has heard nothing new from the
+    // other daemon. The number 0 is different: a peer reports it while two machines may be using
+    // our name. So 0 counts as a sign that the other daemon is alive.
     if (sequence !== 0 && this.#heard.get(sender) === sequence) return;
     this.#heard.set(sender, sequence);
     this.#aliveMs = nowMs;

@@ -1,13 +1,12 @@
 /**
- * The state of one other node on one link or disk: what was last received, when, and what it
- * proves. There are no timers: the state is computed from stored times, on our own monotonic clock.
- * `never` means that something has not happened.
- * The state depends on three stored times. Each one is valid for the dead time of the link.
- * - `lastMs`: when the last valid heartbeat came over this link.
- * - `provenMs`: when we sent the newest heartbeat that was confirmed over this link. We may have
- *   sent it on any link. This time shows that the heartbeats from this link are not replays.
- * - `ackMs`: when we sent the newest heartbeat that has reached the other node over this link. This
- *   time shows that the link works in that direction.
+ * Tracks one peer on one link or disk. There are no timers: the state is computed from three
+ * timestamps on our own monotonic clock. Each one expires after the link's dead time, and is
+ * `never` until it is first set.
+ * - `lastMs`: when the last valid heartbeat arrived on this link.
+ * - `provenMs`: the send time of our newest heartbeat whose acknowledgement arrived on this link.
+ *   It shows that what we receive here is not a replay.
+ * - `ackMs`: the send time of our newest heartbeat that the peer received on this link. It shows
+ *   that the link works from us to the peer.
  */
 
 import type {DiskId, LinkId} from '../kernel/ids.ts';
@@ -44,13 +43,13 @@ export interface LinkHealth {
    */
   readonly state: LinkState;
   /**
-   * True if three heartbeats of the other node within the dead time could not be verified or read.
+   * True if at least three of the peer's heartbeats within the dead time had a bad signature or
+   * could not be decoded.
    */
   readonly authFailing: boolean;
   /**
-   * When the link went down, on our clock. Null if it is up, held down or not known yet. If the
-   * node was heard on another link after this time, only this link has failed. Otherwise the node
-   * itself may have failed.
+   * When the link went down, on our clock. Null if it is up, held down or not known yet. A later
+   * heartbeat on another link shows that only this link has failed, and not the peer.
    */
   readonly lostMs: number | null;
   /** What is wrong with the link or disk, as text. Null if there is no fault. */
@@ -75,8 +74,8 @@ const gapBeatsMax = {link: 2, disk: 3} as const;
  */
 const unreadableMax = 3;
 /**
- * The cap on the failure count. Each failure doubles the hold-down time, which reaches its own
- * limit much earlier.
+ * The cap on a link's failure count. The hold-down time doubles with each failure, but reaches its
+ * own maximum long before this cap.
  */
 const flapsMax = 32;
 
@@ -94,8 +93,8 @@ export class LinkTrack {
   sequence = 0;
   #window = 0;
   /**
-   * The earliest time at which a silence of the other node can begin: the start of this daemon, a
-   * restart of the other daemon, or the end of an earlier silence.
+   * The peer's silence is measured from this time at the earliest. It is set when this daemon
+   * starts, when the peer's daemon restarts, and when a silence ends.
    */
   #baseMs: number;
   #lastMs = never;
@@ -152,8 +151,8 @@ export class LinkTrack {
   }
 
   /**
-   * Call this for a new valid heartbeat that shows that the other node is alive now. A heartbeat
-   * that had to wait while this daemon was blocked does not show this.
+   * Records a new valid heartbeat as a sign of life. Do not call this for a heartbeat that was
+   * queued during a stall of this daemon, because the peer may have died since.
    */
   hear(nowMs: number): void {
     const gapMs = nowMs - this.#runLastMs;
@@ -169,8 +168,8 @@ export class LinkTrack {
   }
 
   /**
-   * Call this if a heartbeat from this link confirms one of our heartbeats. `sentMs`: when we sent
-   * ours, on any link.
+   * Call this when an acknowledgement arrives on this link. `sentMs` is when we sent the
+   * acknowledged heartbeat, on whichever link.
    */
   prove(sentMs: number): void {
     this.#provenMs = Math.max(this.#provenMs, sentMs);
@@ -191,8 +190,8 @@ export class LinkTrack {
   }
 
   /**
-   * For a disk: records that the slot was read. `valid`: true if it contains a valid record. The
-   * slot counts as watched from the first valid record on.
+   * For a disk: records that the peer's slot was read, and whether it held a valid record. The
+   * first valid record starts `watchedMs`.
    */
   noteRead(nowMs: number, options: {valid: boolean}): void {
     this.#readMs = nowMs;
@@ -225,9 +224,9 @@ export class LinkTrack {
   }
 
   /**
-   * Returns the time when the last heartbeat is `beats` intervals old. If no other heartbeat has
-   * come by then, the sender has probably ended. `never` for a disk, because not every heartbeat is
-   * read there.
+   * Returns the time when the last heartbeat will be `beats` intervals old. If no new one has
+   * arrived by then, the sender has probably exited. Returns `never` for a disk, because polling
+   * can miss heartbeats.
    */
   freshUntilMs(beats: number): number {
     return this.medium.kind === 'link' ? this.#lastMs + beats * this.medium.beatMs : never;
@@ -345,8 +344,9 @@ export class LinkTrack {
   }
 
   /**
-   * Computes `LinkHealth.lostMs`. For a fault, or for heartbeats that can not be verified, it is
-   * `never`. That is earlier than any other time, so the link is blamed and not the node.
+   * Computes `LinkHealth.lostMs`. For a faulty slot or bad signatures, the result is `never` (minus
+   * infinity). Any heartbeat on another link is later than that, so the failure is attributed to
+   * this link and not to the peer.
    */
   #lostMs(state: LinkState): number | null {
     const {deadMs} = this.medium;
@@ -365,10 +365,10 @@ export class LinkTrack {
   }
 
   /**
-   * Handles the first heartbeat after a silence of at least the dead time. From now on, the link
-   * must work for the hold-down time before it counts as up. Each such silence doubles the
-   * hold-down time. Long periods without a silence shorten it. A restart of the other daemon does
-   * not count as a failure.
+   * Handles the first heartbeat after the link was silent for a dead time or more. The link must
+   * now work for the hold-down time before it counts as up. Each outage doubles that time, and long
+   * stable periods reduce it again. A silence caused by a restart of the peer's daemon does not
+   * count as an outage.
    */
   #return(nowMs: number): void {
     const isRestart = nowMs - this.#lifeMs < this.medium.deadMs && this.#runLastMs < this.#lifeMs;

@@ -6,10 +6,10 @@ import {assert} from '../kernel/assert.ts';
 const stepMax = 1_000_003;
 
 /**
- * Returns the next incarnation: the time in seconds, or at least `stored` + 1. So with a correct
- * clock it grows even if the saved number was lost.
- * If the clock is behind `stored`, the saved state may be an old copy. The step then depends on the
- * clock's milliseconds, so that two starts hardly ever get the same number.
+ * Returns the next incarnation: the current time in seconds, but at least `stored` + 1. With a
+ * correct clock, it therefore grows even if the saved number was lost. If the clock is behind
+ * `stored`, the state directory may have been restored from a backup, and `stored` + 1 may have
+ * been used already. So a pseudo-random step is added, taken from the clock's milliseconds.
  */
 export function nextIncarnation(stored: number, wallMs: number): number {
   const date = Math.floor(wallMs / 1_000);

@@ -9,7 +9,8 @@ import {never} from './sent-ring.ts';
 import type {Heard} from './types.ts';
 
 /**
- * An entry in the list of heard nodes that we send. The object is used again for each heartbeat.
+ * One acknowledgement in our outgoing heartbeats. The object is updated in place for each
+ * heartbeat.
  */
 interface OwnHeard extends Heard {
   incarnation: number;
@@ -45,13 +46,13 @@ export class PeerTrack {
    */
   readonly images: (Uint8Array | null)[];
   /**
-   * For a disk: the number of the last record that could not be verified. If the same record is
-   * read again, it is not counted a second time.
+   * For each disk: the sequence number of the last record with a bad signature. It keeps repeated
+   * reads of that record from being counted as further errors.
    */
   readonly garbled: number[];
   /**
-   * The peer's last heartbeat that is recorded in our state directory. An older record on a shared
-   * disk proves nothing.
+   * Identifies the peer's latest heartbeat that we have saved in the state directory. An older
+   * record on a shared disk is outdated and proves nothing.
    */
   floor: KnownLife;
   /**
@@ -81,13 +82,13 @@ export class PeerTrack {
   /** True if the node has confirmed one of our heartbeats since our start. */
   heardProven = false;
   /**
-   * The number of the first heartbeat of the node that confirms one of ours. So the node has
-   * certainly sent it after our start. 0 if there is none.
+   * The sequence number of the peer's first heartbeat that acknowledged one of ours, or 0. That
+   * heartbeat and all later ones were certainly sent after this daemon started.
    */
   provenSequence = 0;
   /**
-   * When the peer's name was last used by a stranger: a second machine, or an earlier daemon that
-   * should have ended.
+   * When a "stranger" last used the peer's name. A stranger is a second machine with that name, or
+   * an old daemon that should have exited.
    */
   strangerMs = never;
   /** The nonce in the stranger's heartbeats. Null if there were several strangers. */
@@ -125,8 +126,8 @@ export class PeerTrack {
     // If the previous daemon has announced its end, it sends nothing more. So it can not run at the
     // same time as the new one.
     this.youngUntilMs = this.hasLeft ? never : nowMs + Math.max(0, ...restMs);
-    // The same nonce means that the stranger was this very daemon, before it took a higher
-    // incarnation. So there is no second machine.
+    // If the nonce matches, the suspected second machine was this same daemon before it raised its
+    // incarnation. So the suspicion is dropped.
     if (life.nonce === this.#strangerNonce) this.strangerMs = never;
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;

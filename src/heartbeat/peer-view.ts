@@ -38,14 +38,14 @@ export interface PeerViewOptions {
   readonly nodes: readonly NodeName[];
   readonly media: readonly MediumSpec[];
   /**
-   * The longest hold-down time, for which a recovered link still counts as down. A second machine
-   * that uses a node's name is remembered for the same time.
+   * The maximum hold-down time, during which a recovered link still counts as down. It is also how
+   * long a duplicate node name is remembered.
    */
   readonly holdDownMsMax: number;
   readonly auth: Authenticator;
   /**
-   * For each node, its last heartbeat that is recorded in our state directory. If its slot holds an
-   * older one, the disk was restored from an old image.
+   * For each node, its latest heartbeat that we have saved in the state directory. If the shared
+   * disk holds an older one, the disk was restored from an old image.
    */
   readonly known?: ReadonlyMap<NodeName, KnownLife>;
   readonly nowMs: number;
@@ -82,7 +82,7 @@ export class PeerView {
 
   constructor(options: PeerViewOptions) {
     const {self, nodes, media} = options;
-    assert(nodes.length <= nodesMax && media.length <= mediaMax, 'too many nodes or media');
+    assert(nodes.length <= nodesMax && media.length <= mediaMax, 'too many nodes, links or disks');
     this.#options = options;
     this.#drops = Object.fromEntries(dropReasons.map((reason) => [reason, 0])) as Record<
       DropReason,
@@ -187,8 +187,8 @@ export class PeerView {
     }
     const firstOfLife = this.#commit(seat, frame);
     peer.keepImage(mediumIndex, record);
-    // The first record that is read may be years old. It is only a sign of life if it confirms one
-    // of our heartbeats. After that, each change of the slot is a sign of life.
+    // The first record that we read may be years old. So it only counts as a sign of life if it
+    // acknowledges a recent heartbeat of ours. After the first read, every change counts.
     const fresh = !options.draining && (track.isWatched || track.isProven(nowMs));
     track.noteRead(nowMs, {valid: true});
     track.clearFault(nowMs);
@@ -213,9 +213,9 @@ export class PeerView {
    */
   heardList(nowMs: number): readonly Heard[] {
     for (const peer of this.#peers) {
-      // While two machines may use the name of a node, we confirm none of its heartbeats. This rule
-      // ends when the node has been silent for the dead time: its last heartbeat is then too old to
-      // prove anything.
+      // Do not acknowledge a peer's heartbeats while two machines may be using its name. Once the
+      // peer has been silent for the dead time, acknowledging its last heartbeat is harmless,
+      // because that heartbeat is too old to prove anything.
       const isHeard = nowMs - peer.committedMs < this.#silenceMs;
       peer.echo(nowMs < peer.youngUntilMs || (isHeard && this.hasStranger(peer.node, nowMs)));
     }
@@ -260,8 +260,8 @@ export class PeerView {
   }
 
   /**
-   * The other nodes may remember another daemon of this node, with a higher incarnation than ours.
-   * Once that daemon has ended, we need a new incarnation. Returns it, or null if we keep ours.
+   * Returns a new incarnation for this daemon if the peers remember a higher one for this node.
+   * Null if they do not, or if the daemon with that higher incarnation may still be running.
    */
   lifeToTake(): number | null {
     return this.#later.next(this.#own());
@@ -272,7 +272,7 @@ export class PeerView {
    * do not count any more.
    */
   takeLife(incarnation: number): void {
-    assert(incarnation > this.#incarnation, 'an incarnation that is not above the last one');
+    assert(incarnation > this.#incarnation, 'the new incarnation must be higher than the old one');
     this.#incarnation = incarnation;
   }
 
@@ -348,8 +348,9 @@ export class PeerView {
     if (echoedMs === never) return firstOfLife;
     const track = peer.tracks[mediumIndex]!;
     track.prove(echoedMs);
-    // The node answers us, so it runs now. If its incarnation is lower than the saved one, the node
-    // has lost its state directory, and the saved one does not count any more.
+    // The peer has acknowledged our heartbeat, so this is its current daemon. If its incarnation is
+    // below the one we saved, the peer has lost its state directory. Our saved value is then
+    // discarded.
     if (frame.incarnation < peer.floor.incarnation) peer.floor = noLife;
     peer.echoSentMs = Math.max(peer.echoSentMs, echoedMs);
     peer.heardProven = true;
@@ -389,8 +390,8 @@ export class PeerView {
     const frame = verified === 'ok' ? readFrame(header) : verified;
     if (typeof frame === 'string') return this.#drop(frame, self);
     if (header.incarnation > incarnation) this.#later.noteAlive(nowMs);
-    // A lower incarnation than ours may be a replay from an earlier daemon of this node. It proves
-    // a second machine only if it confirms a heartbeat that a peer sent after our start.
+    // A heartbeat with a lower incarnation may just be a replay from our own previous daemon. It
+    // only shows a second machine if it was demonstrably sent after this daemon started.
     if (header.incarnation >= incarnation || this.#isOfOurTime(frame)) this.#duplicateMs = nowMs;
     return this.#drop('own-name', self);
   }
@@ -408,8 +409,8 @@ export class PeerView {
   }
 
   /**
-   * Drops the heartbeat of an earlier daemon or a second machine. While that sender is alive, the
-   * peer does not count as silent on this link.
+   * Drops a heartbeat that uses the peer's name but comes from an old daemon or a second machine.
+   * As long as that sender is alive, the peer does not count as silent on this link.
    */
   #receiveStranger(seat: Seat, header: FrameHeader, bytes: Uint8Array): Dropped {
     const {peer, mediumIndex, nowMs} = seat;
@@ -421,8 +422,8 @@ export class PeerView {
       if (sameLife) track.noteUnreadable(nowMs);
       return this.#drop(sameLife ? frame : 'older-life', peer.node);
     }
-    // The last heartbeats of a daemon that has ended may arrive late. So their sender only counts
-    // as alive if it confirms a heartbeat that we have sent after the new daemon was first heard.
+    // This may be a delayed heartbeat from the peer's old daemon. The old daemon only counts as
+    // alive if it acknowledges a heartbeat that we sent after the new daemon appeared.
     const echoedMs = this.#readEchoes(frame, null);
     const alive = echoedMs > peer.lifeSinceMs && nowMs - echoedMs < track.medium.deadMs;
     if (alive || sameLife) {
@@ -463,8 +464,8 @@ export class PeerView {
     const {peer, mediumIndex, nowMs} = seat;
     const track = peer.tracks[mediumIndex]!;
     const goneBack = reason === 'older-life' || reason === 'replayed';
-    // The first read of a slot may find a record from an earlier daemon. This is no fault: the node
-    // has not written its slot yet since its restart.
+    // On the first read, the slot may still hold a record from the peer's previous daemon. That is
+    // not a fault: the new daemon has not written to the disk yet.
     if (reason !== 'older-life' || peer.images[mediumIndex] !== null) {
       const untilMs = goneBack ? nowMs + track.medium.deadMs : nowMs;
       track.setFault(slotFault(peer.node, reason), untilMs);
@@ -479,13 +480,13 @@ export class PeerView {
 
   #indexOf(medium: LinkId | DiskId): number {
     const index = this.#mediumIndex.get(medium);
-    assert(index !== undefined, 'a medium that is not configured');
+    assert(index !== undefined, 'the link or disk is not configured');
     return index;
   }
 
   #peerOf(node: NodeName): PeerTrack {
     const peer = this.#peerByName.get(node);
-    assert(peer !== undefined, 'a node that is not a peer');
+    assert(peer !== undefined, 'the node is not a peer of this node');
     return peer;
   }
 }

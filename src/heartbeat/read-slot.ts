@@ -11,13 +11,14 @@ import {readFrame} from './read-frame.ts';
 import type {Authenticator, DropReason, Frame} from './types.ts';
 
 /**
- * Maximum number of records that are read. Even with only one service per page, no more are needed.
+ * The maximum number of records read from one slot. It is enough even if each record holds only one
+ * service.
  */
 const recordsMax = servicesMax;
 
 /**
- * This node, the node to which the slot must belong, and the disk. Each one is given as hashName of
- * its name.
+ * The name hashes (`hashName`) against which a slot is checked: this node, the slot's expected
+ * owner, and the disk.
  */
 export interface SlotOwner {
   readonly self: number;

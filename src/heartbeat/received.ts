@@ -40,7 +40,9 @@ export interface AcceptedFrame extends Accepted {
   readonly frame: Frame;
 }
 export interface AcceptedSlot extends Accepted {
-  /** The record with the heartbeat, then the further pages of the same write. */
+  /**
+   * The slot's decoded records: first the heartbeat, then the records with further service states.
+   */
   readonly frames: readonly Frame[];
 }
 export type Received = AcceptedFrame | Dropped | Unchanged;

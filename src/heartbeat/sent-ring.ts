@@ -1,8 +1,7 @@
 /**
- * Remembers when each heartbeat was sent. If a node confirms a heartbeat, the node was alive after
- * that time.
- * Heartbeats that follow each other closely share the time of the first one. So a stored time may
- * be too early, but never too late. Old entries are removed.
+ * Remembers when each of our heartbeats was sent. If a peer acknowledges a heartbeat, the peer was
+ * alive after that time. To save space, heartbeats sent in quick succession all get the time of the
+ * first one. So a stored time may be too early, but never too late. Old entries are overwritten.
  */
 
 import {assert} from '../kernel/assert.ts';
@@ -10,7 +9,7 @@ import {assert} from '../kernel/assert.ts';
 /** Means that something has not happened. It is earlier than any other time. */
 export const never = -Infinity;
 
-/** The number of stored times. Half of them cover `spanMs`. */
+/** The size of the ring buffer. Half of it is enough to cover `spanMs`. */
 const entriesMax = 1_024;
 
 export class SentRing {

@@ -1,8 +1,8 @@
 /**
- * Encodes a slot on a shared disk. It consists of records of 512 bytes, because a disk writes this
- * many in one step. The first record is a normal heartbeat. The others have the states of services
- * for which the first one had no room. All records of one write have the same number, so a page
- * from an older write is recognized.
+ * Encodes a node's slot, its area on a shared disk. A slot consists of 512-byte records, because a
+ * disk writes that much atomically. The first record is a normal heartbeat. The others ("pages")
+ * hold the service states that did not fit into it. All records of one write have the same sequence
+ * number, so that a page left over from an older write can be detected.
  */
 
 import {assert} from '../kernel/assert.ts';
@@ -55,7 +55,7 @@ const faults: Readonly<Record<DropReason, string>> = {
   'bad-version': 'was written by another version of ha',
   'other-cluster': 'belongs to another cluster',
   'unknown-sender': 'was written by another node',
-  'own-name': 'was written under the name of this node',
+  'own-name': "contains a heartbeat with this node's own name",
   'wrong-medium': 'was written for another disk: are the devices swapped?',
   'unknown-key': 'is signed with a key that is not in secret.key',
   'bad-tag': 'was not written completely, or is signed with another key',

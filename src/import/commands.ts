@@ -1,4 +1,7 @@
-/** Converts command lines of other programs to values of our keys. No shell reads these values. */
+/**
+ * Converts command lines from imported configurations to commands for our configuration, which are
+ * run without a shell.
+ */
 
 import {splitWords} from '../config/words.ts';
 

@@ -27,12 +27,15 @@ const admin = (op: string, mode: string, ...words: readonly string[]): readonly 
 
 export const tgt: TargetServer<TgtSeen> = {
   lacks({lun, portals, clients}) {
-    if (lun === 0) return 'support for a disk at lun 0 (configure another lun)';
-    if (portals.length > 0) return 'support for addresses that apply to one target only (portals)';
+    if (lun === 0) return 'support for a disk at lun 0: configure another lun';
+    if (portals.length > 0)
+      return 'support for "portals": it can not restrict one target to certain listen addresses';
     // `clients` can not contain both addresses and names: some versions of tgt then accept a client
     // that matches either, others only a client that matches both.
     const isMixed = clients.some(isName) && !clients.every(isName);
-    return isMixed ? 'safe way to mix addresses and names in "clients"' : null;
+    return isMixed
+      ? 'safe way to mix addresses and names in "clients": use only addresses, or only names'
+      : null;
   },
   look: async (at) => ({targets: parseTargets(await at.ask(admin('show', 'target')))}),
   async portal(at) {
@@ -48,7 +51,8 @@ export const tgt: TargetServer<TgtSeen> = {
     const params = `scsi_id=${naa},scsi_sn=${serial},vendor_id=${vendor},product_id=${product}`;
     return [
       {argv: admin('new', 'target', '--tid', tid, '-T', share.iqn)},
-      // Without `sync`, tgtd acknowledges a write that is only in the memory of this host.
+      // The flag `sync` makes tgtd write to the disk before it acknowledges a write. Without the
+      // flag, acknowledged data could still be in this host's memory only.
       {argv: admin('new', 'logicalunit', ...unit, '-b', share.device, '--bsoflags', 'sync')},
       {argv: admin('update', 'logicalunit', ...unit, '--params', params)},
       {argv: access('bind', tid, guest)},
@@ -81,7 +85,10 @@ function tidOf({iqn}: IscsiShare, {targets}: TgtSeen): string {
   return String(there ?? Math.max(0, ...targets.map(({tid}) => tid)) + 1);
 }
 
-/** Identifies the client by its initiator name or by its address. */
+/**
+ * Builds the command that grants (`bind`) or revokes (`unbind`) a client's access to a target.
+ * `client` is an initiator name or an address.
+ */
 function access(op: 'bind' | 'unbind', tid: string, client: string): readonly string[] {
   return admin(op, 'target', '--tid', tid, isName(client) ? '-Q' : '-I', client);
 }
@@ -118,7 +125,8 @@ export function parseTargets(text: string): readonly TgtTarget[] {
     if (tid === undefined || iqn === undefined) return [];
     const [disks = '', others = ''] = block.split(/^ {4}Account information:$/m);
     const [accounts = '', clients = ''] = others.split(/^ {4}ACL information:$/m);
-    // If a target is being removed, its disks count as offline, because it accepts no clients.
+    // A target that is not ready accepts no clients, for example while it is being removed. So its
+    // disks count as offline.
     const isReady = /^ {8}State: ready$/m.test(block);
     const units = disks
       .split(/^ {8}LUN: /m)

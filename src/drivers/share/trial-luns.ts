@@ -1,8 +1,8 @@
 /**
- * Serves disks for a test of a copy (`ha dr test`). The test uses a clone of the copy. A disk in
- * the clone has the same name and identity as the original disk, so clients find their file system
- * on it. If a client can also reach the original disk, the clone is not served, because the client
- * would mistake one for the other.
+ * Serves iSCSI disks during a disaster recovery test (`ha dr test`), which runs on a clone of the
+ * replica. A cloned disk has the same name and identity as the original, so that clients find their
+ * file system on it. A client that can reach both disks would confuse them. So the clone is not
+ * served if there is such a client.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -76,9 +76,11 @@ function rivalsOf({rid, clients, clientsElsewhere}: IscsiShare, {node}: DriverHo
     (one) => one === 'ALL' || ['ALL', one].some((other) => clientsElsewhere.includes(other)),
   );
   if (rivals.length === 0) return null;
-  const remedy = `write clients@${node} = ... with only the clients of this site`;
+  const remedy = `set clients@${node} to the clients of this site only`;
   return (
-    `${rid} is not served, because ${rivals.join(' ')} may also reach the original disk: ` + remedy
+    `the test clone of ${rid} is not served, because the clients ${rivals.join(' ')} could ` +
+    'also reach the original disk and confuse the two: ' +
+    remedy
   );
 }
 
@@ -101,7 +103,7 @@ interface TriedLun {
    * The configuration of the shared disk, with the device of the clone in place of the original.
    */
   readonly trial: IscsiShare;
-  /** Dataset of the copy that contains the disk. */
+  /** The replica's dataset that contains the disk. */
   readonly copy: string;
 }
 
@@ -115,8 +117,8 @@ function lunsOf(service: ServiceConfig, place: TrialPlace): readonly TriedLun[] 
 }
 
 /**
- * Finds a disk of the service in the copy. `device` is the path of this disk in the clone, and
- * `copy` is its dataset in the copy. Null if the copy does not contain the disk.
+ * Finds one of the service's disks in the replica. Returns the disk's path in the test clone
+ * (`device`) and its dataset in the replica (`copy`). Null if the disk is not replicated.
  */
 export function placeOf(
   device: string,

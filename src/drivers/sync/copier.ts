@@ -15,8 +15,8 @@ import {neutral} from '../verdict.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
-   * The replica has the data up to this time, ms since 1970. A failed transfer also reports the
-   * time if it is known. If a successful transfer reports none, the time when it began applies.
+   * The time up to which the replica has the data, ms since 1970. A failed transfer may report it
+   * too. If a successful transfer leaves it out, the transfer's start time is used.
    */
   readonly asOfMs?: number | null;
   /** The time of each dataset, if there are several: see `CopyLag.datasets`. */
@@ -39,9 +39,9 @@ export type TellProgress = (progress: Progress) => void;
 export interface CopyWays<Config> {
   label(resource: Config): string;
   /**
-   * Records the service's current epoch with the data on this node. Usually the start does this.
-   * But if replication was configured while the service was running, the epoch is still missing.
-   * Absent if a start does not depend on the replica.
+   * Records the service's current epoch next to the data on this node. The start normally does
+   * this, so it is only needed if replication was configured while the service was running. Drivers
+   * whose start does not depend on the replica leave this function out.
    */
   noteUse?(resource: Config, context: DriverContext): Promise<void>;
   /** Called once before the transfers to the nodes begin. Absent if there is nothing to do. */
@@ -109,7 +109,7 @@ export function createCopier<Config extends CopyConfig>(
     type,
     describe: ({rid}, action) =>
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
-    probe: async () => neutral('a copy is neither up nor down'),
+    probe: async () => neutral('replication has no up or down state'),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
     stop: (resource, context) => runs.end(keyOf(resource, context), context),
     within: (resource, context, work) => runs.run(keyOf(resource, context), context, work),

@@ -20,8 +20,8 @@ import {answer} from '../verdict.ts';
 /** A request from `ha sync`. */
 export interface CopyRun {
   /**
-   * The requested action. `start` changes nothing: it only reports what a start of the service
-   * would do.
+   * The requested action. `start` only reports what a start of the service would do, and changes
+   * nothing.
    */
   readonly intent: CopyIntent;
   readonly scheduled: boolean;
@@ -138,9 +138,9 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
 }
 
 /**
- * Checks that a start may send `line`, a command that takes the data over from another node. This
- * needs proof P3 that the other node has stopped writing, even if the service's class asks for
- * less. Returns an error message, or null if the command is allowed.
+ * Checks whether a start may send `line`, an array command that takes the volumes away from another
+ * node. There must be proof that the other node is off or was reset (P3), whatever the service's
+ * class is. Returns an error message, or null if the command is allowed.
  */
 export function lacksProof({proof}: DriverContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;

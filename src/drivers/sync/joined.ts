@@ -37,8 +37,8 @@ export async function runJoined(
     const result = callAt(job, place, {argv, startChild: own.startChild});
     running.push(result);
     const early = await Promise.race([own.ready, result]);
-    // Close this daemon's end of the pipe to the previously started process. That process then sees
-    // the end of its input, even if its writer could not be started.
+    // Close the daemon's own write end of the pipe. Otherwise the process that reads from the pipe
+    // would never see the end of its input if the writing process failed to start.
     to?.close();
     if (early !== undefined) break;
     to = own;

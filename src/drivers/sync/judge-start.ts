@@ -16,7 +16,8 @@ interface Facts {
 }
 
 export const unfinishedText =
-  'may lack changes, because a part of the service may still run and write';
+  'may miss the last changes, because the service did not stop completely and may still be ' +
+  'writing';
 
 export function judgeStart({context, host}: PlaceJob, facts: Facts): Promotion {
   const {proof, gone = [], forced, service} = context;

@@ -90,8 +90,8 @@ export async function withConnection<Job extends PlaceJob, Value>(
   const ending = new AbortController();
   const signal = AbortSignal.any([context.signal, ending.signal]);
   const argv = ['ssh', ...remoteOptions, '-M', '-N', '-S', socket, '--', place];
-  // The ssh process is recorded as an action, so that the next daemon can end it. Nothing is logged
-  // for this process, because the commands that use the connection report the same errors.
+  // The ssh process is registered like any other action, so that a restarted daemon can kill it.
+  // Its errors are not logged, because the commands that use the connection report them too.
   const quiet = {...context, signal, log: () => undefined};
   const master = call({
     host,

@@ -93,7 +93,8 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
       return copySnapshots(job, await snapshotsOf(job, resource.src).taken, argv);
     },
     async end(resource, context) {
-      // A stop of the service may be waiting for this, so it gets only half of that time limit.
+      // A stop of the service may be waiting for this cleanup. So the cleanup gets only half of the
+      // stop's timeout.
       const job = detached(jobOf(resource, context), resource.stopMs / 2);
       const made = running.get(keyOf(job))?.made ?? [];
       running.delete(keyOf(job));
@@ -118,9 +119,11 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
       const sinceMs = performance.now();
       const outcome = await copier.stop(resource, context);
       if (!resource.snap || outcome.kind !== 'done') return outcome;
-      // This never fails the stop, and ends well before its time limit.
+      // Removing leftover snapshots must not make the stop fail. So it gets only half of the
+      // remaining time.
       const deadlineMs = withRest(context, sinceMs).deadlineMs / 2;
-      // As a run, it can not overlap with a new copy, whose snapshot would have the same name.
+      // `within` keeps a new transfer from starting during the cleanup. That transfer would create
+      // a snapshot with the same name.
       await copier.within(resource, {...context, deadlineMs}, async (within) => {
         await removeLeftovers(jobOf(resource, within), resource.src);
         return outcome;
@@ -143,7 +146,7 @@ async function copySnapshots(
   if (!taken.ok) return failed(`no snapshot, so nothing was copied: ${taken.error}`);
   const outcome = await copyOnce(job, onSnapshots(job, taken.value, argv));
   if (outcome.kind === 'unknown') return outcome;
-  // Even if rsync has succeeded, it may have read from a snapshot that had overflowed.
+  // Check the snapshot even if rsync succeeded. It may have run out of space during the transfer.
   const damage = await damageOf(job, taken.value);
   if (damage !== null) return failed(damage);
   return outcome.kind === 'done' ? {...outcome, asOfMs: taken.value.asOfMs} : outcome;

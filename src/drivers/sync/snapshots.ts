@@ -95,7 +95,7 @@ function datasetOf(job: Job, dataset: string): Source {
   const {resource, context} = job;
   const copy = {service: context.service.name, rid: resource.rid};
   const all = resource.recursive ? ['-r'] : [];
-  // OpenSVC names a snapshot with the configured word, followed by this suffix.
+  // Matches the end of an OpenSVC snapshot name. The name begins with the configured `word`.
   const former = new RegExp(String.raw`^\.snap\.\d{4}-\d\d-\d\d\.\d\d:\d\d:\d\d$`);
   const {word} = resource;
   const hasFormer = word !== null && isOnlyOneWithWord(job);
@@ -169,10 +169,10 @@ function subvolumeAt(job: Job, path: string): Source {
 }
 
 /**
- * Returns the name suffixes by which this section recognizes its own snapshots. New snapshots get
- * the first suffix. The others come from earlier versions and from OpenSVC.
- * OpenSVC's suffixes do not name the section. So if several sections could have taken such a
- * snapshot, none of them deletes it.
+ * Returns the name suffixes that mark a snapshot as belonging to this section. New snapshots get
+ * the first suffix. The others were used by earlier versions and by OpenSVC. OpenSVC's suffixes do
+ * not identify the section, so they are left out if another section could have taken the same
+ * snapshot.
  */
 function endsOf(job: Job): readonly string[] {
   const {word, rid} = job.resource;
@@ -184,8 +184,7 @@ function endsOf(job: Job): readonly string[] {
 }
 
 /**
- * False if another section takes snapshots of the same data, and puts the same word into their
- * names.
+ * True unless another section takes snapshots of the same data with the same `word` in their names.
  */
 function isOnlyOneWithWord({resource, context: {service}}: Job): boolean {
   const {rid, fileSystem, word, sources} = resource;

@@ -211,7 +211,7 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
   if (typeof written === 'string') {
     const command = `ha sync restore ${order.context.service.name} --force`;
     const next = `to finish the restore, repeat: ${command}`;
-    return {kind: 'failed', detail: `${written}; the array is still copying: ${next}`};
+    return {kind: 'failed', detail: `${written}; the array is still copying; ${next}`};
   }
   const ended = await send(rest(), 'terminate', written);
   return ended.kind === 'done'

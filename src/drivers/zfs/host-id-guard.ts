@@ -1,8 +1,8 @@
 /**
- * Compares host ids before a pool is imported. ZFS refuses to import a pool that another host uses,
- * but only if the two host ids differ. `multihost` also needs different host ids.
- * So if this host's id is missing or not unique, it may import the pool only if it was the pool's
- * last user. Otherwise the last user could import the pool again at boot, and ZFS would not notice.
+ * Checks the host id before a pool is imported. ZFS protects a pool from being imported on two
+ * hosts only if their host ids differ, even with `multihost`. So a host whose id is missing or not
+ * unique may import a pool only if that same host used the pool last. Otherwise the previous host
+ * could import the pool again at boot, and ZFS would not notice.
  */
 
 import {hostIdFault, newHostId} from '../../kernel/host-id.ts';
@@ -36,8 +36,8 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   const remedy = newHostId[host.platform ?? platformHere()];
   if (isOurs) {
     context.log(
-      `${name} may be imported, because this host used it last. But ${fault}. ` +
-        `To correct this: ${remedy}`,
+      `importing ${name} is allowed, because this host was its last user. But ${fault}. To ` +
+        `correct this: ${remedy}`,
     );
     return null;
   }

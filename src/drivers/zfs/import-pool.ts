@@ -62,9 +62,8 @@ export async function importPool(order: ImportOrder): Promise<Untimed> {
   if (why !== null) return refused(why);
   const {name} = order.resource;
   order.context.log(
-    `${name} was not exported by ${fault.host}, but there is proof ` +
-      `(${order.context.proof}) that ${fault.host} no longer uses the pool: the import ` +
-      'is forced',
+    `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
+      `(${order.context.proof}) that ${fault.host} no longer uses it`,
   );
   return endOf(order, await importOnce(order, 'forced'));
 }
@@ -145,8 +144,8 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   if (isSameHost(order.host.node, host)) {
     return (
-      `${head}. This host has the same name, but a different host id. If no other host ` +
-      `is named ${host}, type: ${command}`
+      `${head}. This host has that name too, but a different host id. If no other host is ` +
+      `named ${host}, type: ${command}`
     );
   }
   const has = proof === undefined ? 'no proof' : `only proof ${proof}`;

@@ -13,7 +13,7 @@ export interface PoolStatus {
   readonly scan: string;
   /** `NAME STATE` for each faulty part of the pool. The pool itself is not listed. */
   readonly faulty: readonly string[];
-  /** The data errors. Empty if none are known. */
+  /** The data errors that `zpool status` reports. Empty if there are none. */
   readonly errors: string;
 }
 

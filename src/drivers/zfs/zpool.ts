@@ -21,10 +21,7 @@ const epochKey = 'ha:epoch';
 /** How often the details of a healthy pool are read, ms. */
 const detailsMs = 60_000;
 
-/**
- * The latest details of a healthy pool. They are kept for a while, because each read needs a
- * process.
- */
+/** Cached details of a healthy pool. They are cached because reading them starts a process. */
 interface Details {
   readonly atMs: number;
   readonly status: PoolStatus | null;
@@ -168,9 +165,9 @@ async function claim(order: ImportOrder): Promise<string | null> {
   if (found !== null && found > context.epoch) {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
     return (
-      `${name} was last used by ${own} with epoch ${found}, but this start has the older ` +
-      `epoch ${context.epoch}, so it must not use the pool. If the cluster state was ` +
-      `reset, clear the pool's epoch: ${hint}`
+      `${name} was already used by a later start of ${own} (epoch ${found}), so this start ` +
+      `(epoch ${context.epoch}) is outdated and must not use the pool. If you have reset the ` +
+      `cluster state, clear the pool's epoch: ${hint}`
     );
   }
   if (found === context.epoch) return null;

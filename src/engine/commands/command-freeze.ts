@@ -1,6 +1,7 @@
 /**
- * Handles the freeze and drain commands. A freeze alone neither starts nor stops a service. It is
- * saved BEFORE the operator gets the response, with its author, reason, start time and end time.
+ * Handles the freeze and drain commands. A freeze by itself neither starts nor stops a service.
+ * Each freeze is saved to disk BEFORE the operator gets the response. The record says who froze
+ * what, why, and for how long.
  */
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
@@ -176,9 +177,9 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 }
 
 /**
- * Decides what to assume about silent nodes when a service's freeze ends here. The service may also
- * be frozen on a silent node, and a frozen service keeps running when a lease expires. So if the
- * service must not run twice, this node assumes that it still runs there.
+ * Called when a service is unfrozen here while another node is silent. That node has missed the
+ * unfreeze, and a frozen service keeps running even after its lease has expired. So this node
+ * assumes that the service still runs there, unless the service's class allows it to run twice.
  */
 function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
@@ -223,13 +224,18 @@ export function expireNodeFreezes(engine: Engine): void {
   };
   const same = next.frozen === frozen && next.drained === drained;
   if (same && next.clusterFrozen === clusterFrozen) return;
-  notice(engine, 'info', null, cause('unfrozen', 'a freeze or drain has expired on this node'));
+  notice(
+    engine,
+    'info',
+    null,
+    cause('unfrozen', 'a temporary freeze or drain has expired on this node'),
+  );
   liftFromNode(engine, next);
 }
 
 /**
- * Ends a freeze or drain of this node. Before that, it saves that all services must be probed
- * again, here and on the other nodes.
+ * Ends a freeze or drain of this node. An operator may have moved services by hand in the meantime,
+ * so all nodes must probe all services again. This need is saved to disk first.
  */
 function liftFromNode(engine: Engine, facts: NodeFacts): void {
   const {frozen, drained, clusterFrozen} = engine.facts;

@@ -30,14 +30,14 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   const judged = new Reading(engine).judged(peer, name, 'data');
   noteJudged(engine, peer, judged);
   const {cause, decision, proof, clauses, evidence} = judged.verdict;
-  // `takeover = manual` only limits who can start a takeover. The proof that the other node has
-  // stopped the service is still valid.
+  // `takeover = manual` only forbids automatic takeovers. The proof that the other node has stopped
+  // the service is still valid, so DRBD may go on.
   if (decision !== 'take' && cause.reason !== 'manual-takeover') {
     reply(engine, asked.id, answer(exitCodes.noProof, cause.detail));
     return;
   }
-  // If this node is writing, its replica is the valid one, whatever data the other replica had
-  // before.
+  // The check for outdated data is skipped if this node is already writing. Its replica is then the
+  // valid one.
   const stale = command.writes ? null : staleCopy(service, [peer]);
   if (stale !== null) {
     reply(engine, asked.id, answer(exitCodes.unsafe, stale.detail));
@@ -49,13 +49,14 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
 }
 
 /**
- * Notes that the local replica may now have data that the other one lacks. The service is not moved
- * until a probe shows that both are equal. A move that has already begun is cancelled.
+ * Records that replication was interrupted, so the peer's replica may fall behind. The service is
+ * not moved until a probe shows that the replicas are in sync again. A move in progress is
+ * cancelled.
  */
 function cutCopy(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') withdrawHandOver(engine, service);
   if (service.copyCut) return;
   service.copyCut = true;
-  // If an action is running, a probe follows it anyway.
+  // Probe now, unless an action is running. Every action ends with a probe anyway.
   if (service.plan === null) lookAgain(engine, service);
 }

@@ -18,8 +18,8 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Command, Asked} from '../state/types.ts';
 
 /**
- * How many times the final heartbeat is sent. If it were lost, the other nodes would have to wait
- * for the dead time.
+ * How many times the final heartbeat is sent, in case one gets lost. Without it, the other nodes
+ * would have to wait for the dead time.
  */
 const goodbyeCount = 3;
 const slackMs = 10_000;
@@ -77,8 +77,8 @@ export function continueLeave(engine: Engine): void {
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
   const late = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
-  // Running actions must end first, even with `keep`. The next daemon would undo an interrupted
-  // action, which would stop the service.
+  // Wait for running actions, even with `keep`. If a start were interrupted, the next daemon would
+  // roll it back and so stop the service.
   if (busy.length > 0 && !late) return;
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
@@ -86,8 +86,8 @@ export function continueLeave(engine: Engine): void {
   // daemon exits. It can be disarmed once no other node can take over the services that keep
   // running here.
   if (holdsLeave(engine) && !late) return;
-  // Waits until the arbiter has stored that our services continue to run. Another node may restart
-  // before it has received our last message. It then finds this information in the arbiter.
+  // Wait until the arbiter has stored that our services keep running. A node that restarts before
+  // it receives our last heartbeat can then read this from the arbiter.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';
@@ -99,8 +99,8 @@ export function continueLeave(engine: Engine): void {
     : 'the other nodes were informed, and the daemon exits';
   const said = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
   const text = `${said}${sayLeftArmed(engine)}`;
-  // The client gets this answer even if the shutdown can not be recorded. The next daemon probes
-  // every service again, so it does not need this record.
+  // The client gets this response even if the shutdown can not be saved to disk. The record is not
+  // essential, because the next daemon probes every service anyway.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
   engine.leaveOrder = null;
 }

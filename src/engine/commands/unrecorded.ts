@@ -8,8 +8,8 @@ import type {HaError} from '../../kernel/result.ts';
 import type {Answer, Effect} from '../state/types.ts';
 
 /**
- * With these exit codes, a command may have changed something. All other codes mean that it was
- * refused.
+ * The exit codes of commands that may have changed something. Any other code means that the command
+ * was refused.
  */
 const mayHaveChanged: readonly number[] = [exitCodes.done, exitCodes.failed, exitCodes.running];
 

@@ -29,15 +29,15 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   if (!isAlive(peer) || !peer.proven) return false;
   if (isShut(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
-  // START_READY means that the other node has just checked that it can start the service. So an
-  // obstacle that it reported before does not count any more.
+  // A node in START_READY has just checked that it can start the service. So its `unable` flag is
+  // ignored.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
   return able && claim.handTo === 0;
 }
 
 /**
- * Returns the first node before this one in `nodes` that could start the service and for which
- * `passes` is true. Null if there is none.
+ * Returns the first peer that precedes this node in `nodes`, could start the service, and satisfies
+ * `passes`. Null if there is none.
  */
 export function firstByOrder(
   engine: Engine,
@@ -69,8 +69,8 @@ export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRunti
 }
 
 /**
- * The node that last started the service, if it still reports this. Null if there is none. If two
- * nodes started it while they were disconnected, the order of nodes decides.
+ * Returns the node that last started the service, or null if no node reports that it did. After a
+ * split brain two nodes may report this. The first of them in `nodes` is then returned.
  */
 export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | null {
   for (const node of service.config.nodes) {

@@ -35,16 +35,13 @@ export function createReach(): ReachRuntime {
 }
 
 /**
- * After its first failure, an interface must stay up for this many heartbeats before it counts as
- * up again. This time doubles with each further failure.
+ * An interface that has failed once must stay up for this many heartbeat intervals before it is
+ * trusted again. The time doubles with each further failure.
  */
 const beatsToRise = 3;
-/**
- * After this many failures of an interface, the time for which it must stay up does not double any
- * more.
- */
+/** The cap on an interface's failure count. It limits the doubling of the time in `beatsToRise`. */
 const lossesMax = 16;
-/** After this many dead times without a report, it is unknown whether clients can reach a node. */
+/** A node's report on whether clients can reach it expires after this many dead times. */
 const wordDeads = 2;
 
 export function onInterfaces(engine: Engine, input: Input & {readonly type: 'interfaces'}): void {
@@ -96,9 +93,9 @@ function seenByPing(engine: Engine): Seen | null {
 }
 
 /**
- * Updates whether clients can reach the service here. An interface that was down must stay up for
- * some time before it counts as up, and for longer after each failure. There is no such wait when
- * ping targets answer again, because a busy gateway may not answer every request.
+ * Updates whether clients can reach the service on this node. A recovered interface must stay up
+ * for a while before it is trusted, and longer after each failure. Ping targets are trusted as soon
+ * as they reply again, because a busy gateway may simply have dropped some pings.
  */
 function look(engine: Engine, reach: ReachRuntime, seen: Seen): void {
   const {nowMs} = engine;
@@ -169,8 +166,8 @@ export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
 }
 
 /**
- * Each time a service is moved because clients can not reach it, the next such move waits longer.
- * This is reset after this time without a move, ms.
+ * The delay before a service is moved away from an unreachable node grows with each such move. It
+ * is reset when there was no such move for this long, ms.
  */
 const movesKeptMs = 24 * 3_600_000;
 

@@ -77,12 +77,15 @@ function missingParent(engine: Engine, {parents}: Placement): string | null {
  */
 export function parentElsewhere({parents}: Placement, to: NodeName): string | null {
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
-  return bound === undefined ? null : `it needs ${bound}, so it can not run on ${to}`;
+  return bound === undefined
+    ? null
+    : `it depends on ${bound}, which is on another node, so it can not run on ${to}`;
 }
 
 /**
- * Returns why `hard_affinity` or `hard_anti_affinity` prevents the service from running on `node`.
- * Null if neither does. The services in `coming` are about to move there with it.
+ * Returns an error message if `hard_affinity` or `hard_anti_affinity` forbids the service on
+ * `node`, or null. `coming` lists services that are about to move to `node` too. They count as up
+ * there.
  */
 export function unfitFor(
   engine: Engine,
@@ -93,7 +96,8 @@ export function unfitFor(
   const alone = placement.hardAffinity.find(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
-  if (alone !== undefined) return `hard_affinity: ${alone} is not up on ${node}`;
+  if (alone !== undefined)
+    return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
@@ -126,9 +130,9 @@ function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): nu
 }
 
 /**
- * Returns an error message if another running service needs this one and must be stopped first.
- * Otherwise null. `moves` is true if this service is only being moved. It is then soon up again
- * elsewhere, so only services that need it on this node count.
+ * Returns an error message if a running service depends on this one and must be stopped first, or
+ * null. With `moves`, this service is only being moved and will soon be up again. Then only
+ * services that need it on this very node count.
  */
 export function neededBy(
   engine: Engine,

@@ -1,7 +1,7 @@
 /**
- * Builds the entry `member` of this node in the arbiter. When this node is silent, the other nodes
- * read the entry before a takeover. The entry also helps nodes that have never received a heartbeat
- * from this node.
+ * Builds `member`, the record that this node keeps about itself in the arbiter. Other nodes read it
+ * before they take over from this node. It is available even to nodes that have never received a
+ * heartbeat from this node.
  */
 
 import type {MemberEntry} from '../../arbitration/arbiter.ts';
@@ -11,8 +11,9 @@ import type {Engine} from '../state/state.ts';
 import {attestedMs} from './watchdog.ts';
 
 /**
- * The maximum number of services that the entry can list as "keep running when the lease expires".
- * If there are more, the other nodes must assume that all of this node's services keep running.
+ * The record lists the services that keep running after this node's lease has expired, such as
+ * frozen ones. This is the maximum length of that list. If there are more, the other nodes must
+ * assume that all of this node's services keep running.
  */
 const heldMax = 64;
 
@@ -53,14 +54,14 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
 }
 
 /**
- * A dead node's lease may last this many times its TTL, because a new etcd leader renews every
- * lease once.
+ * A dead node's lease can last up to this many TTLs, because etcd renews all leases when it elects
+ * a new leader.
  */
 const leaseLives = 2;
 
 /**
- * True if the silent node must be alive, because it has kept its lease for longer than a dead node
- * could.
+ * True if a silent node is evidently still renewing its lease in the arbiter. The lease of a dead
+ * node would have expired by now.
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;

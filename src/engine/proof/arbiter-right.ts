@@ -8,10 +8,10 @@ export function isHeld({arbiter, nowMs}: Engine): boolean {
 }
 
 /**
- * The time until which the arbiter allows this node to run services.
- * A restarted daemon has no lease yet, but it may run the services for one lease time. In this time
- * it must get a lease. This exception does not apply if another node has set a takeover mark
- * against this node in the arbiter.
+ * Returns the time until which the arbiter lease lets this node run services. A daemon that has
+ * just started has no lease yet. It gets one lease period to acquire one, and its services keep
+ * running meanwhile. There is no such period if another node has marked this node as dead in the
+ * arbiter.
  */
 export function arbiterRightMs(
   {arbiter, config}: Engine,

@@ -1,8 +1,9 @@
 /**
- * Decides which requests this node sends to the arbiter (docs/safety.md). This node renews its own
- * lease there. Before it takes over from a silent node, it sets a takeover mark against that node
- * (the manual says "takeover claim"). A marked node gets no lease while it runs a service. Only one
- * request is pending at a time. A missing response never proves anything.
+ * Decides which requests this node sends to the arbiter (docs/safety.md). The node regularly renews
+ * its own lease there. Before it takes over from a silent node, it marks that node as dead in the
+ * arbiter. The code calls this a mark, and the manual a "takeover claim". A marked node can not get
+ * a lease while it runs a service. Only one request is pending at a time. A missing response never
+ * proves anything.
  */
 
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
@@ -57,8 +58,8 @@ export function arbiterDueMs({arbiter, config, leaving}: Engine): number {
 }
 
 /**
- * Call this when another node shows a sign of life. A takeover mark that this node has set against
- * it in the arbiter then no longer counts.
+ * Call this when a peer shows a sign of life. If this node had marked the peer as dead in the
+ * arbiter, the mark is discarded.
  */
 export function noteArbiterLife({arbiter, nowMs}: Engine, peer: NodeName): void {
   arbiter.lifeMs.set(peer, nowMs);
@@ -67,8 +68,8 @@ export function noteArbiterLife({arbiter, nowMs}: Engine, peer: NodeName): void 
 }
 
 /**
- * The takeover mark that this node has set against a silent node in the arbiter. It only counts
- * while this node still has the lease with which it requested the mark.
+ * Returns the mark with which this node has declared `peer` dead in the arbiter, or null. A mark is
+ * only valid while this node holds the same lease as when it set the mark.
  */
 export function markOf(engine: Engine, peer: NodeName): Mark | null {
   const mark = engine.arbiter.marks.get(peer);
@@ -78,8 +79,8 @@ export function markOf(engine: Engine, peer: NodeName): Mark | null {
 }
 
 /**
- * Requests a takeover mark against `peer` in the arbiter, because the start of a service waits for
- * it.
+ * Schedules a request that marks `peer` as dead in the arbiter. A service needs this mark before it
+ * can start here.
  */
 export function wantMark(engine: Engine, peer: PeerRuntime): void {
   if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
@@ -105,8 +106,7 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const [peer] = arbiter.wanted;
   if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
-  // If there are several silent nodes, the takeover marks against them are requested one after the
-  // other.
+  // If several nodes are silent, they are marked as dead one after the other.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});
@@ -165,10 +165,10 @@ function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
 }
 
 /**
- * True if this node may request a lease. A node that has set a takeover mark against us may start
- * our services. So if a service may still run here, every other node must first have received a
- * heartbeat that we sent after we saw the mark. Such a heartbeat cancels the mark on the node that
- * set it.
+ * True if this node may request a lease. The difficult case is that a peer has marked this node as
+ * dead in the arbiter, and so may start our services. If a service may still run here, this node
+ * first waits until every peer has acknowledged a heartbeat sent after we saw the mark. A peer that
+ * receives such a heartbeat discards its mark.
  */
 function mayAcquire(engine: Engine): boolean {
   const {arbiter, peers, peerView, services} = engine;
@@ -185,8 +185,8 @@ function mayAcquire(engine: Engine): boolean {
 }
 
 /**
- * True if a daemon on another machine has the lease under the name of this node. An earlier daemon
- * of this node does not count.
+ * True if a daemon on another machine holds the lease under this node's name. A lease left by our
+ * own previous daemon does not count.
  */
 function isDuplicate({arbiter, node, incarnation, nonce}: Engine): boolean {
   const present = arbiter.rows.get(node)?.present ?? null;
@@ -194,7 +194,10 @@ function isDuplicate({arbiter, node, incarnation, nonce}: Engine): boolean {
   return present.life > incarnation || present.nonce !== nonce;
 }
 
-/** The entry to write about this node. Null if it has not changed since the last write. */
+/**
+ * Returns this node's record for the arbiter if it has changed since the last write. Otherwise
+ * null.
+ */
 function memberNews(engine: Engine): ReturnType<typeof memberOf> | null {
   const member = memberOf(engine, engine.config.arbiter!);
   const {written} = engine.arbiter;
@@ -225,7 +228,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
   noteMarkAgainstUs(engine);
   if (isDuplicate(engine)) {
-    const detail = `another machine holds the lease of ${engine.node}`;
+    const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return failed(engine, {ok: false, fault: 'foreign', detail});
   }
   arbiter.fault = null;
@@ -267,7 +270,7 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
       arbiter.marks.set(peer, {revision, leaseId, atMs: nowMs});
       const why = cause(
         'arbiter-granted',
-        `${peer} was declared dead in the arbiter at revision ${revision}`,
+        `this node has marked ${peer} as dead in the arbiter (etcd revision ${revision})`,
       );
       record(engine, {kind: 'peer', service: null, cause: why, data: {peer, revision}});
     }
@@ -293,8 +296,8 @@ function hold(
 }
 
 /**
- * Forgets our lease, because the arbiter has ended it or this node gives it up. The services that
- * need it must stop now, even if it would still be valid by our clock.
+ * Drops our lease, because the arbiter has revoked it or this node is giving it up. Services that
+ * need the lease must stop now, even if it has not yet expired by our own clock.
  */
 function lose(engine: Engine): void {
   const {arbiter} = engine;
@@ -329,9 +332,9 @@ function noteMarkAgainstUs(engine: Engine): void {
 }
 
 /**
- * Handles a request that got no usable response, and schedules a retry. Our lease stays valid until
- * it expires by our own clock. Only the fault `foreign` ends it at once, for example if this is not
- * the same etcd as before.
+ * Handles a request that got no usable response, and schedules a retry. Our lease normally stays
+ * valid until it expires by our own clock. The fault `foreign` is the exception and ends the lease
+ * at once. It means, for example, that a different etcd cluster has responded.
  */
 function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;

@@ -28,9 +28,9 @@ export function lacksCopy(service: ServiceRuntime): boolean {
 }
 
 /**
- * True if the probe shows whether the other replicas are up to date. False while a replicated
- * resource is `unknown`, for example while writes are blocked because another replica is
- * unreachable.
+ * True if the probe can tell whether the other replicas are up to date. It can not while a
+ * replicated resource has the state `unknown`. That happens, for example, while writes are blocked
+ * by an unreachable replica.
  */
 export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const isCopied = (rid: ResourceId): boolean =>
@@ -65,7 +65,7 @@ export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[])
   if (gone.some(({name}) => name === ahead)) {
     return cause(
       'copy-behind',
-      `the last writes on ${ahead} are missing here: bring ${ahead} back`,
+      `the local replica lacks the last writes of ${ahead}: bring ${ahead} back online`,
     );
   }
   const unheard = gone.find(({heardThisLife}) => !heardThisLife);

@@ -1,7 +1,7 @@
 /**
- * Collects what is known about another node and about this one. This is done once per turn of the
- * engine, so all decisions of a turn use the same data. The result is the same for all services of
- * a class.
+ * Collects the evidence for takeover decisions: what is known about a peer and about this node. It
+ * is collected once per engine turn, so that all decisions in that turn use the same data. All
+ * services of one class share the result.
  */
 
 import {judge} from '../../arbitration/judge.ts';
@@ -48,8 +48,8 @@ export class Reading {
   }
 
   /**
-   * Returns the verdict about `peer` for a class of services, and the input from which it was
-   * computed. The journal stores both.
+   * Returns the verdict on whether services of this class may be taken over from `peer`. The result
+   * includes the verdict's input, because the journal stores both.
    */
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
@@ -70,8 +70,8 @@ export class Reading {
   }
 
   /**
-   * The value of `takeover` for this service. An ordered start counts as `proven`, even if `manual`
-   * is configured.
+   * Returns the `takeover` setting that applies to this service. If an operator has requested the
+   * start, `manual` does not apply, and the result is `proven`.
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;
@@ -133,15 +133,15 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const {clockErrorRatio} = config.timing;
   const watchdogMs = Math.max(peer.watchdogMs, member?.watchdogMs ?? 0);
   const owner = {leaseMs: member?.ttlMs ?? 0, watchdogMs, clockErrorRatio};
-  // The silent node announces its watchdog in its arbiter entry and in its heartbeats. The watchdog
-  // counts only if both announce it, because it may have failed between the two. If no heartbeat
-  // was ever received, the entry is enough.
+  // A node announces its watchdog both in the arbiter and in its heartbeats. Both must show it,
+  // because the watchdog may have failed after the older of the two announcements. If we have never
+  // received a heartbeat from the node, the arbiter's record is enough.
   const isAttested =
     (member?.watchdogMs ?? 0) > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   return {
     medium: config.arbiter.id,
-    // A takeover mark against the silent node is valid as long as our own lease. So if this node
-    // has set such a mark, a later fault of the arbiter does not matter.
+    // Once this node has marked the peer as dead in the arbiter, later arbiter faults do not
+    // matter. The mark stays valid as long as our own lease.
     fault: mark === null ? arbiterFault(engine) : null,
     member: member === null ? null : {keeping: member.keeping},
     present: (row?.present ?? null) !== null,
@@ -192,8 +192,8 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
 }
 
 /**
- * The times that the other node has published. They determine how long this node must wait before a
- * takeover (I5).
+ * Returns the lease and watchdog timeouts that the peer has announced. They determine how long this
+ * node must wait before a takeover (rule I5 in docs/safety.md).
  */
 function numbersOf(engine: Engine, {leaseMs, watchdogMs}: PeerRuntime): OwnersNumbers {
   return {leaseMs, watchdogMs, clockErrorRatio: engine.config.timing.clockErrorRatio};

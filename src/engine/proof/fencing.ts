@@ -24,9 +24,9 @@ import type {FenceFact, Asked} from '../state/types.ts';
 import type {FenceView} from '../state/view.ts';
 
 /**
- * Creates the fencing state for another node from `known`, which the previous daemon saved. After
- * automatic fencing, a node is not fenced automatically again for some time. The new daemon does
- * not know how much of this time has passed, so the time starts again.
+ * Creates the fencing state for a peer from the data that the previous daemon saved (`known`).
+ * After a node was fenced automatically, there is a cooldown before it can be fenced automatically
+ * again. A restart of this daemon restarts the cooldown, because the elapsed time is not saved.
  */
 export function createFence(known: FenceFact | undefined, nowMs: number): FenceRuntime {
   const lied = known?.lied ?? false;
@@ -101,13 +101,13 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   }
   peer.fence.asked.push(asked.id);
   if (peer.fence.state === 'pending') return;
-  // If an operator orders fencing, this counts as a confirmation that the fence device works. So
-  // the device is trusted again.
+  // By requesting the fencing, the operator confirms that the fence device works. So the device is
+  // trusted again.
   peer.fence.lied = false;
   rememberFences(engine);
   peer.fence.automatic = false;
   peer.fence.failures = 0;
-  beginFence(engine, peer, cause('fencing', `${node} is being fenced, ordered by ${asked.actor}`));
+  beginFence(engine, peer, cause('fencing', `fencing ${node} at the request of ${asked.actor}`));
 }
 
 /** Begins to fence a node. This is recorded BEFORE the fence agent is called. */
@@ -176,13 +176,13 @@ export function forgetFence({fence}: PeerRuntime): void {
  */
 export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
   const {fence} = peer;
-  // The node is not silent any more, so earlier failed attempts to fence it do not count any more.
+  // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
   fence.lied = true;
-  // This device must report "on" for the living node before it is trusted again.
+  // Before the fence device is trusted again, it must report "on" while the node is alive.
   fence.look.device = null;
   fence.sinceMs = engine.nowMs;
   fence.detail =

@@ -30,8 +30,8 @@ function hasMajority({config, peers}: Engine): boolean {
 const powerOnMs = 60_000;
 
 /**
- * Returns the time when automatic fencing may begin for a node that has not been heard since this
- * daemon started. Before this time, the node is not fenced, even if it has no power.
+ * Returns the earliest time for automatic fencing of a node that this daemon has never heard. It
+ * applies even if the fence device reports that the node has no power.
  */
 export function offFromMs({startedMs}: Engine): number {
   return startedMs + powerOnMs;

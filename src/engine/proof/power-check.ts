@@ -1,9 +1,10 @@
 /**
- * Shortens the wait before a silent node is fenced. When two nodes lose contact, one of them waits
- * so that they do not fence each other. Meanwhile it asks the fence device whether the silent node
- * has power. A node without power can not fence, so the wait can then end early. The silent node is
- * still fenced, because this response is no proof. The response counts only if the device reported
- * "on" while the node was alive. Otherwise the device may belong to another machine.
+ * Shortens the fencing delay if the silent node has no power. When two nodes lose contact, one of
+ * them delays its fencing so that they do not fence each other. During the delay, it polls the
+ * power state of the silent node. A node without power can not fence anyone, so the delay can end
+ * early. The node is still fenced, because a status query alone is no proof. The device's "off" is
+ * only used if the device reported "on" while the node was alive. Otherwise the device might
+ * control a different machine.
  */
 
 import {powerDeviceOf} from '../../config/fence-time.ts';
@@ -18,13 +19,16 @@ import type {Engine} from '../state/state.ts';
 /** How often the power state of a silent node is polled, ms. */
 const waitingMs = 3_000;
 /**
- * The pause before a fence device is asked again if it has not yet reported "on" for its living
- * node, ms. It doubles after each response.
+ * The initial polling interval for a fence device that has not reported "on" yet although its node
+ * is alive, ms. It doubles after each response.
  */
 const livingMs = 60_000;
 const livingMsMax = 3_600_000;
 const vainMax = 10;
-/** A warning is logged after this many responses other than "on" for a living node. */
+/**
+ * A warning is logged when a fence device has failed this many times to report "on" for a node that
+ * is alive.
+ */
 const vainWarned = 3;
 
 export function createPowerLook(known: string | null): PowerLook {
@@ -41,7 +45,10 @@ export function createPowerLook(known: string | null): PowerLook {
   };
 }
 
-/** Begins a new wait before the node is fenced. The wait ends at `freeMs` at the earliest. */
+/**
+ * Resets the power polling at the start of a fencing delay. Even if the node has no power, the
+ * delay lasts until `freeMs`.
+ */
 export function beginWait(look: PowerLook, nowMs: number, freeMs: number): void {
   look.attempt += 1;
   look.vain = 0;
@@ -71,8 +78,8 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
 function isDue(engine: Engine, peer: PeerRuntime): boolean {
   const {look} = peer.fence;
   if (isMissing(engine, peer)) return isWaiting(peer);
-  // Until the device has reported "on", its "off" proves nothing, and the node can not be fenced.
-  // So an untrusted device is polled without a limit.
+  // A device that has never reported "on" is polled until it does, without a limit. Until then its
+  // "off" proves nothing, so the node can not be fenced.
   return look.trusted ? look.vain < vainMax && isWaiting(peer) : isNext(engine, peer);
 }
 
@@ -119,9 +126,8 @@ export function hasSaidOn({config}: Engine, {name, fence}: PeerRuntime): boolean
 }
 
 /**
- * False if an "off" of the fence device would prove nothing, because the device has never reported
- * "on" or has given a false answer. If the other node is already known to be off, no device is
- * needed, and the result is true.
+ * True if fencing the peer could prove that it is off, or if the peer is already known to be off.
+ * False if its fence device has never reported "on", or has once reported a false "off".
  */
 export function canBeFenced(engine: Engine, peer: PeerRuntime): boolean {
   if (isOff(peer) || powerDeviceOf(engine.config, peer.name) === null) return true;
@@ -129,16 +135,16 @@ export function canBeFenced(engine: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * True if the other node is silent, and this node is delaying the fencing only to avoid that both
- * nodes fence each other.
+ * True if the peer is silent, and its fencing is only delayed to keep the two nodes from fencing
+ * each other.
  */
 function isWaiting({state, fence}: PeerRuntime): boolean {
   return state === 'silent' && fence.dueMs !== Infinity && fence.look.freeMs < fence.dueMs;
 }
 
 /**
- * True if the peer's fence device may be polled now. Only one device is polled at a time, because
- * many nodes may have started together.
+ * True if the peer's fence device may be polled now. Devices are polled one at a time, to avoid a
+ * burst of requests when many nodes start together.
  */
 function isNext(engine: Engine, peer: PeerRuntime): boolean {
   return isAlive(peer) && [...engine.peers.values()].every(({fence}) => !fence.look.asked);

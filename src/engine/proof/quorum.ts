@@ -44,8 +44,8 @@ export function quorumRightMs(
   const answeredMs = [...peers.keys()].map((peer) => peerView.echoSentMs(peer) ?? -Infinity);
   answeredMs.sort((left, right) => right - left);
   const last = answeredMs[quorum.needed - 2] ?? -Infinity;
-  // After a restart, the daemon may run services for one lease time. In this time it must get
-  // answers.
+  // A daemon that has just started has no majority yet. It gets one lease period to find one, and
+  // its services keep running meanwhile.
   return Math.max(last, basis === 'presumed' ? startedMs : -Infinity) + quorum.leaseMs;
 }
 

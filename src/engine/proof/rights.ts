@@ -1,12 +1,14 @@
 /**
- * Decides until when this node may run services (docs/safety.md). This concerns services that other
- * nodes may take over when a lease expires. This node may run them while at least one of these
- * conditions is true:
+ * Decides how long this node may keep running its services (docs/safety.md). This only concerns
+ * services that other nodes may take over after a lease has expired. This node may run them while
+ * at least one of these conditions is true:
  * - It can write to the shared disk.
  * - It has a lease in the arbiter.
  * - It belongs to a majority.
- * - It gets answers from every other node. With each answer, a node promises not to take over.
- * The permission always ends before another node may take over (I5, I13).
+ * - Every other node acknowledges its heartbeats. A node that acknowledges a heartbeat does not
+ *   take over for the next dead time.
+ *
+ * The permission always ends before another node may take over (rules I5 and I13).
  */
 
 import {
@@ -27,8 +29,9 @@ import {quorumRightMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * What counts as a permission to run services. `proven`: only what other nodes have confirmed since
- * this daemon started. `presumed`: also what a new daemon may assume at first.
+ * Selects which leases and acknowledgements count. `proven`: only those obtained since this daemon
+ * started. `presumed`: in addition, a daemon that has just started is treated as if it had obtained
+ * them at its start.
  */
 export type RightBasis = 'presumed' | 'proven';
 /**
@@ -62,19 +65,19 @@ export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if other nodes may rely on a watchdog of this node. The end of our lease then gives them the
- * proof P3. A configured watchdog counts even before this daemon has armed it, because an earlier
- * daemon may have reported it to the other nodes.
+ * True if other nodes may assume that a watchdog resets this node after its lease has expired
+ * (proof P3). A configured watchdog counts even before this daemon has armed it, because the
+ * previous daemon may have announced it.
  */
 function mayAttestP3({config, node, watchdog}: Engine): boolean {
   return watchdog.proof !== 'P2' && (watchdog.proof !== null || config.watchdogs.has(node));
 }
 
 /**
- * Computes until when this node may run services, from its leases and the other nodes' answers. An
- * instance is valid for one turn. A restarted daemon has no lease and no answer yet. With
- * `presumed`, they count as if obtained when the daemon started. With `proven`, only real leases
- * and answers count.
+ * Computes until when this node may run services, from its leases and from the heartbeats that its
+ * peers have acknowledged. An instance is valid for one engine turn. A daemon that has just started
+ * has neither leases nor acknowledgements. With `presumed`, it is treated as if it had obtained
+ * them at its start. With `proven`, it is not.
  */
 export class Rights {
   readonly #engine: Engine;
@@ -82,15 +85,18 @@ export class Rights {
   readonly #mayAttest: boolean;
   readonly #byMajority: boolean;
   /**
-   * The current leases, and those of the previous configuration that may still be valid. The time
-   * for a stop is planned with the shortest of them.
+   * The configured leases, plus those from before a reload that may still be running. The shortest
+   * one limits how much time is reserved for stopping a service.
    */
   readonly #leases: Leases;
   readonly #linkDeadMs: number;
   readonly #diskMs: number;
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
-  /** For each other node, the time when its promise not to take over ends. */
+  /**
+   * For each peer, the time until which it will not take over because it has acknowledged our
+   * heartbeat.
+   */
   readonly #promisesMs: ReadonlyMap<NodeName, number>;
 
   constructor(engine: Engine, basis: RightBasis = 'presumed') {
@@ -155,9 +161,9 @@ export class Rights {
 }
 
 /**
- * Returns the nodes that may take the service over when a lease expires: those of this site,
- * including this node. A node of another site is included if its configuration differs, because it
- * may believe that it belongs to this site.
+ * Returns the nodes that may take the service over when a lease expires. These are the nodes of
+ * this site, including this node. A node of the other site is added if its configuration differs
+ * from ours, because that configuration may place it in this site.
  */
 function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   if (config.drpnodes.length === 0) return config.nodes;
@@ -168,10 +174,9 @@ function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly N
 const noTimes = {promisedMs: Infinity, leases: []} as const;
 
 /**
- * Returns the leases of the previous configuration, as long as they may still be valid. The time
- * that is reserved for stopping a service grows with the configured lease. If a reload makes the
- * lease longer, the new reserve may exceed what is left of the old lease, and this node would stop
- * its services at once. So the old leases limit the reserve until they have expired.
+ * Returns the leases from before the last reload, until they have expired. They are needed because
+ * a longer lease reserves more time for stopping a service. Right after a reload, that time could
+ * exceed what is left of the old lease, and this node would stop its services at once.
  */
 function formerTimes({
   rightsLeft: before,
@@ -194,8 +199,8 @@ function diskRightMs(engine: Engine, basis: RightBasis): number {
 function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'presumed'): number {
   const medium = engine.media.find(({id}) => id === disk.id);
   if (medium === undefined) return disk.leaseMs;
-  // After a restart, the daemon has one lease time for its first write to the disk. Its services
-  // are already running. If it stopped them at once, this would only cause another outage.
+  // A daemon that has just started gets one lease period for its first write to the disk. Its
+  // services keep running meanwhile, because stopping them would cause a needless outage.
   const rightMs = (medium.writeMs ?? medium.bornMs) + disk.leaseMs;
   return atMost(engine, rightMs, {
     renewedMs: medium.writeMs,
@@ -205,8 +210,9 @@ function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'pr
 }
 
 /**
- * For each other node, the time when its promise not to take over ends. This includes nodes that
- * have shut down or were off. Such a node may have started again, and may not hear this node.
+ * Returns, for each peer, the time until which it will not take over because it has acknowledged
+ * our heartbeat. Peers that have shut down or were off are included. They may have started again
+ * without being able to hear this node.
  */
 function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
@@ -221,9 +227,8 @@ function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap
 }
 
 /**
- * The time until which a majority allows this node to run services. After a reload of the
- * configuration, the other nodes must answer again. The permission from before the reload stays
- * valid until its own end.
+ * Returns the time until which a majority lets this node run services. After a reload, the majority
+ * must be established again. Meanwhile the expiry time from before the reload applies.
  */
 function quorumMs(engine: Engine, basis: RightBasis = 'presumed'): number {
   return Math.max(quorumRightMs(engine, basis), engine.rightsLeft?.quorumMs ?? -Infinity);

@@ -1,8 +1,9 @@
 /**
- * If the configuration files have errors, the daemon starts with the last configuration that it
- * accepted. Other nodes may already use newer files, with longer leases or other services. So the
- * silence of a node that has not been heard since this start proves nothing. This lasts until that
- * node is heard with our configuration, or until the new files are loaded here.
+ * Prevents takeovers while this daemon may have an outdated configuration. If the configuration
+ * files have errors, the daemon starts with the last configuration that it accepted. Other nodes
+ * may already use newer files, with longer leases or other services. So if a node has not been
+ * heard since this start, its silence proves nothing. This ends when the node turns out to have our
+ * configuration, or when the new files are loaded here.
  */
 
 import type {Engine} from '../state/state.ts';

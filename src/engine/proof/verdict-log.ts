@@ -1,8 +1,8 @@
 /**
- * Records the verdicts about other nodes, even if they cause no action. So the journal also shows
- * why a node did not act. A record is written when a verdict changes, at the end of the turn, so
- * that nothing waits for it. If a verdict changes very often, some records are left out and
- * counted.
+ * Writes takeover verdicts to the journal, even those that cause no action. So the journal also
+ * shows why a node did not act. A verdict is recorded only when it changes. The records are written
+ * at the end of the engine turn, so that they delay no decision. They are rate-limited, and skipped
+ * records are counted.
  */
 
 import {keepQuestion} from '../../arbitration/question.ts';
@@ -109,8 +109,8 @@ function textOf({decision, proof, cause, clauses}: Verdict): string {
 }
 
 /**
- * The names of the services for which the verdict is valid: all services of this class that are
- * also configured for the other node.
+ * Returns the services to which a verdict applies: those of this class that have `peer` in their
+ * `nodes`.
  */
 function concerned({services}: Engine, peer: PeerRuntime, serviceClass: ServiceClass): string[] {
   return services

@@ -44,15 +44,18 @@ export function createWatchdog(): WatchdogRuntime {
 }
 
 /**
- * The watchdog timeout that our heartbeats announce. 0 unless the other nodes may rely on this
- * watchdog.
+ * Returns the watchdog timeout to announce in our heartbeats, or 0 if the other nodes must not rely
+ * on our watchdog.
  */
 export function attestedMs({watchdog, leaving}: Engine): number {
   if (leaving === 'keeping' || watchdog.withdrawnSequence > 0) return 0;
   return watchdog.state === 'armed' && watchdog.proof === 'P3' ? Math.ceil(watchdog.timeoutMs) : 0;
 }
 
-/** The time when the watchdog must be fed or opened next, or when a service must have stopped. */
+/**
+ * Returns when the watchdog code must run next: to feed the watchdog, to retry opening it, or to
+ * check that a service has stopped in time.
+ */
 export function watchdogDueMs({watchdog}: Engine): number {
   const dueMs = Math.min(watchdog.nextFeedMs, watchdog.rightEndsMs);
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
@@ -107,9 +110,10 @@ export function tendWatchdog(
 }
 
 /**
- * True if the watchdog may be opened. If an earlier daemon was killed while the watchdog was armed,
- * this node is about to be reset. Opening the watchdog feeds it and delays that reset. So this node
- * must first have a proven permission to run its services.
+ * True if the watchdog device may be opened. The previous daemon may have been killed with the
+ * watchdog armed, so that a reset is pending. Opening the device would postpone the reset, although
+ * other nodes rely on it. So this daemon must first obtain a lease or acknowledgements of its own
+ * for the services that run here.
  */
 function mayProlong(engine: Engine): boolean {
   const proven = new Rights(engine, 'proven');
@@ -123,9 +127,8 @@ function mayProlong(engine: Engine): boolean {
 }
 
 /**
- * True if the watchdog may be disarmed. The other nodes rely on it for the services that run here,
- * so they must first acknowledge that it no longer counts. This is not needed if no such service
- * runs here.
+ * True if the watchdog may be disarmed. If services that need it still run here, the other nodes
+ * rely on it. They must then first acknowledge a heartbeat that no longer announces the watchdog.
  */
 function isWithdrawn(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
@@ -152,16 +155,16 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       watchdog.isLeft = watchdog.state === 'off';
       return;
     case 'released':
-      // A watchdog that can not be used is also released. Its fault was already reported, so the
-      // state stays `failed`.
+      // An unusable watchdog is closed too. In that case the state stays `failed`.
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
       tell(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
-      // Another program has opened the watchdog and feeds it. This does no harm if no service here
-      // needs it.
+      // If the watchdog was only opened because the previous daemon may have left it armed, the
+      // failure means that another program now feeds it. That is harmless unless a service here
+      // needs the watchdog.
       const isMissed = !watchdog.isLeft || isNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
@@ -187,8 +190,8 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   if (mayRelease && feedSlackMs(timeoutMs) < stallMs) {
     engine.out.push({type: 'release-watchdog'});
     const times =
-      `the timeout of ${timeoutMs} ms is too short, because this daemon may stall for ` +
-      `${stallMs} ms`;
+      `the watchdog timeout of ${timeoutMs} ms is too short: this daemon may be blocked for ` +
+      `up to ${stallMs} ms, and the node could then be reset by mistake`;
     onWatchdog(engine, {state: 'failed', detail: `${times} (I6)`});
     return;
   }
@@ -223,9 +226,9 @@ function arm(engine: Engine, config: WatchdogConfig): void {
 }
 
 /**
- * Feeds the watchdog. If a service still runs after the time when it must have stopped, resets this
- * node instead. This time is checked again right before the watchdog is fed, because a late feed
- * would delay the reset.
+ * Feeds the watchdog, or resets this node if a service has missed its deadline for stopping. The
+ * deadline is checked again right before the write to the device, because a late feed would
+ * postpone the reset.
  */
 function feedOrFence(engine: Engine, rights: Rights): void {
   const {watchdog, nowMs} = engine;
@@ -277,7 +280,8 @@ export function endNode(
   const {why, method, data} = end;
   engine.fenced = why;
   engine.watchdog.nextFeedMs = Infinity;
-  // The reset comes before its record, because the node must be reset even if the disk fails.
+  // Reset first and write the journal record afterwards, so that a failing disk can not prevent the
+  // reset.
   engine.out.push({type: 'self-fence', cause: why, method});
   record(engine, {
     kind: 'daemon',
@@ -310,7 +314,7 @@ function isNeeded(engine: Engine): boolean {
  */
 export function holdsLeave(engine: Engine): boolean {
   const {state, mayRelease} = engine.watchdog;
-  // The watchdog is just being opened. If the daemon ended now, nobody would close it.
+  // The watchdog is being opened right now. If the daemon exited, the watchdog would stay armed.
   if (state === 'arming') return true;
   if (state !== 'armed' || !mayRelease) return false;
   const left = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
@@ -327,17 +331,17 @@ export function sayLeftArmed(engine: Engine): string {
   if (state !== 'armed' || (mayRelease && !isNeeded(engine))) return '';
   const why = mayRelease
     ? engine.leaving === 'keeping'
-      ? 'stays armed and resets this node, ' +
-        'because not all nodes have confirmed that the services keep running'
-      : 'stays armed and resets this node'
-    : `can not be disarmed (nowayout) and resets this node in ${formatDuration(timeoutMs)}`;
+      ? 'stays armed and will reset this node, because not all other nodes have acknowledged ' +
+        'that the services keep running here'
+      : 'stays armed and will reset this node'
+    : `can not be disarmed (nowayout) and will reset this node in ${formatDuration(timeoutMs)}`;
   return `; its watchdog ${why}`;
 }
 
 /**
- * Returns why the watchdog would stay armed and reset this node if the daemon exited now with
- * `--keep`. Null if it would be disarmed. To disarm it, every other node must acknowledge that the
- * services keep running.
+ * Checks whether `ha daemon stop --keep` would leave the watchdog armed, which would reset this
+ * node. Returns the reason, or null if the watchdog would be disarmed. It can only be disarmed
+ * after every other node has acknowledged that the services keep running.
  */
 export function keepRisk(engine: Engine): string | null {
   const {state, mayRelease} = engine.watchdog;
@@ -365,8 +369,8 @@ function isBusy(state: ServiceState): boolean {
 export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
   if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
-  // The state of the service is unknown. It can only be running if a daemon on this node has
-  // started it since the last boot.
+  // A service in the state UNKNOWN counts as running only if a daemon has started it here since the
+  // last boot.
   if (state === 'UNKNOWN') {
     return service.lastAction === 'started' && service.bootId === engine.bootId;
   }

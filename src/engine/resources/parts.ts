@@ -28,8 +28,9 @@ interface Asked {
 }
 
 /**
- * `first`: the service does not run here, so the caller must start it with only these resources.
- * `taken`: the command has been handled.
+ * The result of a command for some resources of a service. `taken`: the command was accepted.
+ * `first`: the service does not run here yet, so the caller must start it with only these
+ * resources.
  */
 export type PartOutcome =
   | {readonly kind: 'taken'}

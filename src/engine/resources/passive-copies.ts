@@ -63,14 +63,15 @@ export function restEnded(
 function adriftDebt(service: ServiceRuntime): Debt | null {
   const rids = those(service, ({adrift}) => adrift === true);
   if (rids.length === 0) return null;
-  const detail = `${rids.join(', ')}: being set up again as a passive replica`;
+  const detail = `setting up ${rids.join(', ')} as a passive replica again`;
   return {rids, stale: false, why: cause('rest-ordered', detail)};
 }
 
 /**
- * Finds local replicas that are outdated: they are disconnected while another node keeps writing.
- * If the connection was lost because the other node failed, nothing is written and the replica is
- * not outdated. So the other node must still be heard one dead time after the loss was noticed.
+ * Finds local replicas that are outdated because they are disconnected while the active node keeps
+ * writing. A replica also disconnects when the active node crashes, but then it misses no writes.
+ * To tell the two cases apart, the active node must still be sending heartbeats one dead time after
+ * the disconnect.
  */
 function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
   const rids = those(service, ({severed}) => severed === true);

@@ -44,8 +44,8 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
 }
 
 /**
- * The probe interval while a failed resource is not restarted because another node may run the
- * service, ms.
+ * The probe interval while the restart of a failed resource is on hold because another node may run
+ * the service, ms.
  */
 const otherMs = 5_000;
 /** A standby resource may be restarted at least this many times, whatever is configured. */
@@ -59,8 +59,8 @@ interface Dead {
   /** The time when the resource may be restarted again. */
   readonly dueMs: number;
   /**
-   * True if the resource is up but does not work. Other resources depend on it, so it is not
-   * restarted. It is treated as if its restarts were used up.
+   * True if the resource is up but does not work. It can not be restarted alone, because other
+   * resources depend on it. So it is treated as having no restarts left.
    */
   readonly unfit?: true;
 }
@@ -76,7 +76,9 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   const {clusterFrozen, frozen} = engine.facts;
   const freeze = clusterFrozen ?? frozen;
   if (freeze !== null) {
-    const text = `${detail}; nothing is done because of a freeze by ${freeze.by}`;
+    const text =
+      `${detail}; no repair is attempted, because ${freeze.by} has frozen this node or the ` +
+      'cluster';
     waitFor(
       engine,
       service,
@@ -121,11 +123,12 @@ function waitForOthers(engine: Engine, service: ServiceRuntime, detail: string):
 }
 
 /**
- * Returns true if a failed resource must not be restarted now. This concerns a service that was
- * started here without the daemon: it may also run on a silent node.
+ * Handles a failed resource of a service that was started here by hand. Such a service may also be
+ * running on a silent node, so a restart is not safe. Returns true if the resource must not be
+ * restarted now.
  * - If the whole service is down, it counts as stopped, and the usual rules decide where it starts.
- * - If only a part of it is down, this part waits until it is certain that no other node runs the
- * service.
+ * - If only some resources are down, their restart waits until it is certain that no other node
+ *   runs the service.
  */
 function leaveFound(
   engine: Engine,
@@ -135,7 +138,7 @@ function leaveFound(
   if (!service.foundRunning) return false;
   const passed = passPeers(engine, service, new Reading(engine));
   if (passed.ok && passed.over.length === 0) return false;
-  const how = 'the service was found already running here, so it may also run on another node';
+  const how = 'the service was not started by this daemon, so it may also run on another node';
   const found = `${detail}; ${how}`;
   const isDown = probe.state === 'down';
   if (isDown) {
@@ -153,7 +156,8 @@ function leaveFound(
 
 function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): readonly Dead[] {
   const dead = deadIn(service, probe);
-  // The whole service is down, and the probe has no data about its resources.
+  // The probe found the service down, but named no failed resource. `all` stands for the whole
+  // service.
   if (dead.length === 0) return [deadOne(engine, service, resourceId('all'))];
   return dead.map((one) => {
     const known = deadOne(engine, service, one.rid);
@@ -172,8 +176,9 @@ function deadOne(engine: Engine, service: ServiceRuntime, rid: ResourceId): Dead
 }
 
 /**
- * Returns how often the resource was restarted, and when last. Restarts are forgotten after
- * `failure_memory`. If that is 0, they are only forgotten at the next start.
+ * Returns how often the resource was restarted, and the time of the last restart. The count is
+ * reset after `failure_memory`. With `failure_memory = 0`, only the next start of the service
+ * resets it.
  */
 function countOf(
   engine: Engine,
@@ -218,7 +223,7 @@ function giveUpOn(
 ): void {
   const isWatched = service.config.resources.some((one) => one.monitor);
   if (isWatched && given.every(({monitor}) => !monitor)) {
-    const text = `${detail}; nothing is done: none of these resources has monitor = yes`;
+    const text = `${detail}; no action is taken, because no failed resource has monitor = yes`;
     waitFor(engine, service, cause('monitor-none', text));
     return;
   }

@@ -26,9 +26,8 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
 }
 
 /**
- * Starts an action for some resources, or returns the error if this is impossible. If an earlier
- * action of this kind is still running for the service, the result of the earlier action is
- * ignored.
+ * Begins a start or stop of individual resources. Returns an error if it can not be planned. If the
+ * service already has such an action running, that action's result will be ignored.
  */
 export function beginSide(
   engine: Engine,

@@ -1,9 +1,12 @@
 /**
- * Keeps resources with `standby = yes` up on nodes that do not run the service. OpenSVC calls them
- * `standby` or `always_on`. They may be up on several nodes at once, so no proof is needed.
- * If such a resource is down, it is started. After at least two failed attempts, the next attempt
- * needs one of these events: an operator acts, `failure_memory` is over, or another node has
- * started the service. For example, a replica can only start while the other database runs.
+ * Keeps resources with `standby = yes` up on the nodes that do not run the service. OpenSVC calls
+ * them `standby` or `always_on`. They may be up on several nodes at once, so starting them needs no
+ * proof. A resource that is down is started, with at least two attempts. After that, it is tried
+ * again only when:
+ * - an operator acts,
+ * - `failure_memory` has passed, or
+ * - another node has started the service. For example, a database replica may need a running
+ *   primary.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -21,8 +24,7 @@ import {isAlive} from '../state/peer.ts';
 import {isDead} from './dead-resources.ts';
 
 /**
- * If a standby resource is still up this long after its last start, earlier attempts to start it do
- * not count any more, ms.
+ * If a standby resource stays up for this long after a start, its count of attempts is reset, ms.
  */
 const wellMs = 60_000;
 
@@ -50,8 +52,8 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * When another node has started the service, the failed attempts to start standby resources here do
- * not count any more.
+ * Resets the count of attempts to start the standby resources when another node has started the
+ * service.
  */
 function followActive(
   engine: Engine,
@@ -69,7 +71,7 @@ function followActive(
 
 function startStandby(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
   for (const rid of rids) countRestart(engine, service, rid);
-  const text = `${rids.join(', ')}: down here, but a standby resource must be up on every node`;
+  const text = `starting ${rids.join(', ')}, because standby resources must be up on every node`;
   const why = cause('standby-started', text);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'standby', rids, order: null, next: null, why} as const;
@@ -97,9 +99,9 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Replies to a command whose action is still running, because the stop of the standby resources
- * replaces that action. A running start is cancelled. A running stop continues, because it may be
- * marking a replica as outdated.
+ * Called before the standby resources are stopped, if an action on individual resources is still
+ * running. Replies to the command that waits for that action. A running start is cancelled. A
+ * running stop is left to finish, because it may be marking a replica as outdated.
  */
 function leaveRunning(
   engine: Engine,
@@ -118,9 +120,8 @@ function leaveRunning(
 }
 
 /**
- * For a stop with `--force`: the standby resources are stopped too, and stay down until an operator
- * starts them. If the service runs here, its own stop includes them. Otherwise they are stopped
- * now.
+ * Makes a stop with `--force` include the standby resources. They stay down until an operator
+ * starts them. If the service runs here, they are stopped with it. Otherwise they are stopped now.
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   for (const rid of standbyOf(service)) service.held.add(rid);

@@ -31,8 +31,8 @@ import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
 
 /**
- * The weight of a running service of each class. If two nodes lose contact, the node with the
- * higher sum fences at once.
+ * The weight of a running service, by class. If two nodes lose contact, the one whose services
+ * weigh more fences first.
  */
 const weights: Readonly<Record<ServiceClass, number>> = {
   data: 4,
@@ -203,7 +203,7 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
   peer.fence.dueMs = Infinity;
   peer.fence.automatic = true;
   const early = peer.fence.look.off
-    ? `${peer.name} already has no power, so the wait is over: `
+    ? `${peer.name} already has no power, so the fencing delay is skipped: `
     : '';
   const now = early === '' ? '' : ' now';
   beginFence(
@@ -214,14 +214,15 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
 }
 
 /**
- * Returns how long this node waits before fencing, so that the peer can fence first, ms. The node
- * whose running services have the higher sum of `weights` does not wait. In a tie, the node that
- * comes first in `nodes` does not wait.
+ * Returns this node's fencing delay, ms. The delay keeps two nodes from fencing each other. The
+ * node whose running services have the higher total weight has no delay. In a tie, the node that
+ * comes first in `nodes` has none.
  *
- * The last heartbeats may have been lost. So a node counts only those of its services whose state
- * the peer has acknowledged. Then the two nodes never both fence at once, but both may wait. In
- * that case the node that comes later in `nodes` waits about twice as long. The longer wait is
- * skipped if the peer knows that no service runs here, because the peer then does not wait.
+ * The nodes may disagree about the weights if the last heartbeats were lost. So each node counts
+ * its own services only if the peer has acknowledged their state. As a result, both nodes may
+ * delay, but they never both fence at once. In case both delay, the node that comes later in
+ * `nodes` uses about twice the delay. It does not if the peer knows that it runs no service,
+ * because the peer then fences at once.
  */
 function turnMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node} = engine;
@@ -237,8 +238,8 @@ function turnMs(engine: Engine, peer: PeerRuntime): number {
 }
 
 /**
- * True if a service failed to stop here. The peer may be waiting to start that service, and may
- * then fence this node even though it still hears us.
+ * True if a service shared with `peer` has failed to stop here. The peer may then fence this node
+ * in order to start the service, even though it still receives our heartbeats.
  */
 function isStuckHere(engine: Engine, peer: PeerRuntime): boolean {
   return engine.services.some(
@@ -246,7 +247,7 @@ function isStuckHere(engine: Engine, peer: PeerRuntime): boolean {
   );
 }
 
-/** True if the other node has confirmed the current state of the service. */
+/** True if the peer has acknowledged a heartbeat with the service's current state. */
 function isTold({toldSequence}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
   return toldSequence > 0 && ackSequence >= toldSequence;
 }

@@ -66,7 +66,8 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
 }
 
 /**
- * True if the service can not continue its move: it neither waits for its turn nor is being moved.
+ * True if a service blocks the move of its group, because it is neither waiting to be stopped nor
+ * already being moved.
  */
 function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   const {state, handTo} = one;
@@ -82,8 +83,9 @@ function advance(engine: Engine, move: GroupMove): void {
     const {state, handTo, config, takenOverAtMs} = service;
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
     handOver(engine, service, config.nodes.indexOf(move.to));
-    // `handOver` resets the damping of automatic takeovers, as is right for an operator's move.
-    // This move is automatic, so the damping is restored.
+    // `handOver` has cleared the time of the last takeover, which limits how often takeovers may
+    // happen. That is meant for moves by an operator. This move is automatic, so the time is
+    // restored.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
     else service.handUntilMs = engine.nowMs + budgetMs;
@@ -97,8 +99,8 @@ function causeOf({first, to, why}: GroupMove, {config}: ServiceRuntime): Cause {
 }
 
 /**
- * Gives up a move. The service that was to be moved still runs here, and stays here. Services that
- * must run on the same node may already have stopped. They are started here again.
+ * Aborts the move of a group of services. The main service has not been stopped yet and stays here.
+ * Those of the others that were already stopped are started here again.
  */
 function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
   const {first, along, order} = move;
@@ -115,10 +117,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 }
 
 /**
- * Redirects the move of `service` to `runner`. Used when the planned target could not start the
- * group's first service and `runner` started it instead. Without a target, `service` would not
- * start automatically if `runner` is at another site. Returns false if `runner` can not be the
- * target.
+ * Changes the target of a service's move to `runner`, the node that now runs the group's main
+ * service. This is needed if the planned target could not start the main service. The service would
+ * not follow by itself if `runner` is at the other site. Returns false if the target can not be
+ * changed.
  */
 function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);
@@ -134,8 +136,8 @@ function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): bool
 function comeBack(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
-  // If the usual rules do not start the service here, for example at a disaster site, it is started
-  // as if an operator had ordered the start.
+  // Some services never start here automatically, for example at a disaster site. They are
+  // restarted as if an operator had requested it.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
   else withdrawHandOver(engine, service);

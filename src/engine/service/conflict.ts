@@ -30,11 +30,11 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
     return false;
   }
   const {peer, claim} = rival;
-  // If an operator starts a frozen service by hand, the daemon does not interfere.
+  // The daemon does not interfere if an operator has started the service by hand during a freeze.
   const isByHand = service.byHand || !claim.owner;
   if (isByHand && isHandsOff(engine, service)) return false;
-  // If the service is FROZEN_START on the other node, that node may already have frozen it because
-  // of this conflict. Then the service is frozen here too.
+  // A service of class `data` that runs twice is frozen here. This also applies if the peer reports
+  // FROZEN_START, because the peer may have noticed the conflict first.
   if (
     service.config.serviceClass === 'data' &&
     service.state === 'STARTED' &&
@@ -51,8 +51,8 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   if (service.plan?.aborted === true) return false;
   const why = cause(
     'higher-epoch',
-    `the service is also ${claim.state} on ${peer.name}, with epoch ${claim.epoch}; ` +
-      'that start has priority, so this node stops the service',
+    `the service is also ${claim.state} on ${peer.name}, whose start (epoch ${claim.epoch}) ` +
+      'has priority; stopping the service on this node',
   );
   notice(engine, 'alarm', service, why);
   service.epoch = Math.max(service.epoch, claim.epoch);
@@ -89,8 +89,8 @@ function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
 }
 
 /**
- * True if the report of the other node does not count yet, because a freeze has ended and that node
- * may not have probed the service since. A report of STARTING always counts.
+ * True if the peer's report may be outdated, because a freeze has just ended and the peer has not
+ * probed the service since. A report of STARTING is never outdated.
  */
 function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (claimOf(service, peer)?.state === 'STARTING' || hasLooked(service, peer)) return false;
@@ -105,8 +105,8 @@ function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean
 }
 
 /**
- * The epoch of the rival's start, or 0 if the service was started there by hand. So a start by a
- * daemon has priority.
+ * Returns the epoch with which the other node started the service. It is 0 for a start by hand, so
+ * that a start by a daemon wins the conflict.
  */
 function epochMade({claim}: Rival): number {
   return claim.owner ? claim.epoch : 0;
@@ -121,8 +121,8 @@ function outranks(engine: Engine, service: ServiceRuntime, rival: Rival): boolea
   const ownEpoch = service.owner ? service.epoch : 0;
   const rivalEpoch = epochMade(rival);
   if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
-  // If the configurations differ, each node might be the first one in its own list. So the names
-  // are compared.
+  // With different configurations, each node might come first in its own `nodes`. So the tie is
+  // broken by name.
   if (rival.peer.configDigest !== engine.config.digest) return engine.node < rival.peer.name;
   const {nodes} = service.config;
   return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);

@@ -18,14 +18,14 @@ import type {Engine} from '../state/state.ts';
 import type {ServiceFacts} from '../state/types.ts';
 
 /**
- * If a service leaves the state START_FAILED for one of these reasons, its start is repeated
- * automatically.
+ * The reasons with which the daemon itself, and not an operator, ends START_FAILED in order to
+ * retry the start.
  */
 const byItself: readonly ReasonCode[] = ['failure-forgotten', 'start-again', 'possible-again'];
 
 /**
- * The number of other nodes of the service that are known to be off. If this number grows, a failed
- * start may now succeed, because a node that is off uses no resources any more.
+ * Counts the service's nodes that are known to be off. When the count grows, a failed start is
+ * worth retrying, because the node that went off may have held a resource.
  */
 export function countOff(engine: Engine, {config}: ServiceRuntime): number {
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
@@ -44,7 +44,7 @@ export function noteRetry(
   const {retry, cause} = service;
   if (to === 'START_FAILED') noteFailedStart(engine, service, from);
   else if (from === 'START_FAILED' && !byItself.includes(cause.reason)) {
-    // An operator or a probe has ended the failure.
+    // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
     retry.failures = retry.obstacle = null;
   } else if (to === 'STARTED') retry.obstacle = null;
   if (to !== 'STARTING') retry.ended = null;
@@ -75,15 +75,16 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
   retry.obstacle = null;
   if (from === 'UNKNOWN') retry.failures = afterRestart(failures, nowMs, config);
   else {
-    // An immediate retry here is skipped if an operator requested the start, because the operator
-    // sees the failure. It is also skipped if the service was moved here, because the previous node
-    // may take it back.
+    // Normally a failed start may be retried here at once. There are two exceptions. If an operator
+    // requested the start, the operator sees the failure and decides. If the service was being
+    // moved here, the previous node may take it back.
     const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
-    // In two cases, the start is not repeated until an operator acts: ¶ - A stop of the service had
-    // failed before. The same fault may also prevent the next start. ¶ - Somebody has taken the
-    // disks of the service without the daemon. A start would take them back.
+    // In two cases, the start is not retried until an operator acts:
+    // - The service had failed to stop before. The same fault may also prevent the next start.
+    // - Somebody has taken the service's disks without using the daemon. A start would take them
+    //   back.
     const isLatched = from === 'STOP_FAILED' || retry.isLost;
     retry.failures = isLatched ? {...counted, nextMs: null} : counted;
   }

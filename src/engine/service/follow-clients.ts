@@ -36,11 +36,10 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const next = service.config.nodes[target]!;
-  // For a while, clients may have reached no node at all. So the wait before a move only begins
-  // when they can reach the next node.
+  // The delay before the move only counts from when clients could reach the target node.
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // If clients already could not reach this node when the service was started here, the wait begins
-  // with this start. Whoever started the service may have known of the fault.
+  // The delay also counts from the service's start at the earliest. Somebody may have started it
+  // here on purpose, knowing that clients can not reach this node.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -50,8 +49,8 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     reach.dueMs = dueMs;
     return;
   }
-  // If the connection comes and goes, the service is moved only at a moment when clients can not
-  // use it anyway.
+  // If the connection is flapping, wait for a moment when it is down. The move then interrupts no
+  // client.
   if (reach.isOut) move(engine, service, target);
 }
 

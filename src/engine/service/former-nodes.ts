@@ -33,19 +33,19 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   if (peer === undefined) return false;
   if (service.config.nodes.includes(node) && mayStartByOldFiles(engine, peer)) return true;
   const claim = claimOf(service, peer);
-  // The last known report of the removed node says that the service runs there. Newer reports may
-  // still be missing. So the node stays in the list until all its reports have arrived, or until
-  // the service runs on another node.
+  // The removed node has not reported on this service to the current daemon. If the saved data says
+  // that it ran the service, it stays in the list until all its reports have arrived, or until
+  // another node runs the service.
   if (claim === undefined) return service.holder === node && !(isAlive(peer) && peer.complete);
-  // The removed node has stopped the service for a planned move. Only its report names the next
-  // node, so the removed node stays in the list.
+  // The removed node is handing the service over. It stays in the list, because the target node is
+  // only known from its report.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
   return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
 }
 
 /**
- * True if the node used another configuration when it was last heard. In that configuration it may
- * still be a node of the service.
+ * True if the peer's last heartbeat showed a different configuration. That configuration may still
+ * allow the peer to start the service.
  */
 function mayStartByOldFiles({config}: Engine, peer: PeerRuntime): boolean {
   const isKnown = peer.incarnation !== 0 && !peer.left && !isOff(peer);
@@ -63,8 +63,9 @@ export function noteHolder(
   const {node, state, isCurrent} = said;
   const isHeld = activeStates.includes(state);
   if (isHeld === (service.holder === node)) return false;
-  // A report that the service is down only counts if its sender has heard this daemon. Otherwise it
-  // may be an old report on a disk, from before the start of the service.
+  // A report that the service is down only counts if its sender has already heard this daemon.
+  // Otherwise it could be an old record on the shared disk, written before the service started
+  // there.
   if (!isHeld && (state === 'UNKNOWN' || !isCurrent)) return false;
   service.holder = isHeld ? node : null;
   return true;

@@ -33,7 +33,7 @@ import type {ServiceRuntime} from '../state/service.ts';
  */
 export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
-  // This is a planned move, so the damping of automatic takeovers is reset.
+  // The limit on repeated automatic takeovers starts afresh after a planned move.
   service.takenOverAtMs = null;
   service.handTo = target + 1;
   service.handUntilMs = engine.nowMs + budgetMs;
@@ -149,8 +149,8 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
   const other = service.config.nodes.find((node) => (digests.get(node) ?? wanted) !== wanted);
   if (other === undefined) return null;
   return (
-    `${target} must not start it, because the configurations of ${target} and ${other} differ. ` +
-    'To see the differences: ha check'
+    `${target} would refuse to start it, because the configurations of ${target} and ${other} ` +
+    'differ. To see the differences: ha check'
   );
 }
 
@@ -166,8 +166,8 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
   const keeping = thirds.find((node) => (engine.peers.get(node)?.keepingUntilMs ?? null) !== null);
   if (keeping !== undefined) {
     return (
-      `${target} must not start it: ${keeping} is in maintenance, and its services continue to ` +
-      'run'
+      `${target} would refuse to start it, because ${keeping} is in maintenance and may still ` +
+      'run services'
     );
   }
   const reading = new Reading(engine);
@@ -175,7 +175,7 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
   const third = silent.find(({peer}) => peer.name !== target);
   return third === undefined
     ? null
-    : `${target} must not start it: ${(third.weak ?? third.judged.verdict).cause.detail}`;
+    : `${target} would refuse to start it: ${(third.weak ?? third.judged.verdict).cause.detail}`;
 }
 
 /**

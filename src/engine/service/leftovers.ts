@@ -1,8 +1,8 @@
 /**
- * Handles actions that were still running when the previous daemon exited. While such an action may
- * still run, no probe counts, because a script may start the service after the probe. When the
- * action has ended, the service is probed. If only some of its resources are up, the service is
- * stopped. This undoes an interrupted start, or completes an interrupted stop.
+ * Handles starts and stops that were still running when the previous daemon exited. The service is
+ * not probed until such an action has ended, because its script could still change the result. If
+ * the probe then finds only some resources up, the service is stopped. This rolls back an
+ * interrupted start, or completes an interrupted stop.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -60,9 +60,9 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
   service.leftover = now;
   if (!isNews) return;
   const why = tell(engine, service, {level: 'alarm', what: lingeringText(service, now)});
-  // If the previous daemon could not stop the service, the state must become STOP_FAILED. Usually
-  // the first probe causes this change. But no probe is possible now, so the event is sent without
-  // a probe.
+  // If the previous daemon failed to stop the service, the state must become STOP_FAILED. Normally
+  // the first probe triggers that transition. Probing is not possible now, so a probe result of
+  // `unknown` is simulated.
   if (service.state === 'UNKNOWN' && service.failed === 'stop') {
     sendEvent(engine, service, {type: 'probe.done', probed: 'unknown', cause: why});
   }

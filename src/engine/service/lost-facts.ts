@@ -1,8 +1,8 @@
 /**
- * Restores the saved data of the services from the journal if this data is missing or damaged. The
- * journal still has the last state of each service.
- * All services are frozen, because other saved data may also be lost. A service that may still run
- * here must not be reported as stopped. Otherwise another node would start it too.
+ * Rebuilds the services' saved state from the journal if the state files are missing or damaged.
+ * The journal still has each service's last state. A service that may still run here must not be
+ * reported as stopped, or another node would start it too. All services are frozen, because other
+ * saved data may be lost as well.
  */
 
 import type {FreezeInfo, ServiceFacts} from '../state/types.ts';
@@ -38,15 +38,15 @@ export function traceServices(
 }
 
 /**
- * In these states the service may run. UNKNOWN is not in the list, because `traceServices` leaves
- * it out.
+ * The states in which the service may be running. UNKNOWN is missing because `traceServices` never
+ * returns it.
  */
 const mayRun = new Set(['STARTED', 'STARTING', 'STOPPING', 'STOP_FAILED', 'FROZEN_START']);
 
 /**
- * Creates new data for services whose saved data is lost. All these services are frozen. If the
- * journal does not mention a service, it counts as running. This is safe, because no other node
- * then starts it.
+ * Creates replacement state for services whose saved state is lost, and freezes them. A service
+ * that the journal does not mention is assumed to be running. That is the safe choice, because no
+ * other node then starts it.
  */
 export function frozenFacts(
   names: readonly ServiceName[],

@@ -20,7 +20,6 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
-  // The state machine does not use timers, so it needs no clock.
   const actor = createActor(serviceMachine, {input});
   actor.on('start', (intent) => intents.push(intent));
   actor.on('stop', (intent) => intents.push(intent));
@@ -43,7 +42,7 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
   if (to !== from) enter(engine, service, {from, to, cause: event.cause});
   const intents = engine.intents.splice(0);
   for (const intent of intents) startPlan(engine, service, intent);
-  // If an action follows, `startPlan` has already saved the data of the service.
+  // If an action was started, `startPlan` has already saved the service's state.
   if (intents.length === 0) persistChanged(engine, service);
   markDirty(engine, service);
   return true;
@@ -62,8 +61,9 @@ function enter(
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
-  // While a script of the previous daemon may still run, no probe counts. So only an operator can
-  // have ended the state UNKNOWN or STOP_FAILED. After that, the script is ignored.
+  // A script of the previous daemon blocks all probes. So if the service leaves UNKNOWN or
+  // STOP_FAILED despite such a script, an operator has declared its state. The script is ignored
+  // from then on.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
   if (to === 'STARTED') noteFound(engine, service, from);
@@ -72,8 +72,8 @@ function enter(
   recordTransition(engine, service, change);
   announceService(engine, service);
   wakeRelated(engine, service.config.name);
-  // The other nodes count a STARTING service as running. So they need not confirm the change to
-  // STARTED.
+  // The peers must acknowledge each new state. STARTED after STARTING is the exception, because
+  // they already treat a STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.toldSequence = 0;
   if (to === 'START_READY' || to === 'FROZEN_START') service.readySequence = 0;
   if (to === 'STOPPING') service.freezeAfterStart = null;
@@ -89,8 +89,8 @@ function enter(
   }
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
-    // Starts the damping period, in which no further automatic takeover is allowed. It begins only
-    // now that the service runs.
+    // After a takeover, no further automatic takeover is allowed for some time. That time counts
+    // from now, when the service is up.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
   if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = nextProbe(engine, service);
@@ -124,8 +124,9 @@ function isResting(state: ServiceState): boolean {
 }
 
 /**
- * Forgets which resources an operator has stopped, because the next start includes them. Standby
- * resources stay marked, because a start does not include them.
+ * Clears the list of resources that an operator has stopped, because the next start of the service
+ * starts them again. Standby resources stay in the list, because they are not started with the
+ * service.
  */
 function forgetHeld({held, config}: ServiceRuntime): void {
   const standby = new Set(config.resources.filter((one) => one.standby).map(({rid}) => rid));
@@ -142,9 +143,10 @@ function rememberOutcome(
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
   const rests = isResting(to);
-  // If the service runs here, this node has the latest data, and no other node has the service. So
-  // `ahead` and `holder` become null. ¶ If a probe has ended the state UNKNOWN and has found the
-  // service stopped, no action was completed here. So `lastAction` stays the same.
+  // If the service runs here, no other node has newer data (`ahead`) or runs it (`holder`).
+  //
+  // `lastAction` is not changed if the service goes from UNKNOWN to stopped. In that case a probe
+  // found it stopped, and no action ran.
   if (runs) service.ahead = service.holder = null;
   if (!runs && (!rests || from === 'UNKNOWN')) return;
   service.lastAction = runs ? 'started' : 'stopped';

@@ -38,8 +38,8 @@ export function mayStart(engine: Engine, service: ServiceRuntime, reading: Readi
     over.map(({peer}) => peer),
   );
   if (stale !== null) return ours({ok: false, cause: stale, waitMs: null, exit: exitCodes.unsafe});
-  // The order of the nodes is checked last, after every obstacle on this node. The other nodes wait
-  // for the first node in this order, so that node must be able to start the service.
+  // The placement order is checked last, after all local obstacles. The other nodes wait for the
+  // preferred node, so that node must first find out whether it can start the service at all.
   const unable = withoutRight(engine, service, reading) ?? damping(engine, service, over);
   if (unable !== null) return ours(unable);
   const rank = ranking(engine, service);
@@ -73,16 +73,15 @@ export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | nu
 }
 
 /**
- * After it has regained the permission to run the service, a node must keep it for this many dead
- * times before it starts the service.
+ * After this node has regained its lease or its contact with the other nodes, it waits this many
+ * dead times before it starts the service again.
  */
 const steadyDeads = 4;
 
 /**
- * Refuses the start while this node has no permission to run the service. Otherwise the service
- * would be stopped at once.
- * If the service was already stopped for this reason, the node must first have the permission for
- * some time without interruption. Otherwise the service could start and stop again and again.
+ * Refuses the start if this node has neither a lease nor acknowledgements from all peers. The
+ * service would have to stop again at once. If the service was already stopped for this reason, the
+ * lease or contact must first be stable for some time. This keeps the service from flapping.
  */
 function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading): Refusal | null {
   const {nowMs, config} = engine;
@@ -90,7 +89,7 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const leftMs = rights.stopBeginsMs(service) - nowMs;
   if (leftMs <= 0) {
     if (service.rightlessMs !== null) service.rightlessMs = nowMs;
-    const others = 'or heartbeat answers from all other nodes';
+    const others = 'or heartbeat acknowledgements from all other nodes';
     const detail = `to run this service, ${engine.node} needs a valid lease ${others}`;
     return no('no-right', detail);
   }
@@ -98,10 +97,10 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const restMs = service.rightlessMs + steadyDeads * config.timing.deadMs - nowMs;
   if (restMs <= 0) return null;
   const detail =
-    'this node recently lost its lease or its contact with the other nodes, and starts the ' +
-    'service only after the lease or contact has been stable for some time';
-  // The next check comes at the latest when the permission would end, so that no interruption is
-  // missed between two checks.
+    'the start is delayed, because this node recently lost its lease or its contact with the ' +
+    'other nodes; waiting until the lease or contact is stable';
+  // Check again before the lease or the acknowledgements would expire, so that no gap goes
+  // unnoticed.
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};
 }
 
@@ -123,9 +122,9 @@ function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | nul
 }
 
 /**
- * True if the local replica may lack the last writes. This is assumed whenever another living node
- * ran the service last, even if that node reported no missing data. The replica may have been
- * disconnected without a report, for example during the last stop.
+ * True if the local replica may lack the latest writes. This is assumed whenever the service last
+ * ran on another node that is still alive. Replication may have been interrupted without being
+ * reported, for example during the last stop.
  */
 export function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.ahead ?? lastOwner(engine, service);
@@ -136,16 +135,15 @@ export function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
 function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
   if (service.ordered !== null || service.takenOverAtMs === null || windowMs === 0) return null;
-  // No other node has run the service since this node started it. So starting it again is no
-  // takeover.
+  // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
   if (over.every(({verdict}) => verdict.proof === 'P4')) return null;
   const agoMs = engine.nowMs - service.takenOverAtMs;
   if (agoMs >= windowMs) return null;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
   const detail =
-    `${engine.node} already took the service over ${ago}, ` +
-    'so another automatic takeover must wait';
+    `${engine.node} already took the service over ${ago}; another automatic takeover is ` +
+    'delayed to prevent flapping';
   return {
     ok: false,
     cause: cause('damping', detail),
@@ -177,7 +175,7 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
     return cause('placed-here', placementText(engine, placement, orderNow(engine, service)));
   }
   if (lastOwner(engine, service) === engine.node) return cause('last-owner', 'it ran here last');
-  return cause('rank-first', 'this node is the first one that can run it');
+  return cause('rank-first', 'this node comes first among the nodes that can run the service');
 }
 
 function frozen(reason: Cause['reason'], detail: string): Refusal {

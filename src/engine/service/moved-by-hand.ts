@@ -57,8 +57,8 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Handles the first probe after a freeze of this node has ended. If the service is down, it counts
- * as stopped, whatever its state was before. So it is started as usual if no other node runs it.
+ * Handles the first probe after a freeze has ended. If the service is down, it becomes STOPPED,
+ * whatever its state was. It can then be started as usual if no other node runs it.
  */
 export function isFoundStopped(
   engine: Engine,

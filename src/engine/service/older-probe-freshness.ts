@@ -1,11 +1,12 @@
 /**
- * After a freeze, each node asks the others to probe a service again. A node with the previous
- * version of understudy does not understand this question. This file uses the reports of such a
- * node to find out whether the node has probed the service since:
- * - A change of the reported state shows a new probe, with a few exceptions.
- * - If the node has reported STOPPED for long enough, it has also probed the service, and the
- * service does not run there. This rule does not apply while another node reports the service as
- * running, because the previous version then does not report what its probes find.
+ * Compatibility with nodes that run the previous version of understudy. After a freeze, each node
+ * asks the others to probe the service again, but the previous version ignores this request. So
+ * this file infers from such a node's heartbeats that it has probed the service. There are two
+ * signs:
+ * - The node reports a different state than before. `tellsOfLook` lists the exceptions.
+ * - The node has reported STOPPED for so long that a regular probe must have run. This sign is not
+ *   used while another node reports the service as running, because the previous version then hides
+ *   its probe results.
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
@@ -31,17 +32,20 @@ const kinds: Readonly<Record<ServiceState, Kind>> = {
   FROZEN_START: 'up',
 };
 
-/** The previous version probes a running service this many times as often as a stopped one. */
+/**
+ * In the previous version, the probe interval of a stopped service is this many times that of a
+ * running one.
+ */
 const restingProbeFactor = 6;
 /**
- * A node that understands the question confirms it within this many dead times. If there is no
- * confirmation, the node has the previous version.
+ * A node acknowledges a probe request within this many dead times. If it does not, it is assumed to
+ * run the previous version.
  */
 const hearingDeads = 2;
 
 /**
- * For a node with the previous version: returns true if its reports show that it has probed the
- * service since this node asked.
+ * For a node that runs the previous version: true if its heartbeats show that it has probed the
+ * service since our request.
  */
 export function hasLookedUnasked(
   engine: Engine,
@@ -64,17 +68,17 @@ export function hasLookedUnasked(
 }
 
 /**
- * Every change of the reported state shows that the node has probed the service, except a change to
- * UNKNOWN and a freeze of a stopped service.
+ * True if this change in a node's reported state can only result from a probe. That holds for every
+ * change except two: a change to UNKNOWN, and the freezing of a stopped service.
  */
 function tellsOfLook(from: Kind, to: Kind): boolean {
   return from !== to && to !== 'unknown' && !(from === 'down' && to === 'frozen');
 }
 
 /**
- * True if the peer has the previous version, hears this node, and would tell us if a probe found
- * the service running there. The previous version stays quiet about this while another node reports
- * the service as running.
+ * True if we can rely on a STOPPED from a peer that runs the previous version. The peer must
+ * receive our heartbeats. Also, no other node may report the service as running, because the
+ * previous version then hides its own probe results.
  */
 function wouldTell(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.hearsQuestions || !peer.proven) return false;
@@ -85,18 +89,18 @@ function wouldTell(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): 
 }
 
 /**
- * True if this node has found the service running since the freeze ended. Then nobody has moved it
- * away.
+ * True if a probe since the end of the freeze has found the service running here. So nobody has
+ * moved it away by hand.
  */
 function runsHere({state, look, probe}: ServiceRuntime): boolean {
   return state === 'STARTED' && !look.isOwed && probe?.state === 'up';
 }
 
 /**
- * If the other node has reported STOPPED for this long, it has certainly probed the service, ms.
- * Infinity if this is never certain, because the service is not probed regularly. Also Infinity for
- * class `data`: a status script may give no answer while the service runs, and this class allows no
- * such doubt.
+ * Returns how long a peer must report STOPPED before we can assume that it has probed the service,
+ * ms. Infinity if the service has no regular probes. Also Infinity for class `data`: the peer's
+ * probe may have given no clear result while the service runs there, and this class does not accept
+ * that risk.
  */
 function lookedAfterMs({config}: Engine, service: ServiceRuntime): number {
   const {monitorMs, serviceClass, resources} = service.config;
@@ -107,10 +111,7 @@ function lookedAfterMs({config}: Engine, service: ServiceRuntime): number {
   return restingProbeFactor * monitorMs + 2 * lookMs + hearingMs;
 }
 
-/**
- * True if the other node does not answer questions, but will count as having probed the service
- * after some time.
- */
+/** True if the peer ignores probe requests, so that this node waits out `lookedAfterMs` instead. */
 export function isAwaitedByTime(
   engine: Engine,
   service: ServiceRuntime,

@@ -32,18 +32,22 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
   }
   const last = lastOwner(engine, service);
   if (last !== null && isDisasterNode(config, last)) {
-    return no('other-site', `the disaster site ran it last, on ${last}`);
+    return no('other-site', `the service last ran on ${last}, at the disaster site`);
   }
   const unheard = drpnodes.find((node) => engine.peers.get(node)?.heardThisLife === false);
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
-  return no('other-site', `${unheard} of the disaster site may have run it last`);
+  return no(
+    'other-site',
+    `the service may last have run on ${unheard} at the disaster site, and ${unheard} has not ` +
+      'been heard since this daemon started',
+  );
 }
 
 /**
- * True if the silent node belongs to the disaster site and certainly does not run the service. Its
- * last report says that the service is down there. To start it since then, it would have needed
- * this node's acknowledgement, or a proof that the service does not run here. `starter` is the node
- * that would start the service now.
+ * True if a silent node of the disaster site can safely be assumed not to run the service. Its last
+ * heartbeat must have reported the service as down. It can not have started the service since,
+ * because that needs either our acknowledgement or proof that the service is down here. `starter`
+ * is the node that wants to start the service now.
  */
 export function isDownByWord(
   engine: Engine,
@@ -82,7 +86,9 @@ export function tooWeakAcross(
     movesTo !== undefined || service.ordered !== null || handedBy(engine, service) !== null;
   const need = proofRank(proofNeeded[serviceClass]);
   if (serviceClass === 'none' || (isOrdered && need < proofRank('P2'))) return null;
-  const what = `${peer.name} is silent and belongs to the other site, so proof P4 is needed`;
+  const what =
+    `${peer.name} is silent and belongs to the other site, so a takeover needs proof that it ` +
+    'is off (P4)';
   return ours(
     no(
       'proof-too-weak',
@@ -91,12 +97,15 @@ export function tooWeakAcross(
   );
 }
 
-/** An upper bound for how often one site starts a service while the sites are disconnected. */
+/**
+ * The assumed maximum number of times that one site starts a service while the sites are
+ * disconnected.
+ */
 const startsUnheardMax = 1_000;
 
 /**
- * Returns how many start numbers (epochs) the next start skips. While the sites were disconnected,
- * the other site may have started the service several times and used these numbers.
+ * Returns how many epochs the next start must skip. While the sites were disconnected, the other
+ * site may have started the service several times, and each start used up an epoch.
  */
 export function epochsUnheard(
   engine: Engine,

@@ -45,9 +45,9 @@ export function passPeers(
 }
 
 /**
- * True if a silent third node would prevent a start here after a planned move: there is no proof
- * that the third node has stopped the service, and none is expected. This node reports the
- * obstacle, so that the service is not moved here.
+ * True if a silent node would block a start here after a planned move. That is the case if there is
+ * no proof that the silent node has stopped the service, and waiting will not produce one. This
+ * node reports that, so that the service is not moved here.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -89,8 +89,8 @@ export function unprovenPeers(
 }
 
 /**
- * True if the proof will come by waiting. The other nodes wait for it too, so the order of nodes
- * still decides who starts first.
+ * True if the proof is only a matter of time. All nodes wait for it equally, so this node keeps its
+ * place in the start order.
  */
 function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
   return decision === 'wait' && !renewsLease(engine, peer.name);
@@ -110,9 +110,8 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // `peerLatch` has priority over the last report of the node, because this report may be an
-  // outdated one from a shared disk. A newer report over the network would have changed
-  // `peerLatch`.
+  // The saved state (`peerLatch`) overrides the peer's last report, which may be an outdated record
+  // on a shared disk. A recent report would have updated `peerLatch`.
   const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
@@ -125,8 +124,8 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // The refusal carries the end of the grace time after the stall. Without it, nothing would
-  // trigger a new check while the other node stays silent.
+  // This daemon is recovering from a stall. The refusal says when the recovery ends, so that the
+  // start is checked again then. A silent peer would trigger no new check.
   if (reading.own.stalled) return stalled(engine);
   if (verdict.decision !== 'take') {
     const {cause: why} = verdict;
@@ -143,9 +142,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
         `because it was frozen there or failed to stop; ${wayIfOff(peer)}`,
     );
   }
-  // An expired lease is not enough in two cases: the daemon of the other node has shut down without
-  // a stop of the service, or the last known state there is STOP_FAILED. Then the other node must
-  // be off, or an operator must confirm that it is off.
+  // An expired lease is not enough in two cases: the peer's daemon exited without stopping the
+  // service, or the service was STOP_FAILED there. The peer must then be fenced, or an operator
+  // must confirm that it is off.
   if (isOff(peer)) return {ok: true, judged};
   if (peer.left && !isDown(last)) {
     return no(
@@ -164,8 +163,8 @@ function passPeer(question: PeerQuestion): PeerAnswer {
 }
 
 /**
- * Returns the hint for `ha confirm-dead`. It asks whether the whole node is off, because checking
- * only this service there is not enough.
+ * Returns the hint to use `ha confirm-dead`. That command affects all services, so the operator
+ * must check that the whole node is off.
  */
 function wayIfOff({name}: PeerRuntime): string {
   return `if ${name} is off, type: ha confirm-dead ${name} --i-have-checked`;
@@ -193,7 +192,9 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
   }
   const youngMs = engine.peerView.youngMs(name, engine.nowMs);
   if (youngMs > 0) {
-    const detail = `${name} has just restarted, and its old daemon may still run elsewhere`;
+    const detail =
+      `the daemon on ${name} has just restarted; waiting briefly to rule out a second machine ` +
+      'with the same name';
     const why = cause('duplicate-node', detail);
     return {ok: false, cause: why, waitMs: youngMs, exit: exitCodes.failed};
   }

@@ -55,7 +55,8 @@ export function startPlan(
     aborted: false,
   };
   service.progress = null;
-  // From the first script on, the service counts as running here, even if the daemon is killed.
+  // Record the service as started before its first script runs. The record then survives if the
+  // daemon is killed during the start.
   service.lastAction = 'started';
   service.bootId = engine.bootId;
   persistChanged(engine, service);
@@ -141,9 +142,9 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Starts a probe after an action, or after an operator has declared the state of the service. If a
- * probe is already running, it may have begun too early. So the result of the running probe is
- * ignored, and a new probe follows.
+ * Requests a fresh probe after an action, or after an operator has declared the service's state. A
+ * probe that is already running may report the old state. So its result is discarded, and a new
+ * probe follows it.
  */
 export function lookAnew(engine: Engine, service: ServiceRuntime): void {
   if (service.probing) service.looksAnew = true;

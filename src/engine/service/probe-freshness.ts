@@ -1,12 +1,14 @@
 /**
- * Makes sure that a service is not started twice after a freeze. During the freeze, an operator may
- * have moved the service by hand, so the states that the nodes report may be wrong.
- * When the freeze ends, the node asks all others to probe the service again. It does not start the
- * service before every living node has answered. An answer only counts if its probe began after the
- * question. When another node hears that the freeze has ended, it asks the same question.
- * A question stays open until all other nodes of the service have answered it, even if a node is
- * silent for long or the daemon restarts. For nodes that are too old for these questions, see
- * older-probe-freshness.ts.
+ * Keeps a service from being started twice after a freeze. During the freeze, an operator may have
+ * moved the service by hand, so the states that the nodes report may be wrong.
+ *
+ * When the freeze ends, the node asks all others to probe the service again. The code calls this
+ * request a "question". The node does not start the service until every living node has answered
+ * with a probe that began after the request. Each node that learns of the end of the freeze sends
+ * such a request too. A request stays open until all of the service's nodes have answered, even
+ * across a restart of the daemon.
+ *
+ * Older versions ignore these requests: see older-probe-freshness.ts.
  */
 
 import type {Frame, LookNumber} from '../../heartbeat/types.ts';
@@ -24,15 +26,12 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * A question's number consists of two one-byte counters that begin at 1: `lifts` counts the freezes
- * that have ended, and `asks` counts the questions.
+ * The maximum of the two one-byte counters that form a probe request's number. `lifts` counts the
+ * ended freezes, and `asks` counts the requests. Both start at 1.
  */
 const countMax = 0xfe;
 const liftStep = 0x100;
-/**
- * This value is sent in place of an answer: the question was received, but no probe has ended
- * since.
- */
+/** The response to a probe request that has been received, but whose probe has not finished yet. */
 const notYet = 0xffff;
 
 /** The time between two probes without a clear result, ms. */
@@ -40,7 +39,10 @@ const againMs = 5_000;
 /** If there is no answer within this many dead times, the start is refused. */
 const patienceDeads = 2;
 
-/** `unlooked` is true if a question of the previous daemon was still open. It is asked again. */
+/**
+ * Creates a service's state for probe requests. If the previous daemon left a request unanswered
+ * (`unlooked`), that request is sent again.
+ */
 export function createLook(
   {nowMs, hash}: Pick<Engine, 'nowMs' | 'hash'>,
   unlooked: boolean,
@@ -67,8 +69,8 @@ export function createLook(
 }
 
 /**
- * Call this when a freeze, drain or failure of the service has ended here. Earlier reports then do
- * not count any more.
+ * Call this when a freeze or drain has ended here, or a failure was cleared. All nodes are then
+ * asked to probe the service again.
  */
 export function noteLift(engine: Engine, service: ServiceRuntime): void {
   const {look} = service;
@@ -104,7 +106,10 @@ function oweLook(engine: Engine, service: ServiceRuntime): void {
   markDirty(engine, service);
 }
 
-/** Requests the probe that an open question needs. Called each time the service is handled. */
+/**
+ * Starts a probe if one is owed after a freeze and can run now. Called each time the service is
+ * evaluated.
+ */
 export function tendLook(engine: Engine, service: ServiceRuntime): void {
   const {look, probing, plan, leftover} = service;
   if (!look.isOwed || probing || plan !== null || leftover !== null) return;
@@ -149,8 +154,8 @@ export function hearLooks(
   const isAnswer = numberOf(claim.looks, engine.hash) === look.question && heard > 0;
   if (!isAnswer && !hasLookedUnasked(engine, service, word)) return;
   look.answeredBy.add(peer.name);
-  // The restart of a failed resource may have been waiting for this answer. A new probe lets the
-  // restart continue.
+  // If the restart of a failed resource was waiting for this response, probe now so that the
+  // restart can go ahead.
   const isDead = service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
   if (isDead) service.nextProbeMs = engine.nowMs;
   markDirty(engine, service);
@@ -181,8 +186,8 @@ function hearQuestion(
 }
 
 /**
- * Forgets a node's questions after its daemon has restarted. It numbers them from 1 again, and does
- * not know our answers.
+ * Forgets a peer's probe requests after its daemon has restarted. The new daemon numbers its
+ * requests from 1 again.
  */
 export function forgetLooks(engine: Engine, node: NodeName): void {
   for (const {look} of engine.services) {
@@ -193,8 +198,8 @@ export function forgetLooks(engine: Engine, node: NodeName): void {
 }
 
 /**
- * Call this when an operator has checked the service on all nodes. This replaces the probes,
- * because they may give no clear result.
+ * Treats all probe requests for the service as answered. Call this when an operator confirms that
+ * the service is stopped on all nodes. This is the way out if a probe never gives a clear result.
  */
 export function confirmLooks(engine: Engine, service: ServiceRuntime): void {
   for (const node of service.config.nodes) service.look.answeredBy.add(node);
@@ -226,7 +231,8 @@ export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): num
 }
 
 /**
- * A start that must wait for a probe. If there is no answer within `waitMs`, the start is refused.
+ * Says that a start must wait for a probe. If the probe result does not arrive within `waitMs`, the
+ * start is refused.
  */
 interface Unseen {
   readonly ok: false;
@@ -252,7 +258,9 @@ export function awaitedLook(
   if (hasLooked(service, peer)) return null;
   const {name} = service.config;
   const answer = `no clear answer whether ${name} runs there`;
-  const detail = `since a freeze ended, ${peer.name} has given ${answer}`;
+  const detail =
+    'the service may have been moved by hand during a freeze, ' +
+    `and ${peer.name} has given ${answer}`;
   const waitMs = patienceMs(engine, service);
   const exit = exitCodes.noProof;
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
@@ -260,8 +268,8 @@ export function awaitedLook(
   const refusal = {ok: false, exit, ...(isOurs ? ours : {})} as const;
   if (isAwaitedByTime(engine, service, peer)) {
     const text =
-      `${detail}: ${peer.name} has an older version of understudy, so ` +
-      'this node waits for its next probe';
+      `${detail}; ${peer.name} runs an older version of understudy that can not be asked to ` +
+      'probe, so this node waits for the next regular probe there';
     return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
   }
   const way =
@@ -274,8 +282,8 @@ export function awaitedLook(
 const ours = {isOurs: true} as const;
 
 /**
- * True if `peer` is the only node whose probe is missing. The obstacle then does not apply to
- * `peer` itself, which may start the service although this node may not.
+ * True if all other peers have probed the service, and only `peer` has not. In that case `peer` is
+ * not waiting for any other node, so it may be able to start the service although this node is not.
  */
 function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

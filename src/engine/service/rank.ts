@@ -38,7 +38,11 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
     );
   }
   const outrun = firstByOrder(engine, service, (peer) => isReadyThere(service, peer));
-  if (outrun !== null) return no('better-placed-peer', `${outrun.name} is ready to start it`);
+  if (outrun !== null)
+    return no(
+      'better-placed-peer',
+      `${outrun.name} has priority and is about to start the service`,
+    );
   if (service.ordered !== null) return null;
   if (!isByOrder(service.config.placement)) return placed(engine, service);
   const better = betterPlaced(engine, service);

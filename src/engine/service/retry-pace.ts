@@ -12,8 +12,8 @@ import type {Failures} from '../state/service.ts';
 export interface Failure {
   readonly nowMs: number;
   /**
-   * When the start began. If a running service has failed, this is the time when the failure was
-   * found.
+   * When the failed start began. For a service that failed while running: when the failure was
+   * detected.
    */
   readonly sinceMs: number;
   /** True if the start may be repeated here before another node tries it. */
@@ -21,8 +21,8 @@ export interface Failure {
 }
 
 /**
- * If a start has taken longer than this before it failed, this node does not repeat it at once, ms.
- * So another node may try first.
+ * A start that fails within this time may be retried here at once, ms. After a slower failure,
+ * another node gets the first chance.
  */
 const quickMs = 60_000;
 const none: Failures = {count: 0, pauses: 0, nextMs: null};
@@ -69,8 +69,8 @@ export function pauseAfter(
 }
 
 /**
- * True if earlier failures no longer count, because the service has worked for at least as long as
- * the longest pause.
+ * True if the earlier failures should be forgotten, because the service then ran for at least the
+ * maximum retry delay.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
   const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;

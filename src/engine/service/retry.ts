@@ -74,19 +74,23 @@ function tendObstacle(
   const {refusals, isSeen, sinceMs, isAsked, isGone, detail} = obstacle;
   const waits = cause('not-possible-now', detail);
   if (isGone) {
-    // The last check found no obstacle. This is trusted only if an earlier check did see the
-    // obstacle, and the start was refused only once. Otherwise only another start can show whether
-    // the obstacle is gone, and that start follows after a pause.
+    // The obstacle seems to be gone. The start is retried at once only if the check has shown that
+    // it can detect this obstacle, and the start was refused just once. Otherwise the check may be
+    // wrong, so the retry comes after a delay.
     const isCertain = isSeen && refusals === 1;
     const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
     if (hasNews || nowMs >= sinceMs + pauseMs) {
-      clear(engine, service, cause('possible-again', `this no longer blocks the start: ${detail}`));
+      clear(
+        engine,
+        service,
+        cause('possible-again', `the obstacle to the start is gone (it was: ${detail})`),
+      );
     } else wait(service, waits, sinceMs + pauseMs);
     return;
   }
   const isDue = hasNews || nowMs >= obstacle.nextLookMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
-    // A running check is not repeated, because it always gives a result, however long it takes.
+    // While a check is running, no second one is started. Every check returns a result eventually.
     return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
   }
   const nextLookMs = nowMs + lookMs;
@@ -110,7 +114,8 @@ function tryAgain(engine: Engine, service: ServiceRuntime): void {
     service.config.retry === undefined
       ? cause(
           'failure-forgotten',
-          'the time in failure_memory has passed, so the service may start here again',
+          'failure_memory has expired, so the failed start is forgotten and the service may ' +
+            'start here again',
         )
       : cause('start-again', `it failed here ${timesText(count)}`);
   clear(engine, service, why);
@@ -121,9 +126,9 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 }
 
 /**
- * True if START_FAILED can end without an operator. False if only an operator may start the
- * service. Always true if the older key `failure_memory` is set, because that key alone then
- * decides how long the state lasts.
+ * True if the daemon may leave START_FAILED by itself, and false if only an operator may start the
+ * service. With the older key `failure_memory` the result is always true, because that key alone
+ * decides how long START_FAILED lasts.
  */
 function movesByItself({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;

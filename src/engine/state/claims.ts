@@ -73,9 +73,9 @@ function reachTold({reach, handTo}: ServiceRuntime): Reach {
 }
 
 /**
- * Returns the `unable` flag of this node's report. For a stopped service it is true if a local
- * obstacle prevents a start. Just after the daemons start, every node has such an obstacle for a
- * moment, so an obstacle counts only after the grace time.
+ * Returns the `unable` flag for our heartbeats. For a stopped service it means that a local problem
+ * prevents a start. The flag is only set once the problem has lasted for the grace time, because
+ * every daemon has such a problem briefly after it starts.
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
@@ -131,9 +131,9 @@ export function forgetClaims(peer: PeerRuntime): void {
 }
 
 /**
- * True if the peer knows the service states that this node had reported up to heartbeat number
- * `sequence` (0: not sent yet). The peer must have acknowledged that heartbeat. If our states do
- * not fit into one heartbeat, the peer must also have reported that it is missing none.
+ * True if the peer has received the service states that we had sent up to heartbeat number
+ * `sequence` (0 means not sent yet). The peer must have acknowledged that heartbeat. If our states
+ * are spread over several heartbeats, the peer must also report that it has all of them.
  */
 export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;

@@ -49,7 +49,10 @@ export function recordTransition(
   });
 }
 
-/** True if the failure needs no further alarm, because it is temporary or was already reported. */
+/**
+ * True if this START_FAILED needs no alarm: the start was only refused because of an obstacle, or
+ * the failure is a repeat that was already reported.
+ */
 function isExpected(
   {retry}: ServiceRuntime,
   {to, cause: why}: {readonly to: ServiceState; readonly cause: Cause},

@@ -9,7 +9,8 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
   const ahead = service.ahead === null ? {} : {ahead: service.ahead};
   const holder = service.holder === null ? {} : {holder: service.holder};
   const unlooked = service.look.question === 0 ? {} : {unlooked: true as const};
-  // A refused start does not count as a failure, so the next daemon tries the start again.
+  // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
+  // daemon tries it again.
   const isInTheWay = service.failed === 'start' && service.retry.obstacle !== null;
   return {
     ...held,
@@ -52,8 +53,8 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // If the service waits for an operator only because of its configuration, `latched` is not saved:
-  // the configuration may change.
+  // `latched` means that an operator must clear the failure. It is not saved if only the
+  // configuration demands this, because the configuration may change.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

@@ -45,16 +45,16 @@ export interface ArbiterRuntime {
   nextMs: number;
   nextMarkMs: number;
   /**
-   * Silent nodes that may still run a service which waits for its start here. Before the start,
-   * this node must set a takeover mark against them in the arbiter.
+   * The silent nodes that this node must mark as dead in the arbiter, because a service is waiting
+   * to be taken over from them.
    */
   readonly wanted: Set<NodeName>;
   readonly marks: Map<NodeName, Mark>;
   /** For each node, the time of its last sign of life on any link or disk. */
   readonly lifeMs: Map<NodeName, number>;
   /**
-   * The takeover mark that another node has set against this node in the arbiter, and when this
-   * node first saw it. Null if there is none.
+   * Set if another node has marked this node as dead in the arbiter: the mark's etcd revision, and
+   * when this node first saw it.
    */
   markedUs: {readonly revision: number; readonly seenMs: number} | null;
   /**
@@ -70,9 +70,8 @@ export interface ArbiterRuntime {
 
 export interface Mark {
   /**
-   * The etcd revision at which the takeover mark was set. The next start of a service here uses at
-   * least this number as its epoch, so its epoch is higher than that of any start on the marked
-   * node.
+   * The etcd revision at which the node was marked as dead. The takeover uses at least this number
+   * as its epoch, so that it outranks every start on the marked node.
    */
   readonly revision: number;
   readonly leaseId: string;
@@ -115,17 +114,17 @@ export interface WatchdogRuntime {
 export type Leases = ReturnType<typeof leasesOf>;
 
 /**
- * A snapshot, taken at a reload, of when this node's permissions to run services expire. These are
- * its leases, and the other nodes' promises not to take over. The other nodes rely on the old
- * expiry times, so each one applies until that lease or promise is renewed after the reload.
+ * The expiry times of this node's leases and heartbeat acknowledgements at the moment of a reload.
+ * The other nodes still rely on these times. So each one applies until it is renewed under the new
+ * configuration.
  */
 export interface RightsLeft {
   readonly atMs: number;
   readonly disksMs: ReadonlyMap<DiskId, number>;
   readonly promisesMs: ReadonlyMap<NodeName, number>;
   /**
-   * How long another node's promise not to take over lasted under the previous configuration.
-   * `leases` are the leases of that configuration.
+   * `promisedMs`: for how long an acknowledged heartbeat ruled out a takeover under the previous
+   * configuration. `leases`: the leases of that configuration.
    */
   readonly promisedMs: number;
   readonly leases: Leases;

@@ -54,8 +54,8 @@ export interface PeerRuntime {
   /** The number of our newest heartbeat that the node has confirmed. */
   ackSequence: number;
   /**
-   * True if the peer reports that it is missing some service states. They may be ours, if our
-   * states do not fit into one heartbeat.
+   * True if the peer reports that it has not received all service states yet. Ours may be among the
+   * missing ones if they do not fit into one heartbeat.
    */
   lacksClaims: boolean;
   /**
@@ -113,8 +113,8 @@ export interface JudgedRuntime {
    */
   written: string;
   /**
-   * The last verdict that was recorded or counted in `leftOut`. If the next verdict is the same, it
-   * is not counted again.
+   * The previous verdict, whether it was recorded or skipped by the rate limit. It is kept so that
+   * `leftOut` does not count the same verdict twice.
    */
   seen: string;
   /**
@@ -144,7 +144,7 @@ export interface Witness {
 export interface FenceRuntime {
   /** `confirmed`: the node was verified to be off, and has not been heard since. */
   state: 'none' | 'pending' | 'confirmed' | 'failed';
-  /** Number of the running or last attempt. */
+  /** The number of the current or last fencing attempt. */
   attempt: number;
   /**
    * The peer's incarnation when the attempt began. If the peer restarts its daemon during the
@@ -174,20 +174,20 @@ export interface PowerLook {
   /** True if the device has reported "on" while the node was alive. */
   trusted: boolean;
   /**
-   * A checksum of the fence device's settings, taken when the device last reported "on" for the
-   * living node. It survives a restart of this daemon. Null if no device has reported "on".
+   * A checksum of the fence device's settings, taken when the device last reported "on" while the
+   * node was alive. It is saved to disk. Null if no device has reported "on".
    */
   known: string | null;
   /** True while a request for the power state is pending. There is only one at a time. */
   asked: boolean;
-  /** Counts the waits before fencing. A response that belongs to an earlier wait is ignored. */
+  /** Numbers the fencing delays, so that a late response from an earlier delay can be ignored. */
   attempt: number;
   /** The earliest time of the next request. */
   dueMs: number;
   /**
-   * Counts the responses that changed nothing. Until the device has reported "on" for the living
-   * node, each one doubles the pause before the next request. After that, too many of them end the
-   * polling for the current wait.
+   * The number of power queries that did not give the awaited result. While the node is alive, the
+   * awaited result is "on", and each miss doubles the polling interval. During a fencing delay it
+   * is "off", and polling stops after too many misses.
    */
   vain: number;
   /** The node is not fenced before this time, even if the device reports "off". */

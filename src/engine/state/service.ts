@@ -80,8 +80,8 @@ export interface ServiceRuntime {
   /** Since when a local replica is known to be disconnected. Null if none is. */
   severedMs: number | null;
   /**
-   * True if a replica on another node was disconnected, and no probe has shown yet whether that
-   * replica is up to date.
+   * True if replication to another node was interrupted, and no probe has shown yet whether that
+   * node's replica is up to date.
    */
   copyCut: boolean;
   /**
@@ -131,7 +131,10 @@ export interface ServiceRuntime {
   readonly restarts: Map<ResourceId, {readonly count: number; readonly atMs: number}>;
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
-  /** True if the service was found running here although no other node knew of its start. */
+  /**
+   * True if the service was found running here at a time when another node may have been running it
+   * too.
+   */
   foundRunning: boolean;
   /**
    * True if the service runs here, but no daemon on this node has started it since the last boot.
@@ -148,8 +151,8 @@ export interface ServiceRuntime {
    */
   readySequence: number;
   /**
-   * The number of our first heartbeat that announced the current state. If the state is STARTED, a
-   * heartbeat that announced STARTING also counts. 0 if no heartbeat has announced the state yet.
+   * The sequence number of our first heartbeat with the current state, or 0 if none was sent yet.
+   * For STARTED, the heartbeat that announced STARTING counts.
    */
   toldSequence: number;
   /**
@@ -169,8 +172,8 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /**
-   * If the service was stopped here because this node lost the permission to run it: the last time
-   * when the permission was missing. Otherwise null.
+   * Set if the service was stopped here because this node had neither a lease nor contact with the
+   * peers. It is the last time at which both were missing. Otherwise null.
    */
   rightlessMs: number | null;
   /**
@@ -196,13 +199,13 @@ export interface ServiceRuntime {
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**
-   * In how many more heartbeats this service has priority over unchanged services. Set when its
-   * report changes.
+   * After a change, the service's state is sent ahead of the unchanged ones for a few heartbeats.
+   * This is the number of such heartbeats that remain.
    */
   announceLeft: number;
   /**
-   * True if the service has run on any node since this daemon started, or if an operator has
-   * stopped it since then. In this case, `orchestrate = start` does not start the service.
+   * True if the one automatic start that `orchestrate = start` allows is used up. That is so once
+   * the service has run on any node, or an operator has stopped it, since this daemon started.
    */
   autostarted: boolean;
 }
@@ -225,7 +228,7 @@ export interface SidePlan extends RunningPlan {
   readonly rids: readonly ResourceId[];
   /** The operator's command that is waiting for this action to finish. */
   readonly order: {readonly id: number; readonly actor: string} | null;
-  /** `start` if this action is the stop of a restart. Otherwise null. */
+  /** `start` if this stop is the first half of a restart. Otherwise null. */
   readonly next: 'start' | null;
 }
 
@@ -241,7 +244,7 @@ export interface ResourceFault {
   readonly sinceMs: number;
   /** How many probes in a row have found the fault. */
   readonly looks: number;
-  /** `note`: the fault may disappear by itself. */
+  /** How serious the fault is. `note` means that it may go away by itself. */
   readonly severity: 'note' | 'warning' | 'critical';
 }
 
@@ -249,37 +252,37 @@ export interface ResourceFault {
 export interface SaidSince {
   readonly state: ServiceState;
   /**
-   * Since when the other node has reported STOPPED, counting only time in which it would have
-   * reported a running service. After long enough, this shows that it has probed the service.
+   * Since when the peer has reported STOPPED without interruption, in a situation where that report
+   * is reliable. After long enough, the peer must have probed the service.
    */
   readonly sinceMs: number;
 }
 
 /**
- * After a freeze ends, each node asks the others to probe the service again. This type holds these
- * requests ("questions"), their answers, and the faults that local probes have found.
+ * The probe requests for one service. After a freeze, each node asks the others to probe the
+ * service again (probe-freshness.ts). The code calls such a request a "question". The type also
+ * holds the faults that local probes have found.
  */
 export interface LookRuntime {
-  /**
-   * The number of this node's open question, which some nodes have not answered yet. 0 if there is
-   * none.
-   */
+  /** The number of our probe request that some nodes have not answered yet. 0 if there is none. */
   question: number;
   /**
-   * `lifts`: how many freezes have ended here. `asks`: how many questions this node has asked. The
-   * number of a question consists of both counts.
+   * `lifts` counts the freezes that have ended here, and `asks` counts our probe requests. Together
+   * they form the number of a request.
    */
   lifts: number;
   asks: number;
   askedMs: number;
-  /** The number of our first heartbeat with this question. 0 if there is none yet. */
+  /** The sequence number of our first heartbeat with this probe request. 0 if none was sent yet. */
   askedSequence: number;
   readonly answeredBy: Set<NodeName>;
-  /** For each node that has not answered, what it has reported since the question. */
+  /**
+   * For each peer that has not answered our probe request: the state that it has reported since.
+   */
   readonly saidSince: Map<NodeName, SaidSince>;
-  /** For each other node, its open question, and whether a probe here has answered it. */
+  /** For each peer: its open probe request, and whether a probe here has answered it. */
   readonly asked: Map<NodeName, {readonly number: number; readonly answered: boolean}>;
-  /** For each other node, the value of `lifts` in its last question. */
+  /** For each peer: the value of `lifts` in its last probe request. */
   readonly liftsOf: Map<NodeName, number>;
   /**
    * True if this node must still probe the service, because a freeze has ended or another node has
@@ -294,7 +297,7 @@ export interface LookRuntime {
   dueMs: number;
   /** True if a freeze of this node has ended since the last probe. */
   isThawed: boolean;
-  /** The questions and answers that our heartbeats contain. */
+  /** The probe requests and responses to put into our heartbeats. */
   told: readonly LookNumber[];
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
@@ -318,8 +321,8 @@ export interface ReachRuntime {
   /** Since when this node has reported `unreachable`. Null if it does not. */
   sinceMs: number | null;
   /**
-   * The number of recent failures of network interfaces that clients need. Each failure doubles the
-   * time for which an interface must stay up before clients count as connected again.
+   * The number of recent failures of the interfaces that clients use. Each failure doubles the time
+   * for which a recovered interface must stay up before it is trusted again.
    */
   losses: number;
   lostMs: number;
@@ -397,8 +400,8 @@ export interface Obstacle {
   readonly isAsked: boolean;
   readonly nextLookMs: number;
   /**
-   * The time of the probe on which the last check of the obstacle was based. A newer probe causes a
-   * new check.
+   * The time of the service's latest probe when the obstacle was last checked. A newer probe
+   * triggers a new check.
    */
   readonly probeAtMs: number | null;
 }

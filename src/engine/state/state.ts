@@ -77,9 +77,8 @@ export interface Engine {
   readonly node: NodeName;
   readonly hash: number;
   /**
-   * The number of this daemon start, normally higher than that of every earlier start. If the other
-   * nodes have seen a higher number from another daemon on this node, this daemon waits until that
-   * one has exited, and then takes a still higher number.
+   * The incarnation: a number that grows with each start of the daemon. It can also change at
+   * runtime, if the peers remember a higher one for this node (recovered-incarnation.ts).
    */
   incarnation: number;
   readonly nonce: number;
@@ -123,8 +122,8 @@ export interface Engine {
    */
   answerFromMs: number;
   /**
-   * True if the lease of another node on a shared disk may have just ended. Then the disk must be
-   * read again to find out.
+   * True if the shared disk must be read again now, because a peer's disk lease may have just
+   * expired.
    */
   readsAgain: boolean;
   rotation: number;
@@ -172,13 +171,15 @@ export interface Engine {
    */
   interfaces: ReadonlyMap<string, string | null>;
   arbiter: ArbiterRuntime;
-  /** Why this node has decided to reset itself. After that it sends nothing more. */
+  /**
+   * Set once this node has decided to reset itself, with the reason. From then on it sends nothing.
+   */
   fenced: Cause | null;
   storageFault: string | null;
   draining: boolean;
   /**
-   * After a stall, all services must be checked. This is the number of those that were not checked
-   * yet. They are at the beginning of `dirty`.
+   * How many services still have to be re-evaluated after a stall. They are the first entries of
+   * `dirty`.
    */
   reviewLeft: number;
   /**
@@ -256,8 +257,8 @@ export interface GroupMove {
   /** The id of the command that is waiting for the move to finish. Null if there is none. */
   readonly order: number | null;
   /**
-   * True if the move of `first` has begun. It is moved last, when no other service on this node
-   * needs it any more.
+   * True once the main service (`first`) is being moved. It moves last, after all services that
+   * depend on it have stopped.
    */
   isHanded: boolean;
 }
@@ -270,8 +271,8 @@ export interface Drain {
   readonly staying: readonly string[];
   readonly deadlineMs: number;
   /**
-   * The drain waits until this time for a moved service that runs nowhere, because the next node
-   * may be about to start it.
+   * Until this time, the drain keeps waiting for a service that has stopped here but runs nowhere
+   * yet. The next node may be about to start it.
    */
   restMs: number;
 }

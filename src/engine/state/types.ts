@@ -36,8 +36,8 @@ export interface FreezeInfo {
 }
 
 /**
- * What a node must remember about a service after a restart of the daemon. This data can only
- * prevent actions, never cause them.
+ * The state of a service that is saved to disk for the next daemon. It can only prevent actions,
+ * never trigger them.
  */
 export interface ServiceFacts {
   /** The number of the last start of the service that this node knows (epoch). */
@@ -123,9 +123,8 @@ export interface NodeFacts {
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
   /**
-   * The higher incarnation that this daemon switched to because the other nodes already knew a
-   * number above its own. The next daemon takes a number above this one. Absent if there was no
-   * switch.
+   * Set if this daemon had to raise its incarnation because the peers remembered a higher one. It
+   * is the new incarnation, and the next daemon must start above it.
    */
   readonly life?: number;
 }
@@ -205,10 +204,10 @@ export type Command =
   | {readonly verb: 'fence'; readonly node: NodeName}
   | {readonly verb: 'probe'; readonly service: ServiceName}
   /**
-   * DRBD has lost the connection to the replica on `node`, and asks whether this node may write
-   * without it. The answer is yes if `node` is proven to be off or reset, as for a takeover of
-   * class `data`. `writes` is true if this node is writing to its own replica. After a restart, the
-   * daemon may know this before it knows the service's state.
+   * DRBD has lost its connection to `node`, and asks whether it may write without that replica. It
+   * may if `node` is proven to be off or reset, as for a takeover of class `data`. `writes` is true
+   * if this node is already writing to its own replica. It is passed separately because a restarted
+   * daemon may not know the service's state yet.
    */
   | {
       readonly verb: 'vouch';
@@ -426,9 +425,10 @@ export type Effect =
       readonly id: number;
       readonly answer: Answer;
       /**
-       * What the client is told if the command can not be saved to disk. Default: it has taken
-       * effect, but may be lost when the daemon restarts. `refuse`: it was refused. `same`: the
-       * usual response, because nothing had to be saved.
+       * Selects the response if the command can not be saved to disk.
+       * - absent: the command has taken effect, but may be lost when the daemon restarts.
+       * - `refuse`: the command was refused.
+       * - `same`: the normal response, because nothing depends on the record.
        */
       readonly unrecorded?: 'refuse' | 'same';
     }
@@ -440,8 +440,8 @@ export type Effect =
   /** Opens the watchdog, sets its timeout and reads it back. The result is the input `watchdog`. */
   | {readonly type: 'arm-watchdog'; readonly config: WatchdogConfig}
   /**
-   * Feeds the watchdog, but not after the monotonic time `untilMs`. By that time, this node must
-   * have stopped its services.
+   * Feeds the watchdog, unless the monotonic time `untilMs` has passed. `untilMs` is this node's
+   * deadline for stopping its services.
    */
   | {readonly type: 'feed-watchdog'; readonly untilMs: number}
   | {readonly type: 'release-watchdog'}
@@ -454,8 +454,8 @@ export type Effect =
       readonly node: NodeName;
       readonly attempt: number;
       /**
-       * True if the first fence device of `node` has reported "on" at an earlier time, perhaps to
-       * an earlier daemon. Otherwise an "off" of this device proves nothing.
+       * True if the node's first fence device has ever reported "on", even before this daemon
+       * started. Without that, its "off" proves nothing.
        */
       readonly known?: true;
     }

@@ -131,7 +131,8 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
   if (!isNews && (fault === null || fault.kind === 'unreachable')) return null;
   const dead =
-    'another node has declared this node dead, so this node gets no lease for its services';
+    'another node has marked this node as dead in the arbiter, so this node can not get a ' +
+    'lease for its services';
   const text =
     fault === null
       ? `${id}: ${dead}`
@@ -223,8 +224,9 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 }
 
 /**
- * True if a link to the node has failed, but the node itself still runs: it was heard after the
- * failure. If the node fails, all its links are lost together, and the result is false.
+ * True if a link to the peer has failed while the peer itself kept running. The sign is a heartbeat
+ * on another link after the failure. If the peer crashes, all its links fail together, and the
+ * result is false.
  */
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);

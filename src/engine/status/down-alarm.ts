@@ -55,8 +55,8 @@ function isMeant({freeze, waiting, config}: ServiceRuntime): boolean {
 }
 
 /**
- * True if the service runs or may run in this state. If it is uncertain whether the service runs,
- * other alarms say so.
+ * True if this state rules out the alarm: the service is running, or might be. Other alarms cover
+ * the uncertain states.
  */
 function runs(state: ServiceState): boolean {
   return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');

@@ -8,7 +8,10 @@ import type {Alarm, AlarmCode} from '../state/alarm.ts';
 interface KindOfAlarm {
   readonly kind: FaultKind;
   readonly code: AlarmCode;
-  /** The text after the name of the service. The node and the faulty resources follow. */
+  /**
+   * The alarm's text. It is shown after the service's name, and is followed by the node and the
+   * faulty resources.
+   */
   readonly says: string;
   readonly commands: (about: {
     readonly service: string;

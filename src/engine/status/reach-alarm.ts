@@ -1,7 +1,7 @@
 /**
  * The alarm for a service that runs here although clients can not reach it. If the service can not
- * move, the text says why. The text never announces a move, because other nodes might still show
- * the announcement after the plan has changed.
+ * move, the text says why. An upcoming move is not mentioned, because other nodes could keep
+ * showing that text after the move was called off.
  */
 
 import {isUpState} from '../placement/relations.ts';

@@ -35,8 +35,7 @@ export function takeoverView(engine: Engine): TakeoverView {
   const able = [...takeovers.values()];
   if (able.length === 0) return impossible;
   const taken = new Set(whole.filter(({config}) => takeovers.has(config.serviceClass)));
-  // If services of several classes could be taken over, the view shows the class that needs the
-  // strongest proof.
+  // If the services have different classes, show the proof for the most demanding one.
   const hardest = able.reduce((left, right) =>
     proofRank(right.proofNeeded) > proofRank(left.proofNeeded) ? right : left,
   );
@@ -76,9 +75,10 @@ function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if this node could carry out the takeover now. If the proof is a lease, this node must
- * itself have a lease in the arbiter, if there is an arbiter. It must also be able to write to more
- * than half of the shared disks, if there are any.
+ * True if this node could carry out the takeover now. A takeover after an expired lease needs two
+ * things: this node must hold a lease in the arbiter, and it must be able to write to more than
+ * half of the shared disks. Each condition only applies if an arbiter or shared disks are
+ * configured.
  */
 function isInOrder(engine: Engine, takeover: Takeover): boolean {
   if (proofRank(takeover.proofNeeded) < proofRank('P2')) return true;

@@ -39,8 +39,8 @@ import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * The highest epoch that a takeover can copy from a revision of etcd. Higher revisions are ignored,
- * because heartbeats have only 32 bits for the epoch.
+ * The highest etcd revision that a takeover may use as its epoch. Higher ones are ignored, because
+ * the epoch has only 32 bits in a heartbeat.
  */
 const epochMax = 0xffff_fff0;
 
@@ -94,10 +94,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   settleOrders(engine, service);
 }
 
-/**
- * True if the service is down here, and is not about to start. `lookAt` checks this before each
- * call, because the call before may have changed the state.
- */
+/** True if the service is down here and is not about to start. */
 function isAtRest({state}: ServiceRuntime): boolean {
   return state === 'STOPPED' || state === 'START_FAILED';
 }
@@ -110,7 +107,7 @@ function lookAtUnknown(engine: Engine, service: ServiceRuntime): void {
   if (left !== null) return wait(service, left, null);
   const detail =
     interrupted !== null
-      ? `a ${interrupted.kind} by the previous daemon may still be running`
+      ? `a ${interrupted.kind} action of the previous daemon may still be running`
       : probe === null
         ? 'its resources have not been probed yet'
         : unclearDetail(probe);
@@ -118,15 +115,15 @@ function lookAtUnknown(engine: Engine, service: ServiceRuntime): void {
 }
 
 function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  // With `orchestrate = start`, a service is started automatically only once. If another node runs
-  // the service, this counts as the automatic start.
+  // With `orchestrate = start`, a service is started automatically only once. That one start is
+  // used up if another node already runs the service.
   if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
   const answer = mayStart(engine, service, reading);
   if (answer.ok || answer.isOurs !== true) service.unableSinceMs = null;
   else service.unableSinceMs ??= engine.nowMs;
   if (!answer.ok) {
-    // Another node runs the service, so this node no longer waits for a preferred node to start it.
-    // If such a wait begins again later, it lasts for the full time.
+    // Another node runs the service, so the wait for a preferred node is over. Reset its timer for
+    // the next time.
     if (answer.cause.reason === 'peer-runs-it') service.deferredMs = null;
     const untilMs = answer.waitMs === null ? null : engine.nowMs + answer.waitMs;
     const isOver = untilMs === null && service.waitUntilMs !== null;
@@ -138,9 +135,8 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
 }
 
 /**
- * Handles a service that is ready to start. Before the start, every other living node must have
- * confirmed our state. If a confirmation is missing, the service does not start, however long it
- * has waited.
+ * Handles a service in START_READY. It starts once every other living node has acknowledged this
+ * state. There is no timeout: without the acknowledgements, it never starts.
  */
 function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const answer = mayStart(engine, service, reading);
@@ -163,9 +159,9 @@ function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading):
 }
 
 /**
- * Checks that every living node has confirmed that this node is about to start the service. This
- * includes nodes that can not start it now, because they may be unfrozen at the same moment. A
- * silent node can not confirm anything. For such a node, `mayStart` requires a proof.
+ * Checks that every living node has acknowledged that this node is about to start the service.
+ * Frozen nodes must acknowledge too, because they could be unfrozen at any moment. Silent nodes are
+ * not asked: for them, `mayStart` requires proof that they do not run the service.
  */
 function agreement(
   engine: Engine,
@@ -209,8 +205,8 @@ function go(
   service: ServiceRuntime,
   decision: {readonly why: Cause; readonly over: readonly Over[]},
 ): void {
-  // A silent node may have started the service once more after its last heartbeat, with the next
-  // epoch. So this epoch is skipped.
+  // Skip one epoch if a node is silent. That node may have used the next epoch for a start after
+  // its last heartbeat.
   const unheard = decision.over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, decision.over) + (unheard ? 2 : 1);
@@ -240,17 +236,16 @@ function go(
 }
 
 /**
- * The proof with which the service is started. If every other node is alive, all of them have
- * probed their resources and reported that they do not run the service. This is as good as an
- * orderly shutdown (P4).
+ * Returns the proof on which the start is based. If all peers are alive, each has reported that it
+ * does not run the service. That counts as the strongest proof (P4), like a clean shutdown.
  */
 function groundsFor(over: readonly Over[]): Grounds {
   return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
 }
 
 /**
- * Freezes the service after a start with `freeze-start`. Before this, the engine checks whether
- * this node may still run the service, because a freeze must not prevent a necessary stop.
+ * Freezes the service once a `freeze-start` has started it. The caller first checks that this node
+ * may still run the service, because a freeze would block a necessary stop.
  */
 function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   if (service.freezeAfterStart === null) return;
@@ -261,9 +256,8 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns the highest etcd revision of our takeover marks against the nodes in `over`, or 0. The
- * new epoch is at least this revision, so it is higher than that of every earlier start on these
- * nodes.
+ * Returns the highest etcd revision at which we marked a node in `over` as dead, or 0. The new
+ * epoch must be at least this number, so that it outranks every earlier start on those nodes.
  */
 function revisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
@@ -271,9 +265,9 @@ function revisionOf(engine: Engine, over: readonly Over[]): number {
 }
 
 /**
- * Stops a service because this node has lost the permission to run it. Before this node starts it
- * again, the permission must have been stable for some time. This wait is skipped if the permission
- * was lost during a stall (`rightLost`).
+ * Stops a service because this node has lost its lease and its contact with the peers. The service
+ * can start here again once either has been stable for some time. That wait is skipped if the loss
+ * was caused by a stall of this daemon (`rightLost`).
  */
 function giveUp(
   engine: Engine,
@@ -283,8 +277,8 @@ function giveUp(
   const leftMs = Math.round(reading.rights.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
-    'this node has neither a valid lease nor answers from the other nodes, so it must stop ' +
-      `the service (${leftMs} ms left)`,
+    'stopping the service, because this node has no valid lease and the other nodes do not ' +
+      `acknowledge its heartbeats (${leftMs} ms left for the stop)`,
   );
   notice(engine, 'alarm', service, why);
   if (!rightLost) service.rightlessMs = service.unableSinceMs = engine.nowMs;
@@ -318,8 +312,8 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const failed = service.state === 'STOP_FAILED';
   if (!arrived && !gone && !late && !failed) return;
-  // The start at the other site has failed, and no rule would bring the service back. So it is
-  // started here again.
+  // If the start at the other site has failed, the service would not return automatically. So it is
+  // explicitly started here again.
   const isRefused = claim?.state === 'START_FAILED' && isAcross(service.config, engine.node, node!);
   if (isRefused && !failed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);

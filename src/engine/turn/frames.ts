@@ -56,7 +56,8 @@ export function sendDue(engine: Engine): boolean {
   else if (copy) engine.burst.shift();
   const sends = beat || copy || wanted || news;
   if (sends) sendOnLinks(engine, wanted);
-  // `readsAgain` causes a write, because each write of the slot is followed by a read of all slots.
+  // A read of the shared disk (`readsAgain`) is requested as a write, because the disk process
+  // reads all slots after each write.
   writeSlots(engine, news || wanted || engine.readsAgain);
   engine.readsAgain = false;
   if (beat) engine.nextBeatMs = nextBeat(engine);
@@ -120,8 +121,8 @@ function sendOnLinks(engine: Engine, all: boolean): void {
 }
 
 /**
- * Writes the slots that are due. In a cluster without links, the slots are the only way to inform
- * the other nodes. A state then counts as sent when it was written to a slot.
+ * Writes our slot on each shared disk if a write is due. In a cluster without network links, the
+ * disks carry all heartbeats. A service state then counts as sent once it is written to a slot.
  */
 function writeSlots(engine: Engine, now: boolean): void {
   const isAlone = engine.config.links.length === 0;
@@ -166,8 +167,8 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
     configDigest: config.digest,
     claimsDigest: ownDigest(engine),
     claimsTotal: engine.services.length,
-    // During maintenance this node renews no lease, so `leaseMs` instead says how long the other
-    // nodes must wait.
+    // A daemon that exits for maintenance renews no lease. It uses `leaseMs` to tell the other
+    // nodes how long the maintenance lasts.
     leaseMs:
       engine.leaving === 'keeping'
         ? engine.keepMs

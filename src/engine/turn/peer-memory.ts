@@ -1,9 +1,8 @@
 /**
- * Saves data about the other nodes, so that the daemon can recognize outdated disk slots after a
- * restart. A shared disk may have been restored from an old image. Its slots then lack later
- * announcements, for example that a node has left its services running or no longer has a watchdog.
- * So the number of the heartbeat that made such an announcement is saved, and a slot with a lower
- * number proves nothing.
+ * Saves data about the peers, so that a restarted daemon can detect a shared disk that was restored
+ * from an old image. Such a disk may lack important announcements, for example that a node has left
+ * its services running, or no longer has a watchdog. So the sequence number of each such
+ * announcement is saved. A disk record with a lower number proves nothing.
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
@@ -45,8 +44,9 @@ export function rememberPeer(
   const known = peerFactsOf(engine.facts, peer.name);
   const {incarnation, sequence, flags} = frame;
   const sameLife = known?.incarnation === incarnation;
-  // A lower incarnation means a delayed heartbeat, or a sender that has lost its state directory.
-  // The heartbeat is new only if its sender has heard our current daemon (`isCurrent`).
+  // An incarnation below the saved one usually means a delayed heartbeat, which is ignored. But if
+  // the sender has already heard our current daemon (`isCurrent`), the heartbeat is recent, and the
+  // sender has lost its state directory.
   if (known !== null && incarnation < known.incarnation && !isCurrent) return;
   if (sameLife && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
   const kept = sameLife ? known.keepingUntil : null;
@@ -63,8 +63,8 @@ export function rememberPeer(
 }
 
 /**
- * True if the heartbeat has news that an outdated slot would hide: the node has announced
- * maintenance, or its lease or watchdog time has changed.
+ * True if the heartbeat has an announcement that must be saved: the start of maintenance, or a
+ * changed lease or watchdog timeout.
  */
 function isNews(peer: PeerRuntime, known: PeerFacts, frame: Frame): boolean {
   if (frame.flags.keeping) return known.keepingUntil === null;

@@ -59,7 +59,7 @@ export function onSlot(
   if (liveness === undefined) return;
   if (got.firstOfLife) beginLife(engine, peer, liveness.incarnation);
   if (got.fresh) noteLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
-  // If a slot has several pages, only the first one has the list of the nodes that were heard.
+  // Only the slot's first record contains acknowledgements. They apply to its other records too.
   const heard = heardOf(engine, liveness);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   refreshPeer(engine, peer);
@@ -88,7 +88,9 @@ function noteLife(
   noteWitness(engine, peer, sign.frame.heard);
 }
 
-/** The longest time between the write of a slot and the moment when this node can see it. */
+/**
+ * Returns the maximum delay until this node sees what a peer has written to the shared disk, ms.
+ */
 function slotPathMs(engine: Engine, disk: DiskId): number {
   const found = engine.config.disks.find((one) => one.id === disk);
   const {delayMs, stallMs} = engine.config.timing;
@@ -128,8 +130,8 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
   peer.left = false;
-  // This heartbeat may come from a slot that is older than the announcement of the maintenance. So
-  // the saved end of the maintenance also counts.
+  // This heartbeat may be an old disk record from before the peer announced its maintenance. So the
+  // end of the maintenance is taken from our saved data.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
   peer.confirmedDead = null;
   forgetFence(peer);
@@ -148,7 +150,10 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   record(engine, {
     kind: 'peer',
     service: null,
-    cause: cause('peer-alive', `first heartbeat from a new daemon (incarnation) on ${peer.name}`),
+    cause: cause(
+      'peer-alive',
+      `received the first heartbeat from a newly started daemon on ${peer.name}`,
+    ),
     data: {peer: peer.name, incarnation},
   });
 }
@@ -251,9 +256,8 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
 }
 
 /**
- * Remembers, even after a restart, that a service is frozen while running on another node, or that
- * its stop has failed there. Only a current report of that node ends this, because a report on a
- * disk may be outdated.
+ * Saves to disk that a service is FROZEN_START or STOP_FAILED on a peer. Only a provably recent
+ * report from that peer clears this, because a record on a shared disk may be outdated.
  */
 function noteLatch(
   engine: Engine,
@@ -286,8 +290,8 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
   if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
-  // This node did not acknowledge the peer's new daemon while its old daemon might still have been
-  // running. That wait is over, so the acknowledgement is sent at once.
+  // Our acknowledgements to the restarted peer were held back while its old daemon might still be
+  // running. That time is over, so send a heartbeat at once.
   if (peer.isYoung && !isYoung) engine.announce = true;
   peer.isYoung = isYoung;
   if (next === peer.state) return;
@@ -328,7 +332,7 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   if (anyFresh) return peer.proven && allUp ? 'alive' : 'degraded';
   if (peer.confirmedDead !== null || peer.fence.state === 'confirmed') return 'dead';
   if (peer.incarnation === 0 && !allSilent) return 'joining';
-  // After a stall, the last known state is used until the new dead times are over.
+  // After a stall, the peer keeps its last known state until a full dead time has passed again.
   return allSilent || peer.state === 'silent' ? 'silent' : peer.state;
 }
 

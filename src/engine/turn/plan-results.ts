@@ -106,10 +106,9 @@ function onRepaired(
 }
 
 /**
- * Returns the resources that refused the start. The start is repeated when the obstacle has
- * disappeared.
- * With the older key `failure_memory`, a start that has changed something counts as failed, and the
- * result is empty.
+ * Returns the resources that refused the start because of an obstacle. The start is retried when
+ * the obstacle is gone. With the older key `failure_memory`, this only applies if the start changed
+ * nothing. Otherwise the result is empty, and the start counts as failed.
  */
 function refusedIn(
   {config}: ServiceRuntime,

@@ -83,8 +83,8 @@ export function onProbeResult(
   markDirty(engine, service);
   if (service.plan !== null) return;
   if (service.side?.purpose === 'part') {
-    // An action is changing some resources, so their results are outdated. But if another node has
-    // taken a resource, this must be handled at once.
+    // An action on individual resources is running, so this probe result is unreliable. It is only
+    // used to detect that another node has taken a resource, which can not wait.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
     return;
   }
@@ -97,9 +97,8 @@ export function onProbeResult(
 }
 
 /**
- * True if this probe answers the question whether the service runs here. Nodes ask each other this
- * question after a freeze. If this node already reports the service as running, even an unclear
- * result counts, because no other node then starts the service.
+ * True if this probe is conclusive enough to answer a probe request after a freeze. Any result will
+ * do if this node already reports the service as running, because no other node starts it then.
  */
 function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
@@ -153,15 +152,18 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /**
- * True if all other nodes are alive and do not run the service. The service then counts as started
- * by this node.
+ * True if all peers are alive and report that they do not run the service. A service that is found
+ * running here can then be adopted safely.
  */
 function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
   const peers = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
   return peers.every(isAlive) && passPeers(engine, service, new Reading(engine)).ok;
 }
 
-/** A resource that can not be probed is not repaired, because it may not be broken. */
+/**
+ * True if the probe shows a failure that needs a repair. A service that can not be probed is never
+ * repaired, because it may be working.
+ */
 function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
   const dead = deadIn(service, probe);
   // `dead` does not include resources that an operator has stopped, so they are not repaired.
@@ -195,10 +197,10 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 }
 
 /**
- * Handles a service that would stay UNKNOWN forever because one of its resources reports that it is
- * broken. All other resources must give a clear result. If the service ran here before, it counts
- * as running and is repaired. Otherwise it is stopped, which is always safe. If it is frozen, an
- * operator must decide.
+ * Handles a service in the state UNKNOWN in which a resource reports that it has failed. Further
+ * probes would never settle the state. If the service ran here before, it counts as running and is
+ * repaired. Otherwise it is stopped, which is always safe. Nothing is done if the service is
+ * frozen, or if another resource gives no clear result.
  */
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
@@ -211,7 +213,7 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   if (ranHere(engine, service)) {
     const why = cause(
       'adopted',
-      `it ran here before this daemon started, and has failed: ${detail}`,
+      `the service ran here before this daemon started, and a resource has failed: ${detail}`,
     );
     notice(engine, 'warning', service, why);
     sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
@@ -288,9 +290,9 @@ export function believe(
 }
 
 /**
- * True if this node of the disaster site has never run the service and lacks its programs, so that
- * no probe gives a clear answer. The service then counts as down here. Otherwise this node would
- * prevent a start at the main site.
+ * True if this disaster-site node has never run the service and does not have its programs
+ * installed. Probes then give no clear result. The service counts as down here, because this node
+ * would otherwise block every start at the main site.
  */
 function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, lastAction, owner, interrupted} = service;
@@ -313,7 +315,10 @@ function onResourceLost(engine: Engine, service: ServiceRuntime, probe: ServiceP
   return true;
 }
 
-/** A frozen service is not stopped, but an operator must know that its writes are lost. */
+/**
+ * Raises an alarm if another node has taken a resource of a frozen service, such as its disk. The
+ * service is not stopped, but the operator must know that its writes are lost.
+ */
 function tellLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const why = lostCause(probe);
   const isKnown = service.waiting?.reason === 'reservation-lost';

@@ -1,9 +1,8 @@
 /**
- * Gives this daemon a higher incarnation if its own is too low. Otherwise the other nodes would
- * ignore this daemon as an old one.
- * This happens if the node has lost its state directory and its clock is behind: the incarnation is
- * then computed from a wrong date. The daemon with the highest incarnation must have ended before
- * this daemon takes a higher one.
+ * Raises this daemon's incarnation if the peers remember a higher one for this node. They would
+ * otherwise ignore its heartbeats as old. This happens if the node has lost its state directory and
+ * its clock is behind, because the incarnation is then derived from the date. The incarnation is
+ * only raised after the daemon with the higher one has ended.
  */
 
 import {cause, notice, record} from '../state/emit.ts';
@@ -19,16 +18,15 @@ export function outliveLater(engine: Engine): void {
   if (life === null) return;
   const before = engine.incarnation;
   const detail =
-    `the other nodes have already seen incarnation ${life - 1} of the daemon on ${engine.node}, ` +
-    `so this daemon changes its incarnation from ${before} to ${life}. This node's clock ` +
-    'may be behind. To check it, type: date';
+    `the other nodes remember a daemon on ${engine.node} with a higher start number ` +
+    `(incarnation ${life - 1}) and would ignore this daemon. So it raises its own number from ` +
+    `${before} to ${life}. This node's clock may be behind. To check it, type: date`;
   const why = cause('duplicate-node', detail);
   record(engine, {kind: 'daemon', service: null, cause: why, data: {incarnation: life, before}});
   notice(engine, 'warning', null, why);
   engine.incarnation = life;
   engine.peerView.takeLife(life);
-  // The other nodes have confirmed heartbeats of the previous incarnation. These confirmations do
-  // not count any more.
+  // The peers' acknowledgements refer to our old incarnation, so they are discarded.
   for (const peer of engine.peers.values()) peer.ackSequence = 0;
   setNodeFacts(engine, {...engine.facts, life});
 }

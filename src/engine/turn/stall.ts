@@ -1,8 +1,8 @@
 /**
- * Handles a stall, in which the daemon was blocked for some time (docs/safety.md). When the daemon
- * resumes, its timers fire before it has read the waiting packets, so living nodes would look
- * silent. So it first reads all packets, and then restarts the other nodes' dead times. This node's
- * leases are not restarted, because they kept running out during the stall.
+ * Handles a stall: a period in which the daemon was blocked (docs/safety.md). When the daemon
+ * resumes, its timers fire before it has read the queued packets, so healthy peers would look
+ * silent. So it first reads all packets, and then restarts each peer's dead time. Its own leases
+ * get no such extension, because the other nodes kept counting during the stall.
  */
 
 import {cause, notice, record} from '../state/emit.ts';
@@ -38,8 +38,8 @@ export function onDrained(engine: Engine): void {
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
   engine.unfitUntilMs = engine.nowMs + engine.config.timing.graceMs;
   engine.stallSequence = engine.sequence;
-  // Until the grace time ends, no node is fenced and nothing is started. Heartbeats are sent at
-  // once, because the grace time ends early when all other nodes have confirmed one.
+  // During the grace time after a stall, this node fences no node and starts no service. The grace
+  // time ends early once all peers have acknowledged a new heartbeat, so send one now.
   engine.nextBeatMs = engine.nowMs;
   engine.announce = true;
   const rights = new Rights(engine);

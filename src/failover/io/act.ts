@@ -49,18 +49,18 @@ export function lingeringKey(service: ServiceConfig, resource: ResourceConfig): 
  */
 const lookMsMin = 10;
 const lookMsMax = 1_000;
-/** If a driver call exceeds its time limit, it is cancelled after this additional time, ms. */
+/** A driver call is cancelled this long after its timeout, ms. */
 const overdueMs = 250;
 /**
- * How much longer than `actionMsMax` the daemon waits for a driver call, ms. Only a driver with a
- * bug takes longer.
+ * The daemon gives up on a driver call this long after `actionMsMax`, ms. Only a buggy driver takes
+ * that long.
  */
 const driverLateMs = 1_000;
 
 /**
  * Starts the resource and probes it. Returns `done` only if the probe reports up, or if the
- * resource can not be probed. The probe waits for `myTurn`, so that other services can be started
- * first.
+ * resource can not be probed. `myTurn` can delay the probe to let queued starts of other services
+ * go first.
  */
 export async function startOnce(
   actor: Actor,

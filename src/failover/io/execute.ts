@@ -183,7 +183,8 @@ class PlanRun {
     const begunMs = performance.now();
     const before = await this.#lookBefore(actor, step, index);
     if (before.state === 'up' && !actor.resource.neutral) {
-      // If the start fails, a resource that was already up must also be stopped.
+      // Remember this resource although it was already up. A rollback of the start must stop it
+      // too.
       if (!this.#execution.plan.within) {
         this.#touched.set(step.rid, {step, certain: true, lingering: false});
       }
@@ -211,7 +212,7 @@ class PlanRun {
         outcome: {kind: 'failed', detail, durationMs, untouched: true},
       });
     }
-    // The resource is entered in `#touched` BEFORE it is started. So it is also stopped if the
+    // Add the resource to `#touched` BEFORE starting it, so that a rollback stops it even if its
     // start is interrupted.
     this.#touched.set(step.rid, {step, certain: false, lingering: false});
     const outcome =
@@ -227,8 +228,9 @@ class PlanRun {
   }
 
   /**
-   * Resolves when the probe that confirms a resource's start may run. Only the service's last probe
-   * yields to waiting starts of other services, because no further step depends on it.
+   * Resolves when a started resource may be probed. The probe of the service's last resource lets
+   * queued starts of other services go first, because no further step waits for it. All other
+   * probes run at once.
    */
   #turnToLook(index: number): Promise<void> {
     const {plan, lastLook} = this.#execution;
@@ -248,11 +250,12 @@ class PlanRun {
       return {
         ...outcome,
         detail:
-          'it was in a failed state, and stopping it before the start did not work: ' +
+          'the resource had failed and had to be stopped before the start, but that stop ' +
+          'failed: ' +
           outcome.detail,
       };
     }
-    // A stall may have happened during the stop, so the gate is checked again.
+    // The daemon may have stalled during the stop. If so, wait until starts are allowed again.
     const {gate, signal} = this.#execution;
     while (gate.isShut) await gate.opened();
     const detail = 'cancelled: the failed resource was stopped, but not started again';
@@ -282,7 +285,7 @@ class PlanRun {
     return {deadlineMs: Math.max(deadlineMs / 2, deadlineMs - this.#spentMs(step)), probeMs};
   }
 
-  /** The part of the time limit of this step that the commands before the stop have used, ms. */
+  /** Returns how much of this step's timeout the commands before the stop have already used, ms. */
   #spentMs({stage}: PlanStep): number {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;
   }
@@ -294,10 +297,12 @@ class PlanRun {
   }
 
   /**
-   * Returns the state of the resource before its start. The early probe is used, except if it
-   * reported "up": the resource may have stopped since. Without an early probe, the last regular
-   * probe is used if it reported "down" and a second start would do no harm. In all other cases,
-   * the resource is probed now.
+   * Returns the resource's state before its start. To save time, an existing result is reused in
+   * two cases:
+   * - The early probe (early-probes.ts) reported something other than "up". An "up" is checked
+   *   again, because the resource may have stopped since.
+   * - There was no early probe, the last regular probe reported "down", and starting the resource
+   *   twice would be harmless.
    */
   #lookBefore(actor: Actor, step: PlanStep, index: number): Promise<ProbeOutcome> {
     const {seenAhead, downAtRest, signal} = this.#execution;

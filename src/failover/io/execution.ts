@@ -30,8 +30,8 @@ export interface Execution {
   /** Cancels the running action, but not the undo that follows. */
   readonly signal: AbortSignal;
   /**
-   * No resource is started while this gate is shut. The daemon shuts the gate after a stall, a time
-   * in which the daemon could not run.
+   * Blocks the start of resources after a stall of the daemon, until the daemon has caught up with
+   * the other nodes.
    */
   readonly gate: StartGate;
   /**
@@ -40,8 +40,8 @@ export interface Execution {
    */
   readonly lingering: Lingering & {add(key: string): unknown};
   /**
-   * Call this before a start's last probe, to let waiting starts of other services begin first.
-   * Resolves when the probe may run.
+   * Call this before the last probe of a start. It lets queued starts of other services go first,
+   * and resolves when the probe may run.
    */
   readonly lastLook: () => Promise<void>;
   /**
@@ -58,8 +58,8 @@ export interface Execution {
   /** Called when a resource was started, and a probe has confirmed this. */
   readonly onSeenUp: (rid: ResourceId, seen: ProbeOutcome) => void;
   /**
-   * Returns the last regular probe if the resource was down and nothing has changed since.
-   * Otherwise null.
+   * Returns the resource's last regular probe if it reported "down" and is still valid. Otherwise
+   * null.
    */
   readonly downAtRest: (rid: ResourceId) => ProbeOutcome | null;
 }

@@ -34,9 +34,9 @@ export async function findObstacle(
 }
 
 /**
- * True if the resource can not be checked while the service is stopped. It may need something that
- * only a start provides: an earlier resource, or the result of a configured command. The check
- * would then report an obstacle that does not exist during a start.
+ * True if the resource may depend on something that only exists during a start: an earlier
+ * resource, or the effect of a command such as `pre_start`. Checking it while the service is
+ * stopped could then report a false obstacle.
  */
 function mayStandOnOthers(
   {resources, triggers = []}: ServiceConfig,

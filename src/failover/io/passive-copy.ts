@@ -1,7 +1,8 @@
 /**
- * Decides what a stop does with a resource that is already down. A stop of the whole service skips
- * it. A stop of individual resources still runs the stop action if the resource is not ready for
- * its passive role. For example, after a boot the stop action makes a DRBD resource secondary.
+ * Decides whether a resource that is already down still needs its stop action. A stop of the whole
+ * service skips such a resource. A stop of individual resources runs the action if the resource is
+ * not set up as a passive replica yet. For example, after a boot the stop action makes a DRBD
+ * resource secondary.
  */
 
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
@@ -22,8 +23,8 @@ export async function leaveDown(actor: Actor, found: Found): Promise<StepOutcome
     return {kind: 'done', detail: `already down, stop skipped (${before.detail})`, durationMs: 0};
   }
   const outcome = await stopOnce(actor, step, signal);
-  // The resource was down before the stop action, so `down` does not show that the action had an
-  // effect. Another probe shows whether the resource is prepared for a passive node now.
+  // The resource was already down, so `down` does not prove that the stop action worked. Probe
+  // again to see whether it is now set up as a passive replica.
   const isSettled = outcome.kind !== 'done' || !owes(plan, await look(actor, step.probeMs, signal));
   return isSettled ? outcome : {...outcome, kind: 'failed'};
 }

@@ -34,8 +34,7 @@ const probesCrowdedMax = 4;
 interface Asked {
   readonly running: Promise<ServiceProbe>;
   /**
-   * The probe that begins when `running` has ended. All callers that ask while `running` is in
-   * progress get the result of this next probe.
+   * The probe that is queued behind `running`. All callers that arrive during `running` share it.
    */
   next: Promise<ServiceProbe> | null;
 }
@@ -58,9 +57,8 @@ export class Prober {
   }
 
   /**
-   * Returns the result of a probe that begins after this call, because the result of a running
-   * probe may be too old. There is one exception: resources that a start has just probed are not
-   * probed again.
+   * Probes the service. If a probe is already running, a new one follows it, because the running
+   * one may miss recent changes. Resources that a start has just probed are not probed again.
    */
   probe(service: ServiceConfig): Promise<ServiceProbe> {
     const asked = this.#asked.get(service.name);

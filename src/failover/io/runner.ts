@@ -1,8 +1,8 @@
 /**
- * Runs starts and stops. Only a limited number runs at the same time, and only one for each
- * service. The others wait in a queue. Stops begin before waiting starts. So a node can quickly
- * stop a service that it must not run any more, even while a thousand other services start. When a
- * start has only its last probe left, waiting starts begin before that probe.
+ * Runs starts and stops from a queue. Only a limited number run in parallel, and only one per
+ * service. Stops have priority over starts. So a node can stop a service quickly even while a
+ * thousand other services are starting. Queued starts also have priority over the final probe of a
+ * running start.
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
@@ -46,7 +46,7 @@ export interface RunnerOptions {
   readonly leftovers?: RunnerLeftovers;
   /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
   readonly parallelMax?: number;
-  /** Queued starts may delay the last probe of a start, but only this long, ms. Default 5,000. */
+  /** How long queued starts may delay the final probe of another start, ms. Default: 5,000. */
   readonly lookWaitsMsMax?: number;
   /** Maximum number of waiting actions. Default: twice the maximum number of services. */
   readonly queueMax?: number;
@@ -276,8 +276,8 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Refuses the queued starts of a service when a stop is requested. Stops run first, so such a
-   * start would undo the stop.
+   * Cancels a service's queued starts when a stop is requested. The stop would overtake them in the
+   * queue, and they would then start the service again.
    */
   #overtake(name: ServiceName): void {
     for (const {plan} of this.#waiting.start.values()) {
@@ -395,20 +395,25 @@ class PlanRunner implements Runner {
       if (outcome.kind === 'done') this.#prober.keep(service, job.up);
     });
     if (plan.kind === 'start') this.#runningStarts -= 1;
-    apart('reporting the end of a plan', () => this.#options.onResult(plan, outcome));
+    apart('reporting the result of a start or stop', () => this.#options.onResult(plan, outcome));
     this.#startWhatFits();
     if (this.#running.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
   }
 
   /**
-   * Waits until this daemon has tried to kill the service's leftover actions from the previous
-   * daemon. Otherwise two scripts could act on one resource at once. If the wait throws, a stop
-   * still runs, but a start does not.
+   * Waits until this daemon has tried to kill any scripts that the previous daemon left running for
+   * the service. Otherwise two scripts could act on one resource at once. If this fails with an
+   * exception, a stop goes ahead, but a start does not.
    */
   async #settled({service, kind}: ActionPlan): Promise<void> {
     const wait = async (): Promise<void> => this.#options.leftovers?.settled(service);
     if (kind === 'start') await wait();
-    else await settled(`the leftover actions of ${service}`, wait, () => undefined);
+    else
+      await settled(
+        `waiting for the previous daemon's actions on ${service}`,
+        wait,
+        () => undefined,
+      );
   }
 
   #executionOf(job: Job): Execution {

@@ -25,7 +25,7 @@ export interface SchedulerPorts {
   readonly clock: WallClock;
   /** ms since 1970. */
   readonly wallMs: () => number;
-  /** This node's name. If a schedule contains `~`, the name is used to spread the run times. */
+  /** This node's name. Schedules with `~` use it to pick a different run time on each node. */
   readonly node: string;
   readonly history: RunHistory;
   /** Returns the tasks that may run on this node now. */
@@ -165,8 +165,8 @@ export class Scheduler {
 
   #begin(job: Job, nowMs: number): Promise<RunEnd> {
     const {history, wallMs, begin} = this.#ports;
-    // `renew` and not `note`: if the clock was set back, the previous run's time may be in the
-    // future, and `note` would keep that record.
+    // Overwrite the previous record unconditionally. If the clock was set back, that record has a
+    // later time, and `history.note` would keep it.
     history.renew(job.id, {begunMs: nowMs, endedMs: null, ok: null, detail: 'begun'});
     this.#sinceMs.set(job.id, nowMs);
     const ended = settled<RunEnd>(

@@ -12,8 +12,8 @@ import type {StepReports} from './step-reports.ts';
 export interface Touch {
   readonly step: PlanStep;
   /**
-   * False if the result of the start is `unknown`. The start then counts as undone only when a
-   * probe reports down.
+   * False if the step's result was `unknown`. Its rollback then only succeeds if a probe reports
+   * the resource down.
    */
   readonly certain: boolean;
   readonly lingering: boolean;
@@ -41,12 +41,11 @@ export class Undo {
   }
 
   /**
-   * Stops all resources of the service in reverse order, except standby resources. Resources that
-   * were up before the start are stopped too, because another node may take over the service.
-   * If `plan.within` is true, there are two exceptions:
-   * - Resources that were up before the start stay up.
-   * - If the start was cancelled, nothing is stopped, because an action for the whole service
-   * follows.
+   * Rolls the start back: stops all of the service's resources in reverse order, except standby
+   * resources. This includes resources that were already up, because another node may take the
+   * service over. A start of individual resources (`plan.within`) differs in two ways:
+   * - Resources that were already up stay up.
+   * - If it was cancelled, nothing is stopped, because an action on the whole service follows.
    */
   async run(reason: string, brief: string): Promise<Ended> {
     const {notes, stuck} = this.#start;

@@ -54,8 +54,8 @@ interface Round {
 }
 
 /**
- * Options that keep the process small. The memory limit soon reveals a memory leak. Additional
- * threads and optimizing compilers are not needed for one access per second.
+ * Node.js options that keep the disk process small. With the low memory limit, a leak shows up
+ * quickly. One disk access per second needs neither extra threads nor optimizing compilers.
  */
 const servantFlags = [
   '--max-old-space-size=16',
@@ -68,11 +68,14 @@ const servantFlags = [
   '--disable-sigusr1',
 ];
 const actionsAll: readonly DiskAction[] = ['write', 'read'];
-/** The time limit for the start of the process. Even on a busy machine, Node.js starts faster. */
+/** The timeout for starting the disk process, ms. It is generous even for a busy machine. */
 const startMsMax = 10_000;
 const restartMsMin = 500;
 const restartMsMax = 10_000;
-/** The longest report is a slot of 64 blocks in base64, about 44,000 characters. */
+/**
+ * The maximum length of a line from the disk process. The longest valid line has about 44,000
+ * characters: a slot of 64 blocks in base64.
+ */
 const lineCharsMax = 1_000_000;
 
 export class DiskClient {
@@ -136,7 +139,7 @@ export class DiskClient {
       argument: JSON.stringify(this.#task),
       onText: (text) =>
         attempt(
-          'the output of a disk process',
+          'reading the output of the disk I/O process',
           () => this.#read(text),
           () => this.#giveUp(),
         ),
@@ -232,7 +235,10 @@ export class DiskClient {
     }
   }
 
-  /** Reports the result of an access to the engine once, even if a timeout was reported before. */
+  /**
+   * Reports the result of a disk access to the engine, at most once. An earlier timeout report does
+   * not count as its result.
+   */
   #tell(round: Round, action: DiskAction, text: string | null): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
@@ -278,7 +284,7 @@ function taskOf({disk, node}: DiskClientOptions): DiskTask {
   }));
   const own = ranges.find((range) => range.node === node);
   const device = disk.device.get(node);
-  assert(own !== undefined && device !== undefined, 'a disk without a slot of this node');
+  assert(own !== undefined && device !== undefined, 'this node has no slot on the disk');
   return {device, own, peers: ranges.filter((range) => range !== own)};
 }
 

@@ -112,7 +112,8 @@ function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): void {
   // Write nothing if the daemon has exited or the slot is stale, because the write would make the
   // node look alive.
   if (process.ppid !== parent) process.exit(0);
-  if (monotonicMs() > untilMs) throw new DiskFailure('the write waited too long and was cancelled');
+  if (monotonicMs() > untilMs)
+    throw new DiskFailure('the write was cancelled, because it could not begin in time');
   const length = alignUp(offsetBytes + bytes.length, open.blockBytes) - start;
   const count = writeSync(open.fd, buffer, 0, length, start);
   if (count !== length) throw new DiskFailure(`wrote ${count} of ${length} bytes`);
@@ -129,7 +130,9 @@ function readRange(open: OpenDevice, range: SlotRange): Buffer {
   // In a file, a slot that was never written may be missing. On a device this is an error.
   if (count < length && !open.isFile) {
     const block = offsetBytes / blockBytesSmall;
-    throw new DiskFailure(`the device ends before the slot of ${range.node} at block ${block}`);
+    throw new DiskFailure(
+      `the device is too small for the slot of ${range.node}, which begins at block ${block}`,
+    );
   }
   buffer.fill(0, count, length);
   return Buffer.from(buffer.subarray(offsetBytes - start, offsetBytes - start + lengthBytes));
@@ -188,13 +191,15 @@ function checkNeighbours(blockBytes: number): void {
   for (const peer of task.peers) {
     if (peer.offsetBytes >= end || peer.offsetBytes + peer.lengthBytes <= start) continue;
     throw new DiskFailure(
-      `the slot of ${peer.node} shares a block of ${blockBytes} bytes with the slot of this ` +
-        `node: set "slot" of each node to a multiple of ${blockBytes / blockBytesSmall}`,
+      `the slots of ${peer.node} and of this node share one disk block of ${blockBytes} ` +
+        `bytes: set each node's "slot" to a multiple of ${blockBytes / blockBytesSmall}`,
     );
   }
 }
 
-/** Allocates space for the largest slot with the whole blocks around it. */
+/**
+ * Allocates an aligned buffer for the largest slot, rounded up to whole disk blocks at both ends.
+ */
 function alignedBuffer({own, peers}: DiskTask): Buffer {
   const longest = Math.max(...[own, ...peers].map((range) => range.lengthBytes));
   const pages = Math.ceil((longest + 2 * blockBytesLarge) / pageBytes);

@@ -15,8 +15,8 @@ import type {Authenticator, KeyScope} from '../types.ts';
 import type {ClusterKey} from './key-file.ts';
 
 /**
- * The size of the cache of derived keys. Eight nodes on eight links with two cluster keys need 128
- * entries. The rest is for earlier incarnations.
+ * The maximum number of cached derived keys. Eight nodes with eight links and two cluster keys need
+ * 128. The rest leaves room for the keys of earlier incarnations.
  */
 const derivedKeysMax = 256;
 const purpose = new TextEncoder().encode('understudy frame 1');

@@ -98,8 +98,8 @@ export class InterfaceWatch {
     if (this.#looking) return;
     this.#looking = true;
     const found = findAddress(this.#options, interfacesNow);
-    // Without carrier, the system does not list the address, so no interface is found. The carrier
-    // is then checked on the interface that had the address before.
+    // An interface without carrier is missing from the system's address list. In that case, check
+    // the carrier of the interface that had the address before.
     const iface = found.iface ?? this.#state.iface;
     const carrierFault = await settled(
       'looking for carrier',

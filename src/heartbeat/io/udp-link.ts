@@ -1,11 +1,12 @@
 /**
- * This node's end of a heartbeat link over the network.
- * A multicast link has one socket for each group, and one for the node's own address, which sends.
- * Each node also sends unicast copies of its heartbeats to the other nodes, so that they still
- * arrive if a switch stops forwarding multicast. The socket for the own address receives these
- * copies.
- * A link with `loopback = yes` connects two daemons on one machine. It has no unicast copies,
- * because the daemons can not both bind the same address.
+ * This node's end of a heartbeat link over UDP.
+ *
+ * A multicast link has one receiving socket per group, and one socket on the node's own address for
+ * sending. Each heartbeat is also sent to every peer by unicast, in case a switch stops forwarding
+ * multicast. These unicast copies arrive on the sending socket.
+ *
+ * A link with `loopback = yes` connects two daemons on one machine. It sends no unicast copies,
+ * because both daemons would have to bind the same address.
  */
 
 import {isIPv6} from 'node:net';
@@ -84,7 +85,7 @@ export class UdpLink {
     this.#options = options;
     const {link, node} = options;
     const end = link.ends.get(node);
-    assert(end !== undefined, 'a link without an end on this node');
+    assert(end !== undefined, 'the link has no settings for this node');
     this.#end = end;
     const anyAddress = end.listen[0]?.address ?? end.sendTo[0]?.address ?? '';
     this.#family = isIPv6(anyAddress) ? 6 : 4;
@@ -138,8 +139,8 @@ export class UdpLink {
    * Sends to every destination of the link, and also directly to each known node. Returns at once.
    */
   send(bytes: Uint8Array): void {
-    // The sockets in `#senders` may be closed, for example because another process uses their port.
-    // The socket of the multicast group then sends.
+    // Fall back to a multicast socket if no sending socket is open, for example because another
+    // process uses its port.
     const sockets = [...this.#senders, ...this.#listeners];
     const sender = sockets.find((socket) => socket.isOpen);
     if (sender === undefined) {
@@ -171,7 +172,7 @@ export class UdpLink {
   close(): void {
     this.#closed = true;
     clearInterval(this.#rejoinTimer);
-    apart('closing the watch of an interface', () => this.#watch.close());
+    apart('stopping the monitoring of a network interface', () => this.#watch.close());
     this.#each('closing a socket', (socket) => socket.close());
   }
 
@@ -210,11 +211,9 @@ export class UdpLink {
   }
 
   /**
-   * The ports on which this node receives unicast copies. [0] if it receives none: the system then
-   * chooses a port, which is only used to send.
-   * Copies are only possible if the address or the interface of this node is configured. Otherwise
-   * the socket would have to listen on all addresses, and would also receive the packets of the
-   * group.
+   * Returns the ports on which this node receives the unicast copies of multicast heartbeats. [0]
+   * means that it receives none, and sends from any free port. Receiving copies needs a configured
+   * address or interface. A socket on the wildcard address would receive the multicast packets too.
    */
   #copyPorts(): readonly number[] {
     const hasAddress = this.#end.address !== null || this.#end.iface !== null;
@@ -243,8 +242,8 @@ export class UdpLink {
 
   #interfaceChanged(now: InterfaceState, before: InterfaceState): void {
     this.#watchFault = now.fault;
-    // If the address has disappeared, the sockets are not changed. They are opened again when the
-    // interface has an address.
+    // Reopen the sockets if the address or interface has changed. If the address is gone, leave
+    // them alone until there is one again.
     const moved = now.address !== before.address || now.iface !== before.iface;
     if (moved && now.address !== null) {
       this.#each('opening a socket again', (socket) => socket.reopen());

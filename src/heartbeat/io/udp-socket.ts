@@ -15,8 +15,8 @@ export interface UdpSocketOptions {
   readonly bindTo: () => Endpoint;
   readonly family: 4 | 6;
   /**
-   * True to share the port. This is only for two daemons on one machine, because every user can
-   * then receive our packets.
+   * True to let other processes bind the same port. Use this only for two daemons on one machine,
+   * because any local user can then receive our packets.
    */
   readonly share: boolean;
   /** The multicast group to join, or null. */
@@ -175,7 +175,7 @@ export class UdpSocket {
    * packet.
    */
   #take(bytes: Buffer, from: string): void {
-    // One byte above the limit is enough to recognize a packet that is too large.
+    // Truncate an oversized packet, but keep one extra byte so that the decoder still rejects it.
     const length = Math.min(bytes.length, frameBytesMax + 1);
     const own = length === bytes.length ? bytes : Buffer.from(bytes.subarray(0, length));
     this.#options.onPacket(new Uint8Array(own.buffer, own.byteOffset, length), from);

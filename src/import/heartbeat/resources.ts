@@ -70,7 +70,10 @@ export function serviceOf(
     started.push({type, family});
     const broadcast = family === 'ip' ? /\/(?!255\.)(\d+(?:\.\d+){3})$/.exec(resource) : null;
     if (broadcast !== null) {
-      notes.missing(line, `broadcast ${broadcast[1]}: an [ip#N] has no key for this address`);
+      notes.missing(
+        line,
+        `broadcast ${broadcast[1]}: an [ip#N] section can not set a broadcast address`,
+      );
     }
     const number = (numbers.get(family) ?? 0) + 1;
     numbers.set(family, number);
@@ -97,8 +100,9 @@ interface Started {
 }
 
 /**
- * Names each resource that heartbeat started before a disk or a file system, and that starts after
- * it here. The disk may need it, as a file system needs its RAID.
+ * Returns a warning for each resource that heartbeat started before a disk or file system, but that
+ * understudy starts after it. The order may matter: for example, a file system needs its RAID
+ * first.
  */
 function changedOrders(started: readonly Started[]): readonly string[] {
   const rankOf = ({family}: Started): number => ['disk', 'fs', 'app'].indexOf(family);
@@ -106,8 +110,13 @@ function changedOrders(started: readonly Started[]): readonly string[] {
   return ranked.flatMap((one, at) => {
     const later = ranked.slice(at + 1).find((other) => rankOf(other) < rankOf(one));
     if (later === undefined) return [];
-    const way = `If ${one.type} must be first, make it a [disk#N] or a pre_start of ${later.type}`;
-    return [`${one.type} before ${later.type}: ha starts them in the opposite order. ${way}`];
+    const way =
+      `If ${one.type} must start first, make it a [disk#N] ` +
+      `or a pre_start command of ${later.type}`;
+    return [
+      `heartbeat started ${one.type} before ${later.type}, but ha starts them in the opposite ` +
+        `order. ${way}`,
+    ];
   });
 }
 
@@ -155,8 +164,8 @@ function sectionOf(type: string, values: readonly string[], host: HeartbeatHost)
     values.length === 0
       ? [['script', script], ...Object.keys(verbs).map((key): Key => [key, 'yes'])]
       : Object.entries(verbs).map(
-          // The third element of each key is the text that a terminal shows instead of the command.
-          // This text leaves out the arguments, because one of them may be a password.
+          // The third element is the text shown on the terminal in place of the command. It omits
+          // the arguments, because they may contain a password.
           ([key, verb]): Key => [key, `${words} ${verb}`, `${script} ... ${verb}`],
         );
   return {family: 'app', keys, remarks: [statusRemark]};

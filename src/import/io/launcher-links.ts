@@ -1,7 +1,7 @@
 /**
- * Copies the launchers of an OpenSVC service: the scripts in its folder `SERVICE.d`. If this folder
- * is a link, the copy is a real folder with the content of each launcher. If only a launcher is a
- * link, the copy is a link to the same file.
+ * Copies an OpenSVC service's launchers, the scripts in its folder `SERVICE.d`. If the folder
+ * itself is a symbolic link, the result is a real folder with copies of the scripts. If a single
+ * script is a link, the result is a link to the same file.
  */
 
 import {readdir, realpath, stat} from 'node:fs/promises';
@@ -55,8 +55,8 @@ export async function withOwnLaunchers(directory: string, bundle: Bundle): Promi
 }
 
 /**
- * A relative link to a file outside of the folder would lead elsewhere after the copy, so it
- * becomes absolute.
+ * Makes a link's target absolute if it points outside the folder. A relative target would no longer
+ * be valid after the copy.
  */
 function stillLeading(directory: string, folder: string, entry: BundleEntry): BundleEntry {
   if (entry.kind !== 'link') return entry;

@@ -39,7 +39,7 @@ export async function readHeartbeat(options: SourceOptions): Promise<Result<Impo
   const ucast = settings.filter(({words}) => words[0] === 'ucast');
   const nodeOfAddress = new Map([...addresses, ...own]);
   const others = nodes.filter((node) => node !== ownNode);
-  // With two nodes, an address that this node does not have belongs to the other one.
+  // In a two-node cluster, a ucast address that is not local must belong to the other node.
   const isPair = others.length === 1 && ucast.some(({words}) => nodeOfAddress.has(words[2] ?? ''));
   for (const {words} of isPair ? ucast : []) {
     const address = words[2] ?? '';

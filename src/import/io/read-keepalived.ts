@@ -77,7 +77,7 @@ function identitiesOf(
       return ok(nodes.map((node, at) => ({node, id: conditions[at]!})));
     }
     const ids = conditions.join(',');
-    const text = `${path} has lines for ${ids}, which are not the names of nodes`;
+    const text = `${path} has conditional lines for ${ids}, but these are not known node names`;
     return err(`${text}\nName the matching nodes, in the same order: --nodes NODE1,NODE2`);
   }
   if (known.length > 1) return ok(known.map((node) => ({node, id: shortName(node)})));

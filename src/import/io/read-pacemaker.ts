@@ -40,7 +40,10 @@ export async function readPacemaker(options: SourceOptions): Promise<Result<Impo
   const members = corosync.ok ? membersOf(corosync.value) : [];
   const device = corosync.ok ? quorumDeviceIn(corosync.value) : undefined;
   if (device !== undefined)
-    notes.missing(device, 'quorum device: set up a witness with ha witness');
+    notes.missing(
+      device,
+      'the quorum device is not imported: set up an arbiter instead, with ha witness',
+    );
   const named = below(cib.root, 'node').map((one) => attribute(one, 'uname'));
   const nodes = options.nodes ?? [...new Set([...named, ...members.map(({name}) => name)])];
   const valid = nodes.filter(isName);

@@ -71,7 +71,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   );
   if (below !== undefined) {
     const remedy =
-      'move it out of the copied subvolume, and copy it with a section [sync#N] of its own';
+      'move it out of the replicated subvolume, and replicate it with its own [sync#N] section';
     return refused(`the subvolume ${below} would be missing in the copy: ${remedy}`);
   }
   const name = pointName(Date.now(), run ?? job.context.epoch, isFinal);
@@ -80,7 +80,8 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   if (made !== null) return refused(made);
   const argv = ['btrfs', 'subvolume', 'snapshot', '-r', `${top}/${src.path}`];
   const take = (): Promise<string | null> => order(job, null, [...argv, `${folder}/sent/${name}`]);
-  // At the final snapshot the application is down. So the commands that freeze it are left out.
+  // The commands `before` and `after` pause and resume the application. The final snapshot skips
+  // them, because the application has already stopped.
   const still = {...job, resource: {...job.resource, before: null, after: null}};
   const fault = await betweenTriggers(isFinal ? still : job, take);
   return fault ?? {kind: 'done', detail: name};

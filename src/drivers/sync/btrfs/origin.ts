@@ -1,10 +1,12 @@
 /**
- * Starts and stops the replicated subvolume that a service uses.
- * A stop takes a last snapshot and sends it to the other nodes. The snapshot's name marks it as
- * final, unless a part of the service may still be running.
- * If newer data has arrived from another node, a start creates a new subvolume from the latest
- * received snapshot, and keeps the old subvolume as `former`. Otherwise the start uses the
- * subvolume as it is.
+ * Starts and stops the replicated subvolume of a service.
+ *
+ * A stop takes a last snapshot and sends it to the other nodes. The snapshot is marked as final if
+ * everything else in the service has stopped.
+ *
+ * A start normally uses the subvolume as it is. But if another node has sent newer data, the start
+ * replaces the subvolume with a writable copy of the latest received snapshot. The old subvolume is
+ * kept as `former`.
  */
 
 import type {SubvolumeOriginResource} from '../../../config/resources/sync-btrfs.ts';
@@ -34,8 +36,8 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
     describe: ({copy: {src}}, action) =>
       action === 'start'
         ? [
-            `# if a newer copy has arrived: a new subvolume ${src.label}:${src.path} is made ` +
-              'from it',
+            `# if another node has sent newer data: restore ${src.label}:${src.path} from the ` +
+              'received snapshot',
           ]
         : [`# the last changes of ${src.label}:${src.path} are sent to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
@@ -73,9 +75,9 @@ async function promote(
 }
 
 /**
- * True if all other nodes answer, and none has newer data than this node. `last` is the epoch of
- * the last start whose data this node has. A later start may have failed before it wrote anything,
- * so this node may still have all data.
+ * True if all other nodes respond, and none of them has newer data than this node. `last` is the
+ * epoch of this node's data. The service's current epoch may be higher although no data is missing
+ * here, because a start can fail before it writes anything.
  */
 async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -93,8 +95,9 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. This matters if no node has recorded an
- * epoch: the service may have written data on `node` before the [sync#N] section was added.
+ * True if the subvolume on `node` is missing or empty. This check is needed when no node has
+ * recorded an epoch yet. The service may then have written data on `node` before replication was
+ * configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;
@@ -105,9 +108,9 @@ async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boo
 }
 
 /**
- * Makes this node's data the original, first restoring it from the snapshot `copy` if that is not
- * null. Returns null on success.
- * The epoch is written LAST, so after an interruption the next start repeats all steps.
+ * Makes this node the replication source. If `copy` is not null, the subvolume is first restored
+ * from that snapshot. Returns an error message, or null on success. The epoch is written LAST, so
+ * that the next start repeats all steps after an interruption.
  */
 async function takeUp(job: BtrfsJob, store: Store, copy: CopyPoint | null): Promise<string | null> {
   return (
@@ -140,8 +143,9 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
 }
 
 /**
- * Renames the former subvolume if it contains subvolumes of other programs, such as the snapshots
- * of snapper. These are not ours to delete. Returns null if this succeeded.
+ * Moves the old subvolume (`former`) aside instead of deleting it. This is used if it contains
+ * subvolumes of other programs, such as snapper's snapshots. Returns an error message, or null on
+ * success.
  */
 async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise<string | null> {
   const {top, subvolumes} = store;
@@ -169,8 +173,9 @@ function handOver(job: BtrfsJob): Promise<StepOutcome> {
     if (store.run !== context.epoch) {
       return {kind: 'done', detail: 'no other node needs the last changes'};
     }
-    // `forced` is true only for a stop that undoes a forced start. If another node has newer data,
-    // a snapshot from this node must not supersede it.
+    // This stop is the rollback of a start with `--force`, so the local data may be outdated. No
+    // snapshot is sent if another node may have newer data, because the snapshot would replace that
+    // data.
     if (context.forced === true) {
       const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
       if (!(await hasNobodyMore(job, last))) return unsent('another node may have newer data');

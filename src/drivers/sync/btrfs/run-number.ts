@@ -15,8 +15,8 @@ export async function writeRun(job: BtrfsJob, {top, folder}: Store): Promise<str
 }
 
 /**
- * Stores the current epoch if none is stored yet. That is the case if the [sync#N] section was
- * added while the service was running.
+ * Records the current epoch if none is recorded yet. Normally the start records it. It is missing
+ * if replication was configured while the service was already running.
  */
 export async function noteRun(job: BtrfsJob): Promise<void> {
   const {src} = job.resource;

@@ -5,18 +5,18 @@ import {lookAt, type BtrfsJob, type CopyPoint, type Store} from './store.ts';
 
 interface Standing {
   /**
-   * The snapshot from which a start on this node would take the data. Null if the start would use
-   * the existing subvolume.
+   * The received snapshot that a start on this node would restore. Null if the start would use the
+   * existing subvolume.
    */
   readonly copy: CopyPoint | null;
   /**
-   * The epoch of the last start whose data is complete on this node. 0 if no start has used the
-   * subvolume. Null if unknown.
+   * The last epoch for which this node has everything that the service wrote. 0 if the service has
+   * never used the subvolume. Null if unknown.
    */
   readonly last: number | null;
   /**
-   * The time of the snapshot that this node's data matches. Another node may have newer data. Null
-   * if this node was the last to use the subvolume.
+   * The time up to which this node has the service's data. Null if the service last ran on this
+   * node, so that nothing can be missing.
    */
   readonly asOfMs: number | null;
 }

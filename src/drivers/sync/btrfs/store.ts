@@ -1,17 +1,17 @@
 /**
- * The snapshots of a subvolume that a node has, and the number of the last start that used the
- * subvolume. Both are stored in one folder at the top of the file system:
+ * Reads what a node has stored about a replicated subvolume. Everything is in one folder at the top
+ * of the file system:
  *
- * - `sent/NAME`: snapshots that the node itself has made
- * - `received/NAME.whole`: complete snapshots that came from another node
- * - `run`: a link whose target is the number of the last start that used the subvolume
- * - `to.NODE`: a link whose target is the last snapshot that the other node has received
+ * - `sent/NAME`: snapshots taken on this node
+ * - `received/NAME.whole`: complete snapshots from another node
+ * - `run`: a symbolic link that stores the epoch in which the subvolume was last used
+ * - `to.NODE`: a symbolic link that stores the name of the last snapshot that NODE has received
  *
  * The sender adds `.whole` when both ends have reported success. A received snapshot without
  * `.whole` is incomplete.
  *
- * The name of a snapshot has the time, the number of the start whose data it has, and `final` if
- * that start wrote nothing later: `2026-11-20T22:47:07.123Z.e5.final`.
+ * A snapshot's name consists of its time and its epoch. The suffix `final` means that the service
+ * wrote nothing more in that epoch: `2026-11-20T22:47:07.123Z.e5.final`.
  */
 
 import type {BtrfsCopyResource, Subvolume} from '../../../config/resources/sync-btrfs.ts';
@@ -110,8 +110,8 @@ export async function lookAt(
   }
   const {subvolumes, points} = readSubvolumes(list.stdout, folder);
   const {run, common} = readLinks(links.stdout);
-  // If the section was added while the service was running, the link `run` may not exist yet. Then
-  // the number is taken from the last snapshot that this node has made.
+  // The link `run` may be missing if replication was configured while the service was running. The
+  // epoch then comes from the last snapshot that this node has taken.
   const sent = points.findLast(({isReceived}) => !isReceived);
   return {top: mountPoint, folder, subvolumes, points, run: run ?? sent?.epoch ?? null, common};
 }

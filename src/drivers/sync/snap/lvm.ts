@@ -6,7 +6,10 @@ import type {Mount} from '../../fs/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
 import {output, snapshotName, type Volume} from './volume.ts';
 
-/** XFS refuses to mount a second file system with the same UUID. */
+/**
+ * The supported file systems, with the options for mounting their snapshots. XFS needs `nouuid`,
+ * because the snapshot has the same UUID as the mounted original.
+ */
 export const mountOptions: ReadonlyMap<string, string> = new Map([
   ['ext2', 'ro'],
   ['ext3', 'ro'],
@@ -14,7 +17,7 @@ export const mountOptions: ReadonlyMap<string, string> = new Map([
   ['xfs', 'ro,nouuid'],
 ]);
 
-/** The room for changes that a thick snapshot gets, as a percentage of its volume. */
+/** The size of a thick snapshot, as a percentage of the original volume. */
 const roomPercent = 20;
 
 interface Row {
@@ -59,9 +62,11 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
   const name = snapshotName(job, path);
   const snapshot = `${origin.group}/${name}`;
   const tag = `ha_snap:${context.service.name}:${resource.rid}`.replaceAll(/[^\w+.:#-]/g, '_');
-  // If the volume is reserved by the tag of this node, LVM activates the snapshot only with it.
+  // If the volume is tagged with this node's name, the snapshot gets that tag too. LVM would not
+  // activate the snapshot without it.
   const tags = [tag, ...(origin.tags.includes(host.node) ? [host.node] : [])];
-  // A thin snapshot keeps its flag "skip activation", so no later start of the group activates it.
+  // A thin snapshot gets the flag "skip activation". So it stays inactive when the volume group is
+  // activated later.
   const kind = origin.letters.startsWith('V')
     ? ['--setactivationskip', 'y', '--ignoreactivationskip']
     : ['--extents', `${roomPercent}%ORIGIN`];

@@ -1,8 +1,9 @@
 /**
- * Lets rsync copy from snapshots (`snap = yes`). rsync runs in its own mount namespace, in which
- * each source folder is covered by the same folder of the snapshot. So rsync gets the same paths as
- * without a snapshot. The host never has these mounts, and they end with the process, however it
- * ends. A snapshot that is left is therefore not in use, and its volume group can be deactivated.
+ * Lets rsync copy from snapshots (`snap = yes`). rsync runs in its own mount namespace. There the
+ * snapshot of each source folder is mounted over the folder, so rsync uses the same paths as
+ * without snapshots. These mounts are invisible to the host and disappear when rsync exits or is
+ * killed. So a leftover snapshot is never in use, and does not prevent the deactivation of its
+ * volume group.
  */
 
 import {err, ok, type Result} from '../../../kernel/result.ts';
@@ -22,7 +23,10 @@ const createMs = 120_000;
 /** With `slave`, an unmount on the host also applies in the namespace, but not the reverse. */
 const unshare = ['unshare', '--mount', '--propagation', 'slave'];
 
-/** Takes the snapshots. Each volume is added to `made` before its snapshot may exist. */
+/**
+ * Takes the snapshots. Each volume is added to `made` before its snapshot is created, so that the
+ * caller can clean up after a failure.
+ */
 export async function takeSnapshots(
   job: PlaceJob,
   paths: readonly string[],
@@ -39,7 +43,7 @@ export async function takeSnapshots(
   for (const volume of volumesOf(sources)) {
     if (job.context.signal.aborted) return err('the copy was cancelled');
     made.push(volume);
-    // If lvcreate were cancelled, it could leave the volume of the service suspended.
+    // lvcreate is never cancelled, because it could leave the service's volume suspended.
     const created = await output(detached(job, createMs), 'run', volume.create);
     if (!created.ok) return created;
   }
@@ -89,7 +93,10 @@ export async function damageOf(job: PlaceJob, {sources}: Taken): Promise<string 
   return null;
 }
 
-/** Lines of a shell script for the new namespace: they cover the sources, and check them. */
+/**
+ * Builds the shell commands for rsync's mount namespace. `mounts` mount the snapshots over the
+ * source folders. `checks` verify that each source path leads into its snapshot.
+ */
 function scriptOf(
   {host}: PlaceJob,
   sources: readonly Source[],
@@ -110,8 +117,9 @@ function scriptOf(
 }
 
 /**
- * If the service replaces a source folder or a link to it, the path leads to live data again. So
- * the device of each source is checked before and after the copy.
+ * A shell function that fails if the path $1 is not on the snapshot that is mounted at $2. This
+ * happens if the service replaces a source folder, or a link to it: rsync would then read live
+ * data. The function runs before and after the transfer.
  */
 const checkFunction =
   'check() { [ "$(stat -L -c %d "$1" 2>&1)" = "$(stat -c %d "$2")" ] || ' +

@@ -48,13 +48,13 @@ async function locate(
   if (mount === null || inside === undefined) return err('its file system is not known');
   if (mount.fsType === 'btrfs') return inSubvolume(job, mount, folder);
   if (/zfs/.test(mount.fsType)) {
-    return err('it is on ZFS: write type = zfs, which sends snapshots, or snap = no');
+    return err('it is on ZFS: use type = zfs, which replicates snapshots, or set snap = no');
   }
   const uuid = await textOf(`/sys/dev/block/${mount.numbers}/dm/uuid`);
   if (uuid?.startsWith('LVM-') !== true || !mountOptions.has(mount.fsType)) {
     return err(
-      `it is on ${mount.source} (${mount.fsType}): move it to btrfs or to a logical volume with ` +
-        'ext4 or XFS, or write snap = no',
+      `it is on ${mount.source} (${mount.fsType}), where no snapshot is possible. Move it to ` +
+        'btrfs or to an LVM volume with ext4 or XFS, or set snap = no',
     );
   }
   const volume = await logicalVolume(job, mount);
@@ -72,11 +72,12 @@ export async function findSources(
   for (const path of paths) {
     const source = await findSource(job, path);
     if (!source.ok) return source;
-    // The folder would be empty in the snapshot, so rsync would delete its files on the receiver.
+    // A snapshot does not include file systems that are mounted below the folder. Their mount
+    // points would look empty, and rsync would delete their files on the receiver.
     const {folder} = source.value;
     const [below] = mountsBelow(mounts, folder);
     if (below !== undefined) {
-      const hint = 'write only folders in "src" that contain no mount';
+      const hint = 'in "src", list only folders that have no mounts below them';
       return err(`${below} is mounted below ${folder}, and would not be in the snapshot: ${hint}`);
     }
     sources.push(source.value);
@@ -86,19 +87,21 @@ export async function findSources(
 }
 
 /**
- * The mount namespace of rsync begins with all mounts of the host. Unless they are shared, a file
- * system that another service unmounts would stay mounted there until the copy ends.
+ * Returns an error message unless the root mount has shared propagation. rsync's mount namespace
+ * inherits all mounts of the host. Without propagation, a file system that another service unmounts
+ * would stay mounted in that namespace until the transfer ends.
  */
 async function propagationFault(job: PlaceJob): Promise<string | null> {
   const printed = await output(job, 'status', ['findmnt', '-n', '-o', 'PROPAGATION', '/']);
   if (!printed.ok) return printed.error;
   return printed.value.includes('shared')
     ? null
-    : 'the mounts of this host are not shared, so the copy would keep file systems of other ' +
-        'services mounted: run "mount --make-rshared /" at boot, as systemd does';
+    : 'mount propagation is not "shared" on this host, so other services\' file systems would ' +
+        'stay in use until the transfer ends: run "mount --make-rshared /" at boot, as systemd ' +
+        'does';
 }
 
-/** The sources whose folders are in no other source, each folder once. */
+/** Removes duplicate sources, and sources that are inside another source's folder. */
 export function outermost(sources: readonly Source[]): readonly Source[] {
   return sources.filter(
     ({folder}, index) =>

@@ -1,7 +1,7 @@
 /**
- * Snapshots of btrfs, for a copy with `snap = yes`. The snapshot is stored in the top folder of its
- * subvolume. btrfs has no tags. So a snapshot is ours if it has our name, is read-only, and btrfs
- * names this subvolume as its parent.
+ * Takes btrfs snapshots for rsync (`snap = yes`). A snapshot is stored in the top folder of its
+ * subvolume. btrfs has no tags that could mark our snapshots. So we recognize them by three things:
+ * the name, the read-only flag, and the parent subvolume.
  */
 
 import {lstat} from 'node:fs/promises';
@@ -13,7 +13,9 @@ import {looked, namePrefix, output, snapshotName, type Location, type Volume} fr
 
 /** The inode number of the top folder of every subvolume. */
 const topInode = 256;
-/** The inode number of the empty folder that a snapshot has in place of a nested subvolume. */
+/**
+ * In a snapshot, a nested subvolume appears as an empty folder. That folder has this inode number.
+ */
 const stubInode = 2;
 
 const show = (job: PlaceJob, path: string): Promise<Result<string, string>> =>
@@ -34,7 +36,10 @@ export async function inSubvolume(
     if (!facts.ok) return err(`${top} can not be read: ${facts.error}`);
     if (facts.value.ino === topInode) break;
     if (top === mount.mountPoint) {
-      return err(`only a part of its subvolume is mounted at ${top}: mount the whole subvolume`);
+      return err(
+        `the mount at ${top} shows only a subfolder of a btrfs subvolume: mount the whole ` +
+          'subvolume',
+      );
     }
     top = dirname(top);
   }
@@ -72,8 +77,8 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
       if (found.value === '') return null;
       const nested = join(top, relative(snapshot, found.value.trimEnd()));
       return (
-        `${nested} is another subvolume, and would be empty in the snapshot: write only ` +
-        'folders in "src" that contain no subvolume'
+        `${nested} is a nested subvolume, and would be empty in the snapshot: in "src", list ` +
+        'only folders that contain no subvolume'
       );
     },
   };

@@ -9,7 +9,10 @@ import {orLate} from '../../host/in-time.ts';
 import {sentence} from '../../outcome.ts';
 import type {PlaceJob} from '../place.ts';
 
-/** A logical volume or a subvolume, and the one snapshot that a resource may have of it. */
+/**
+ * An LVM volume or a btrfs subvolume, with the operations on its snapshot. Each resource has at
+ * most one snapshot per volume.
+ */
 export interface Volume {
   /** Identifies the snapshot on this host. */
   readonly snapshot: string;
@@ -19,7 +22,9 @@ export interface Volume {
   mount(folder: string): readonly string[];
   /** Whether the snapshot exists. It is an error if something else has its name. */
   exists(job: PlaceJob): Promise<Result<boolean, string>>;
-  /** Why the snapshot lacks data of this folder, which is given as `inside`. Null if it has all. */
+  /**
+   * Returns an error message if the snapshot does not contain all of the folder `inside`, or null.
+   */
   lacks?(job: PlaceJob, inside: string): Promise<string | null>;
   /** Why the snapshot has become unusable. Null if it is intact. */
   damage?(job: PlaceJob): Promise<string | null>;
@@ -39,7 +44,9 @@ export function snapshotName({context, resource}: PlaceJob, volume: string): str
   return `${namePrefix}${digestText(`${context.service.name} ${resource.rid} ${volume}`)}`;
 }
 
-/** The same job with its own time limit. Cancelling the copy does not cancel it. */
+/**
+ * Returns a copy of the job with its own timeout. It keeps running if the transfer is cancelled.
+ */
 export function detached(job: PlaceJob, deadlineMs: number): PlaceJob {
   const context: DriverContext = {...job.context, deadlineMs, signal: new AbortController().signal};
   return {...job, context, sinceMs: performance.now()};
@@ -57,7 +64,9 @@ export async function output(
   return err(sentence({program: commandLine(argv), result, deadlineMs: context.deadlineMs}));
 }
 
-/** Waits for a call of the file system. The error is a code such as ENOENT, or "no answer". */
+/**
+ * Waits for a file system call, with a timeout. The error is a code such as ENOENT, or "no answer".
+ */
 export function looked<Value>(job: PlaceJob, work: Promise<Value>): Promise<Result<Value, string>> {
   const deadlineMs = Math.min(10_000, withRest(job.context, job.sinceMs).deadlineMs);
   return orLate(
