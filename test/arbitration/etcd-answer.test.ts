@@ -72,7 +72,7 @@ describe('an answer of the JSON gateway', () => {
       'etcd 3.3',
       404,
       '404 page not found\n',
-      {fault: 'unreachable', detail: /needs etcd 3\.4 or newer/},
+      {fault: 'unreachable', detail: /use etcd 3\.4 or newer/},
     ],
   ])('tells of %s', (_title, status, body, expected) => {
     const detail = (expected as {readonly detail?: unknown}).detail;

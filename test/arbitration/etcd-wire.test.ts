@@ -123,7 +123,7 @@ describe('an answer of etcd', () => {
     expect(readAnswer(context, body)).toEqual({
       ok: false,
       fault: 'unreachable',
-      detail: 'the response is not a valid etcd response',
+      detail: "the server's response is incomplete, or does not come from etcd",
     });
   });
 
@@ -171,7 +171,8 @@ describe('an answer of etcd', () => {
         ok: false,
         fault: 'foreign',
         detail:
-          '/understudy/blue/node/node1 was written by another cluster, or with another secret.key',
+          'the etcd entry /understudy/blue/node/node1 was written by another cluster, or by a ' +
+          'node with a different secret.key',
       },
     ],
     ['a member that no member wrote', [kv('member/node1', {}, {value: '<other>'})], none],

@@ -34,7 +34,7 @@ describe('judge', () => {
       {medium: 'hb#9', says: 'unchanged', ageMs: 12_000},
     ]);
     expect(verdict.cause.detail).toBe(
-      'the disk slot of node1 on hb#9 has not changed for 12 s, longer than its lease',
+      'the disk heartbeat of node1 on hb#9 has not changed for 12 s, longer than its lease',
     );
   });
 

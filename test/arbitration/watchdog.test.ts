@@ -20,12 +20,12 @@ describe('a watchdog', () => {
     [
       'in a virtual machine',
       {isVirtual: true},
-      'P2: iTCO_wdt: this is a virtual machine, and a paused machine also pauses its watchdog',
+      'P2: iTCO_wdt: this is a virtual machine, and pausing it also pauses its watchdog',
     ],
     [
       'of which nobody knows whether it is virtual',
       {isVirtual: null},
-      'P2: iTCO_wdt: this may be a virtual machine, and a paused machine also pauses its watchdog',
+      'P2: iTCO_wdt: this may be a virtual machine, and pausing it also pauses its watchdog',
     ],
     [
       'in a machine that is never paused',
@@ -45,7 +45,7 @@ describe('a watchdog', () => {
     [
       'that the end of a killed daemon disarms',
       {options: 0x8080},
-      'P2: iTCO_wdt: the watchdog is disarmed when the daemon is killed',
+      'P2: iTCO_wdt: killing the daemon disarms the watchdog, so it would not reset the node',
     ],
     [
       'that nothing disarms, whatever its options',
@@ -70,7 +70,7 @@ describe('a watchdog', () => {
     [
       'that does not tell what it does',
       {options: null},
-      'P2: iTCO_wdt: the watchdog may be disarmed when the daemon is killed',
+      'P2: iTCO_wdt: killing the daemon may disarm the watchdog, so it may not reset the node',
     ],
     [
       'that does not tell, and is known',
@@ -86,7 +86,7 @@ describe('a watchdog', () => {
     [
       'that the operator runs',
       {isDriver: false, assume: 'external-watchdog'},
-      'P3: iTCO_wdt: an external program is trusted to reset this node (assume = ' +
+      'P3: iTCO_wdt: the configuration trusts an external program to reset this node (assume = ' +
         'external-watchdog)',
     ],
     [

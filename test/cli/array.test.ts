@@ -48,7 +48,7 @@ describe('ha array check', {timeout: 120_000}, () => {
     expect([exit, stderr]).toEqual([exitCodes.done, '']);
     expect(stdout).toBe(`array1 answers (cli)
 system  HPE_3PAR 8200, serial number 1600001
-role    not checked: it depends on the account in the password file
+role    not checked: ha does not know which account the password file is for
 groups  MYRCG
 links   array2 2 of 2 up
 `);
@@ -66,7 +66,7 @@ links   array2 2 of 2 up
     ]);
     expect([exit, stderr]).toEqual([
       exitCodes.failed,
-      'ha: array1: the output of showsys does not describe an array\n',
+      "ha: array1: the output of showsys has no row with the array's name and model\n",
     ]);
   });
 
@@ -128,7 +128,7 @@ links   array2 2 of 2 up
     const place = configured(proxy.way('array1', uuid));
     const ask = (): Promise<Outcome> => place.ha(['array', 'check', 'array1']);
     expect((await ask()).stderr).toMatch(
-      /^ha: array1 can not be checked from this node: no service here/,
+      /^ha: array1 can not be checked from this node: .*, and no service here/,
     );
     const other = '[array#array2]\ntype = hp3par\nmethod = cli\npwf = /etc/ha/pwf\n';
     appendFileSync(join(place.directory, 'conf', 'cluster.conf'), other);

@@ -100,7 +100,7 @@ describe('ha dr status', () => {
     expect(outcome.exit).toBe(1);
     expect(outcome.stdout).toMatch(/all +30m +LATE/);
     expect(outcome.stdout).toContain('the last transfer failed: no way leads to dr1');
-    expect(outcome.stdout).toContain('sync#1 on dr1: the oldest dataset is tank/web/db\n');
+    expect(outcome.stdout).toContain('sync#1 on dr1: the most outdated dataset is tank/web/db\n');
   });
 });
 
@@ -114,7 +114,7 @@ describe('ha dr failover', () => {
     const outcome = await place.ha(['dr', 'failover', 'web']);
     expect(outcome.exit).toBe(0);
     expect(outcome.stderr).toContain(
-      'web runs on node1: its last writes are copied to node2 first',
+      'web runs on node1. Its latest writes will be copied to node2 before the move',
     );
     expect(asked(daemon.requests)).toMatchObject([
       {op: 'sync', verb: 'update', node: 'node1'},
@@ -203,7 +203,9 @@ describe('ha dr setup-user', () => {
     configure(place);
     const {stdout} = await place.ha(['dr', 'setup-user', '--nodename', 'node1']);
     // Twice a node, as one that lets in and as one that is let in; what was there of it stays.
-    const kept = stdout.match(/^grep -s '.*node2.*' (\S+) >>\1\.new \|\| echo 'node2 has no key/gm);
+    const kept = stdout.match(
+      /^grep -s '.*node2.*' (\S+) >>\1\.new \|\| echo 'node2 has no SSH key/gm,
+    );
     expect(kept).toHaveLength(2);
     const conf = place.env['HA_CONF']!;
     for (const name of ['web', 'db'])
@@ -288,7 +290,7 @@ describe('ha dr adopt', () => {
 
       "
     `);
-    expect(stderr).toContain('Secrets are not copied');
+    expect(stderr).toContain('CHAP secrets are not copied');
     expect(stderr).toContain(
       'share#2: iqn.2026-11.net.example:lun0.3: ha gives each disk its own target',
     );
@@ -380,7 +382,7 @@ target iqn.2026-11.net.example:lun1
       "
     `);
     expect(stderr).toMatch(
-      /saved:6: this disk has no "option naa", so clients will treat it as a different disk/,
+      /saved:6: this disk has no "option naa", so ha can not keep .* will see it as a new disk/,
     );
     expect(`${stdout}${stderr}`).not.toContain('horse');
   });
@@ -430,8 +432,8 @@ View Entry: 0
     [ctl.replace('"SN0001"', '"SN0001'), 12, 'expected a closing "'],
     [ctl.replace('lun 4 shared', 'lun 4 other'), 19, 'the lun "other" is not defined in this file'],
     [ctl.replace('auth-group ag0\n', 'auth-group ag1\n'), 8, 'the auth-group "ag1" is not defined'],
-    [ctl.slice(0, -3), 16, 'expected a closing }'],
-    [`${ctl}}\n`, 21, 'expected a { before this }'],
+    [ctl.slice(0, -3), 16, 'this block has no closing }'],
+    [`${ctl}}\n`, 21, 'this } has no matching {'],
     [printed.slice(0, printed.indexOf('View Entry: ')), 9, 'the output of "stmfadm list-view -l 6'],
     [
       printed.replace('Host Group: esx', 'Host Group: all'),

@@ -34,7 +34,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const text = reportText(report);
   expect(text).toContain('NOT PASSED');
   expect(text).toContain(
-    '1 of 3 faults were caused and went as forecast.\nThe drill ended early: "the',
+    '1 of 3 faults were tested and had the forecast result.\nThe drill ended early: "the',
   );
   expect(text).toContain('otherwise: the daemon of node2 dies\n  forecast  web: stays on node1\n');
   expect(text).toContain('not made: node2 hangs');
@@ -44,7 +44,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const skipped = {...report.entries[2]!, result: 'left out'} as const;
   const partly = reportText({...whole, entries: [...whole.entries, skipped]});
   expect(partly).toMatch(/result +passed, but some faults were left out\n/);
-  expect(partly).toContain('Left out, because a service would stay down or run twice: 1.');
+  expect(partly).toContain('Faults left out, because a service would stay down or run twice: 1.');
 });
 
 test('does not call a drill failed that an operator ended', () => {

@@ -47,9 +47,9 @@ describe('a fault as it was typed', () => {
   test.each<[string, readonly Fault[], string]>([
     ['no fault', [], 'no fault was given'],
     ['two', [fault('cut', 'hb#1'), fault('cut', 'hb#2')], 'one fault at a time'],
-    ['one without an end', [fault('cut', 'hb#1', {forMs: null})], 'expected a duration of at most'],
+    ['one without an end', [fault('cut', 'hb#1', {forMs: null})], 'needs a duration of at most'],
     ['one that is too long', [fault('pause', 'node2', {forMs: 601_000})], 'at most 10m'],
-    ['one for later', [fault('cut', 'hb#1', {atMs: 1})], 'begins at once'],
+    ['one for later', [fault('cut', 'hb#1', {atMs: 1})], 'can not delay its fault'],
     ['the own node', [fault('kill', 'node1')], 'node1 can not observe its own failure'],
     ['one of memory alone', [fault('stop-fail', 'web')], 'ha simulate --stop-fail web'],
   ])('is refused: %s', (_name, typed, said) => {
@@ -105,7 +105,7 @@ test('a service that could not be stopped has no forecast, and forbids a drill',
   const refused = await operator.ha(['drill', '--kill', 'node2', '--yes']);
   expect([exit, refused.exit]).toEqual([0, 107]);
   expect(refused.stderr).toContain(
-    'forecast: web: no forecast, because its stop failed on node2\n',
+    'forecast: web: no forecast, because the service failed to stop on node2\n',
   );
   expect(refused.stderr).toContain('refused: web is STOP_FAILED on node2.');
 });
@@ -119,7 +119,7 @@ test('a drill says that a killed daemon may start too late', async () => {
   await serve(operator, healthy({services: [service('web', {instances})]}));
   const {exit, stderr} = await operator.ha(['drill', '--kill', 'node2', '--dry-run']);
   expect(stderr).toMatch(/^forecast: web: stays on node2$/m);
-  expect(stderr).toMatch(/^if the daemon does not start again in time: web: .* on two nodes /m);
+  expect(stderr).toMatch(/^forecast if the daemon is restarted too late: web: .* on two nodes /m);
   expect(exit).toBe(0);
 });
 

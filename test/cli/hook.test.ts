@@ -54,7 +54,9 @@ describe('ha hook', () => {
   test('lets nothing be written where nobody knows what became of the other copy', async () => {
     const outcome = await new Place().ha(['hook', 'drbd', 'fence-peer', 'r0']);
     expect(outcome.exit).toBe(1);
-    expect(outcome.stderr).toContain('if the other node is off, type: drbdadm resume-io r0');
+    expect(outcome.stderr).toContain(
+      'the other node is off, unblock writes with: drbdadm resume-io r0',
+    );
   });
 
   test('ends at once where no daemon runs', async () => {

@@ -128,7 +128,7 @@ test.each([
 });
 
 test('an upgrade ends, and the daemon starts, if its watchdog stayed armed after all', () => {
-  const left = 'the daemon exits; its watchdog stays armed and resets this node';
+  const left = 'the daemon exits; its watchdog stays armed and will reset this node';
   program('program/bin/ha', `${answers}\n[ "$1" != daemon ] || echo '${left}'`);
   const {status, text} = type('pause_daemon');
   expect(status).toBe(1);

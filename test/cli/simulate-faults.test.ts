@@ -125,11 +125,8 @@ describe('a fault played on a configuration', () => {
       ['--stop-fail', 'wev'],
       '--stop-fail expected a service of this configuration, found "wev". Did you mean "web"?',
     ],
-    [['--disk-fail', '/dev/sdb'], '--disk-fail expected a disk, but none is configured'],
-    [
-      ['--fence-fail', 'node1'],
-      '--fence-fail expected a node with a fence, but none is configured',
-    ],
+    [['--disk-fail', '/dev/sdb'], '--disk-fail needs a disk, but none is configured'],
+    [['--fence-fail', 'node1'], '--fence-fail needs a node with a fence, but none is configured'],
     [['--pause', 'node2=soon'], '--pause expected a duration such as =30s, found "=soon"'],
     [['--pause', 'node2@late'], '--pause expected a time such as @30s, found "@late"'],
     [['--kill', 'node1', '--during', 'x'], '--during expected a duration such as 5m, found "x"'],

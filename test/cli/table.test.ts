@@ -24,7 +24,7 @@ describe('help', () => {
   test('of everything is one calm page', () => {
     expect(overviewHelp(commands)).toMatchInlineSnapshot(`
       "  ha status               is everything in order?
-        ha explain web          why is web on its node, or down?
+        ha explain web          why does web run there, or not run?
         ha switch web           move web to the other node
         ha freeze web --for 2h  no automatic actions for two hours
 
@@ -32,10 +32,10 @@ describe('help', () => {
         status [SVC]            show the state of the cluster or of one service
         monitor                 show the live status; press q to quit
         hb                      show the heartbeat links, in both directions
-        explain SVC             explain why a service is on its node, or is down
+        explain SVC             explain why a service runs on its node, or is down
         events                  show the journal, newest event last
         history SVC             show the journal of one service
-        schedule [SVC]          show the last and next run of tasks and copies
+        schedule [SVC]          show the last and next run of tasks and sync jobs
         metrics                 print the state as Prometheus metrics
 
       Act
@@ -46,7 +46,7 @@ describe('help', () => {
         run SVC TASK            run a task now
         sync VERB SVC           replicate a service's files, data or array volumes
         dr ACTION [SVC]         disaster recovery: copies, tests, failover
-        takeover SVC            start a service whose node does not answer
+        takeover SVC            take over a service from a node that does not answer
         clear SVC               forget a failure, and try again
 
       Maintain
@@ -78,13 +78,13 @@ describe('help', () => {
         demo                    demonstrate a two-node failover on this machine
         carp ACTION INTERFACE   show which hosts are master for CARP addresses
         hook SOURCE [EVENT] [WORD] [WORD] [WORD]
-                                pass on events from devd, udev, hastd and DRBD
+                                notify the daemon of devd, udev, hastd or DRBD events
         report                  collect status, journal and configuration for support
         completion SHELL        print a completion script for bash, zsh or fish
         help [COMMAND]          list the commands, or show the help for one
         simulate [FILE]         simulate faults in memory
-        drill                   cause a real fault, and compare with the forecast
-        replay [FILE]           check if this version decides as the journal recorded
+        drill                   cause a real fault, and check how the cluster reacts
+        replay [FILE]           re-check the takeover decisions in the journal
         version                 show the versions of the client and the daemon
 
       As OpenHA
@@ -109,14 +109,14 @@ describe('help', () => {
 
         --json                print JSON, for scripts
         -n, --node NODE       send the command to this node
-        --wait[=TIME]         wait at most this long; default: no limit
-        --no-wait             return at once, with exit code 75
+        --wait[=TIME]         wait at most this long for the result; default: no limit
+        --no-wait             do not wait for the result; exit with code 75
         --dry-run             show what would be done, and do nothing
         --for TIME            end automatically after this time, such as 2h
-        --why TEXT            the reason, shown in every status
+        --why TEXT            your reason for the action; ha status shows it
         --all                 show all; freeze: whole cluster; drill: all faults
         -y, --yes             do not ask for confirmation; needed in scripts
-        --settled             first let starts and takeovers finish
+        --settled             wait for running starts and takeovers before freezing
 
         --conf DIR            configuration directory (HA_CONF)
         --state DIR           state directory (HA_STATE)

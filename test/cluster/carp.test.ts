@@ -34,7 +34,7 @@ async function tellsWhoAnswers(cluster: Cluster): Promise<void> {
   first.signal('SIGTERM');
   await untilSaid('vhid 7: 10.50.0.2 (advbase 1, advskew 50) answers');
   second.signal('SIGTERM');
-  await untilSaid('vhid 7: no host answers any more');
+  await untilSaid('vhid 7: no host sends advertisements any more');
   watch.signal('SIGINT');
   expect(await watch.ended).toBe(1);
 }

@@ -205,7 +205,7 @@ describe('ha check', () => {
       expect(stdout).toMatch(/has no parameter "ipadress" \(HA_CONF_FENCE_PARAMETER\)/);
       expect(stdout).toMatch(/file \/etc\/ha\/bmc.password is missing \(HA_CONF_FENCE_PASSWORD/);
       expect(stdout).toMatch(/fence_nothing: no such program/);
-      expect(stdout).toMatch(/found none for node2/);
+      expect(stdout).toMatch(/\[fence#NODE\], so node2 can not be fenced/);
     },
   );
 });

@@ -199,7 +199,7 @@ describe("OpenSVC's getting started guide", () => {
           "       fs#0: mount -t ext3 /dev/mapper/vgsvc1-lvappsvc1 /srv/svc1/app",
           "       fs#1: e2fsck -p /dev/mapper/vgsvc1-lvdatasvc1",
           "       fs#1: mount -t ext3 /dev/mapper/vgsvc1-lvdatasvc1 /srv/svc1/data",
-          "       app: # /etc/ha/p26.opensvc.com.d/S* start: its launchers can be listed when /srv/svc1/app is mounted",
+          "       app: # /etc/ha/p26.opensvc.com.d/S* start: the scripts can not be listed until /srv/svc1/app is mounted",
         ]
       `);
 

@@ -18,7 +18,9 @@ const service = 'p26.opensvc.com';
 const script = '/etc/opensvc/p26.opensvc.com.cluster';
 const lun = '/dev/mapper/14f504e46494c45526967724d32682d553243692d4f336a4c';
 const bin = '/usr/local/cluster/bin';
-const refusal = 'a cluster manager controls this service: use its commands, or add --cluster\n';
+const refusal =
+  "a cluster manager controls this service: use the cluster manager's commands, " +
+  'or add --cluster to bypass it\n';
 
 const files = {
   'nodes': 'node1\nnode2\n',

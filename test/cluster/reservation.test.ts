@@ -101,7 +101,7 @@ describe('the driver', () => {
     await one.start(7);
     const taken = await two.start(8);
     expect(taken).toMatchObject({kind: 'done'});
-    expect(taken.detail).toContain('preempted without abort');
+    expect(taken.detail).toContain('its pending writes were not aborted');
     expect(await one.write('stale')).toEqual([conflict, conflict]);
   });
 
@@ -110,7 +110,9 @@ describe('the driver', () => {
     await two.start(8);
     const late = await one.start(7);
     expect(late).toMatchObject({kind: 'failed', untouched: true});
-    expect(late.detail).toContain('node2 has registered its key for a later start (epoch 8)');
+    expect(late.detail).toContain(
+      'node2 has begun a later start of the service and has registered its key (epoch 8)',
+    );
     expect(await two.write('ours')).toEqual([0, 0]);
     expect(await one.write('stale')).toEqual([conflict, conflict]);
   });
@@ -127,7 +129,7 @@ describe('the driver', () => {
     );
     const refused = await one.start(7);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain(`the key ${key}, which belongs to no node of this service`);
+    expect(refused.detail).toContain(`key ${key} belongs to no node of this service`);
     expect((await target.persist(one.devices[0], '-n', '-k')).stdout).toContain('NO registered');
     expect((await target.persist(one.devices[1], '-n', '-k')).stdout).toContain(key);
   });

@@ -42,14 +42,14 @@ describe('the files of another node', () => {
   });
 
   test.each<[string, unknown, string]>([
-    ['nothing', null, 'no files of the requested service'],
-    ['another service', {service: 'db', entries: []}, 'no files of the requested service'],
+    ['nothing', null, 'they are not for the requested service'],
+    ['another service', {service: 'db', entries: []}, 'they are not for the requested service'],
     ['no file', bundle(), `expected 1 to ${bundleEntriesMax} files, found 0`],
-    ['no defining file', bundle(folder), 'expected either web.conf or web.env'],
+    ['no defining file', bundle(folder), 'they must include exactly one of web.conf and web.env'],
     [
       'two of them',
       bundle(file('web.conf'), file('web.env')),
-      'expected either web.conf or web.env',
+      'they must include exactly one of web.conf and web.env',
     ],
     ['a file of another service', bundle(file('db.conf')), 'db.conf does not belong to web'],
     ['the key', bundle(file('web.conf'), file('secret.key')), 'secret.key does not belong to web'],

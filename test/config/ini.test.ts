@@ -71,7 +71,7 @@ empty =
     expect(sections).toEqual({a: ['3 x=1']});
     expect(findings).toMatchInlineSnapshot(`
       "x.conf:1: error HA_CONF_SYNTAX
-        expected a section before the first key, found "x"
+        the key "x" is not inside a section
         -> Write the line "[cluster]" or "[DEFAULT]" above it.
       x.conf:4: error HA_CONF_SYNTAX
         expected "[section]", found "[b"
@@ -90,10 +90,10 @@ empty =
     expect(sections).toEqual({a: ['4 z=1']});
     expect(findings).toMatchInlineSnapshot(`
       "x.conf:2: error HA_CONF_BAD_CHARACTER
-        expected text, found the control character 0x00 in column 3
+        the line contains the control character 0x00 in column 3
         -> Remove the character; tabs and blanks are allowed.
       x.conf:3: error HA_CONF_LINE_TOO_LONG
-        expected at most 2048 characters, found 3002
+        the line is too long: 3002 characters (limit: 2048)
         -> Split the line, and indent its second part."
     `);
   });
@@ -103,13 +103,13 @@ empty =
       `
       "x.conf:0: error HA_CONF_FILE_TOO_LARGE
         expected at most 524288 bytes, found 600000
-        -> Check whether the file contains something else."
+        -> Check that this is really a configuration file, and not a log or other data."
     `,
     );
     expect(read('\n'.repeat(20_000)).findings).toMatchInlineSnapshot(
       `
       "x.conf:0: error HA_CONF_TOO_MANY
-        expected at most 10000 lines, found 20000
+        the file has too many lines: 20000 (limit: 10000)
         -> Use fewer."
     `,
     );

@@ -21,7 +21,7 @@ describe('the limits', () => {
     const {findings} = parse({...openhaFiles, services: lines(1_025)});
     expect(render(findings)).toMatchInlineSnapshot(`
       "services:1025: error HA_CONF_TOO_MANY
-        expected at most 1024 services, found 1025
+        too many services: 1025 (limit: 1024)
         -> Use fewer."
     `);
     const web = {name: 'x', script: '/x', primary: 'node1', secondary: 'node2', check: '/bin/true'};
@@ -30,7 +30,7 @@ describe('the limits', () => {
 
   it('count the lines of a file as an editor does', () => {
     const {findings} = parse({...openhaFiles, services: '#\n'.repeat(10_001)});
-    expect(render(findings)).toContain('expected at most 10000 lines, found 10001\n');
+    expect(render(findings)).toContain('too many lines: 10001 (limit: 10000)\n');
   });
 
   it('refuse a folder with more than 128 launchers', () => {
@@ -43,7 +43,7 @@ describe('the limits', () => {
     });
     expect(render(findings)).toMatchInlineSnapshot(`
       "web.d:0: error HA_CONF_TOO_MANY
-        expected at most 128 launchers, found 129
+        too many launchers: 129 (limit: 128)
         -> Use fewer."
     `);
   });
@@ -55,8 +55,9 @@ describe('the limits', () => {
     });
     expect(render(findings)).toMatchInlineSnapshot(`
       "services:1: warning HA_CONF_PROOF_MISSING
-        a takeover of s0, s1, s2 and 2 more (class exclusive) needs proof P2, but this
-        configuration gives only P1
+        a takeover of s0, s1, s2 and 2 more (class exclusive) needs proof that the failed
+        node has stopped its services, but this configuration has no proof that is strong
+        enough (it reaches level P1, and P2 is required)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs."
     `);
@@ -76,7 +77,7 @@ describe('what is known and not used', () => {
         logfacility is not used: the daemon logs to standard output
         -> No action is needed.
       web.conf:8: note HA_CONF_NOT_USED
-        "disable@drpnodes" has no effect: [DEFAULT] lists no nodes for this scope
+        "disable@drpnodes" has no effect: no node in [DEFAULT] matches @drpnodes
         -> No action is needed."
     `);
   });

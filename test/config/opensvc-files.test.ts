@@ -67,14 +67,15 @@ describe('the failover pair of the getting started guide', () => {
   it('is understood, comments and all', () => {
     expect(own('p26.opensvc.com.env', pair)).toMatchInlineSnapshot(`
       "p26.opensvc.com.env:1: warning HA_CONF_PROOF_MISSING
-        a takeover of p26.opensvc.com (class data) needs proof P3, but this configuration
-        gives only P1
+        a takeover of p26.opensvc.com (class data) needs proof that the failed node has
+        stopped its services, but this configuration has no proof that is strong enough
+        (it reaches level P1, and P3 is required)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       p26.opensvc.com.env:4: note HA_CONF_NOT_USED
         autostart_node is not used by this version: the first node in the key "nodes" is
         preferred
-        -> If autostart_node names that node, no action is needed.
+        -> No action is needed if autostart_node is the first node in the key "nodes".
       p26.opensvc.com.env:30: note HA_CONF_NOT_USED
         [hb#0] is not used by this version
         -> No action is needed."
@@ -165,11 +166,15 @@ schedule = ["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]
 
   it.each([
     ['DGCVI', '-f', 'symdg expected the name of a device group, found "-f"'],
-    ['000190300001:0B63', '0B63', 'symdevs expected SYMID:CLONE, all with one SYMID, found "0B63"'],
+    [
+      '000190300001:0B63',
+      '0B63',
+      'each entry of symdevs must be SYMID:CLONE with the same SYMID, found "0B63"',
+    ],
     [
       '000190300001:0B63',
       '2:0B63',
-      'symdevs expected SYMID:CLONE, all with one SYMID, found "2:0B63"',
+      'each entry of symdevs must be SYMID:CLONE with the same SYMID, found "2:0B63"',
     ],
   ])('is refused with %j as %j in a group', (old, replacement, message) => {
     const said = own('svc1.env', grouped.replace(old, replacement)).replaceAll(/\s+/g, ' ');
@@ -177,15 +182,15 @@ schedule = ["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]
   });
 
   it.each([
-    ['symid = 000190300001\n', '', '[sync#0] expected the key "symid", found none'],
-    ['000190300001', 'foo', 'symid expected the number of a Symmetrix, found "foo"'],
-    ['pairs = 00b60:00B61 00B62:00B63\n', '', '[sync#0] expected the key "pairs", found none'],
+    ['symid = 000190300001\n', '', '[sync#0] lacks the key "symid"'],
+    ['000190300001', 'foo', 'symid must be the ID of a Symmetrix array, found "foo"'],
+    ['pairs = 00b60:00B61 00B62:00B63\n', '', '[sync#0] lacks the key "pairs"'],
     [
       '00B62:00B63',
       '00B62',
-      'the key "pairs" expected SOURCE:CLONE with the device numbers of the array, found "00B62"',
+      'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, found "00B62"',
     ],
-    ['00B62:00B63', '00B62:00B61', 'the key "pairs" expected each clone once, found 00B61 twice'],
+    ['00B62:00B63', '00B62:00B61', 'the key "pairs" lists the clone 00B61 twice'],
   ])('is refused with %j as %j', (old, replacement, message) => {
     const said = own('svc1.env', lines.replace(old, replacement)).replaceAll(/\s+/g, ' ');
     expect(said).toContain(message);
@@ -216,9 +221,9 @@ rdfg = 5
   });
 
   it.each([
-    ['symdg = DG1\n', '', '[sync#0] expected the key "symdg" for node1, found none'],
+    ['symdg = DG1\n', '', '[sync#0] lacks the key "symdg" for node1'],
     ['DG1', 'DG1;reboot', 'symdg expected the name of a device group, found "DG1;reboot"'],
-    ['000190300001', 'foo', 'symid expected the number of a Symmetrix, found "foo"'],
+    ['000190300001', 'foo', 'symid expected the ID of a Symmetrix array, found "foo"'],
     ['rdfg = 5', 'rdfg = five', 'rdfg expected'],
   ])('is refused with %j as %j', (old, replacement, message) => {
     const said = own('svc1.env', lines.replace(old, replacement)).replaceAll(/\s+/g, ' ');

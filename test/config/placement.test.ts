@@ -37,7 +37,7 @@ describe('the placement of a service', () => {
   test('takes a parent on one node, which must be one of its nodes', () => {
     const {web} = placements({db: '', web: 'parents = db@node2\n'});
     expect(web!.parents).toEqual(['db@node2']);
-    const message = 'parents expected a node of db after "@", found db@node3';
+    const message = 'parents names db@node3, but node3 is not a node of the service db';
     expect(errors({db: '', web: 'parents = db@node3\n'})).toContain(message);
     expect(errors({db: 'children = web@node1\n', web: ''})).toContain('children expected names');
   });

@@ -333,22 +333,23 @@ type = OpenHA
 `;
     expect(complaints(text)).toMatchInlineSnapshot(`
       "web.conf:1: warning HA_CONF_PROOF_MISSING
-        a takeover of web (class data) needs proof P3, but this configuration gives only
-        P1
+        a takeover of web (class data) needs proof that the failed node has stopped its
+        services, but this configuration has no proof that is strong enough (it reaches
+        level P1, and P3 is required)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       web.conf:4: note HA_CONF_NOT_USED
         autostart_node is not used by this version: the first node in the key "nodes" is
         preferred
-        -> If autostart_node names that node, no action is needed.
+        -> No action is needed if autostart_node is the first node in the key "nodes".
       web.conf:6: error HA_CONF_MISSING_KEY
-        [ip#0] expected the key "ipdev", found none
+        [ip#0] lacks the key "ipdev"
         -> Write ipdev = eth0.
       web.conf:10: error HA_CONF_MISSING_KEY
-        [fs#0] expected the key "dev", found none
+        [fs#0] lacks the key "dev"
         -> Write dev = /dev/vg1/lv1.
       web.conf:10: error HA_CONF_MISSING_KEY
-        [fs#0] expected the key "mnt", found none
+        [fs#0] lacks the key "mnt"
         -> Write mnt = /srv/data.
       web.conf:12: note HA_CONF_NOT_USED
         [hb#0] is not used by this version
@@ -418,6 +419,6 @@ nodes@node1 = node1
         -> Write script = PATH and start = true, or start = COMMAND."
     `,
     );
-    expect(complaints(head)).toContain('expected a section [app#N] or launchers in /etc/ha/web.d');
+    expect(complaints(head)).toContain('it needs a section [app#N] or launchers in /etc/ha/web.d');
   });
 });

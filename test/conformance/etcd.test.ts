@@ -167,7 +167,7 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
       said = JSON.stringify(await ask(own, {kind: 'read'}));
       return said.includes('gateway');
     });
-    expect(said).toContain('must also allow client authentication');
+    expect(said).toContain('must also be valid for client authentication');
   });
 
   async function postOverTls(url: string, body: object): Promise<unknown> {

@@ -63,7 +63,7 @@ describe('a driver that answers nonsense', () => {
     const device = await openDriver({...mute, facts: () => Promise.resolve(facts)}, 5_000);
     expect(gradeWatchdog({...device, ...armed})).toEqual({
       proof: 'P2',
-      detail: 'new_wdt: the watchdog may be disarmed when the daemon is killed',
+      detail: 'new_wdt: killing the daemon may disarm the watchdog, so it may not reset the node',
     });
     await device.release();
     expect(await kernel.state()).toBe('inactive');

@@ -144,7 +144,7 @@ describe('a daemon', {timeout: 60_000}, () => {
     site.writeCluster('', 'red');
     const answer = await node1.ask({op: 'reload', node: null, actor: 'test'});
     expect(answer).toMatchObject({exit: 78});
-    expect(answer.text).toContain('name the cluster red, but this daemon runs in cluster blue');
+    expect(answer.text).toContain('files is red, but this daemon runs in cluster blue');
   });
 
   test.runIf(hasPython)('tells systemd that it is ready, alive and stopping', async () => {

@@ -288,7 +288,7 @@ describe.skipIf(!hasRsync)('a copy of folders', () => {
     const {node1} = pair(`target = nodes local\noptions = -e ${base}/shell\n${fs}`);
     const {exit, text} = await run(node1);
     expect(exit).toBe(107);
-    const away = `refused: ${base}/src is not mounted here`;
+    const away = `refused: ${base}/src is not mounted on this node`;
     expect(text).toContain(`node2: ${away}`);
     expect(text).toContain(`local: ${away}`);
     expect(there()).toBe('all there is');

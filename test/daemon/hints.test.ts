@@ -27,7 +27,7 @@ test('a hint makes the daemon look again at what it concerns', async () => {
     return (await node1.ask(request)).text;
   };
   expect(await hint(['role', 'disk9', 'init', 'primary'])).toBe(
-    'the event concerns no service of this node',
+    'no service on this node is affected by this event',
   );
   expect(await hint(['split-brain', 'disk1'])).toBe('probing disks');
 }, 60_000);

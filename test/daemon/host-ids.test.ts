@@ -76,8 +76,8 @@ test('nodes with a pool tell each other their host ids', async () => {
 describe('the alarm HOST_ID', () => {
   test('is there for a pool whose nodes have one host id, or none', () => {
     const [text] = said(hostIdOf(7), hostIdOf(7));
-    expect(text).toMatch(/^this host and node2 have the same host id, 7: ZFS would import tank/);
-    expect(said(hostIdOf(0), hostIdOf(7))[0]).toMatch(/^this host has no host id: /);
+    expect(text).toMatch(/^this host and node2 have the same host id, 7, so ZFS .* using tank/);
+    expect(said(hostIdOf(0), hostIdOf(7))[0]).toMatch(/^this host has no host id, so ZFS /);
     expect(said({kind: 'unreadable', why: 'EIO'})[0]).toContain('can not be read (EIO)');
   });
 

@@ -46,7 +46,7 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     const [changed] = await host.drive(other, {}, ...steps(0, 'probe'));
     expect(changed).toMatchObject({state: 'up', impaired: true});
     expect(changed?.detail).toContain(
-      'was created with other options than configured: ' +
+      'was created with options that differ from the configuration: ' +
         'to apply the new options, stop the container and type "podman rm',
     );
   });

@@ -220,7 +220,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
       const steps = ['start container#0', 'start fs#1', 'probe fs#1', 'start app#1', 'probe fs#1'];
       const answers = await host.driven(all, ...steps);
       expect(answers.slice(0, 4)).toEqual(['done', 'done', 'up', 'done']);
-      expect(answers[4]).toMatch(/^unknown: .* still in use, perhaps after umount -l/);
+      expect(answers[4]).toMatch(/^unknown: .* still in use, perhaps after a lazy unmount/);
     } finally {
       await endLxcContainer(folder.path, 'c1');
       execFileSync('losetup', ['--detach', device]);

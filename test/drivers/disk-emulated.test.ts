@@ -59,7 +59,7 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
     const [group] = await node1.drive(conf, {}, 'start lv#1');
     expect(group).toMatchObject({kind: 'failed', untouched: true});
     expect(group?.detail).toContain(
-      'the volume group of vg-1/app-log is reserved as a whole by the LVM tag node2',
+      'another host has reserved the whole volume group of vg-1/app-log with the LVM tag node2',
     );
     await set({tags: [], volumes: ['other']});
     const [missing] = await node1.drive(conf, {}, 'start lv#1');

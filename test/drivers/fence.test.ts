@@ -206,7 +206,7 @@ describe('an agent whose word is no proof', () => {
     ['cuts off from the disks', says(cutting), /continues to run/],
     ['has no status', says(powerSwitch.replace('status', 'list')), /no action that reports/],
     ['says nothing', ':', /gives no valid metadata: expected <resource-agent>, found none/],
-    ['speaks beside', `${says(powerSwitch)} >&2`, /the agent only wrote to standard error/],
+    ['speaks beside', `${says(powerSwitch)} >&2`, /output, only on standard error/],
     ['breaks off', says(powerSwitch.slice(0, 60)), /gives no valid metadata: /],
     ['floods', 'yes "<resource-agent>" | head -c 2000000', /gives no valid metadata: /],
     ['hangs', 'exec sleep 60', /action=metadata timed out/],

@@ -179,8 +179,8 @@ describe('the probe of a script', () => {
       state: 'unknown',
       verifiable: false,
       detail:
-        'it has no status command (probe = none); its state is that of the last completed ' +
-        'start or stop',
+        'it has no status command (probe = none); it is assumed to be up after a start, ' +
+        'and down after a stop',
     });
   });
 

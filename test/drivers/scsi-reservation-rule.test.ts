@@ -48,16 +48,16 @@ describe('the next step of a start', () => {
 
 describe('hands off', () => {
   test.each([
-    ['a key of another cluster', seen([foreign]), /which belongs to no node of this service/],
+    ['a key of another cluster', seen([foreign]), /key .* belongs to no node of this service/],
     [
       'a holder of another cluster',
       seen([own], foreign),
-      /which belongs to no node of this service/,
+      /key .* belongs to no node of this service/,
     ],
     [
       'a start with a later epoch',
       seen([later]),
-      /node1 has registered its key for a later start \(epoch 9\)/,
+      /node1 has begun a later start of the service and has registered its key \(epoch 9\)/,
     ],
     ['another type of reservation', seen([peer], peer, 3), /type 3/],
     ['all registrants together', seen([peer], '0x0', 7), /type 7/],

@@ -150,7 +150,7 @@ describe('a multipath disk', () => {
     await folder.file('disk/sda.dead', '');
     const outcome = await on(multipath()).start();
     expect(outcome).toMatchObject({kind: 'done'});
-    expect(outcome.detail).toContain('registered on 1 of 2 paths only');
+    expect(outcome.detail).toContain('registered on only 1 of 2 paths');
     const seen = await on(multipath()).probe();
     expect(seen).toMatchObject({state: 'up'});
     expect(seen.detail).toContain('only 1 of 2 paths registered');

@@ -42,7 +42,8 @@ describe('a node that left', () => {
     two.command({verb: 'freeze', scope, freeze});
     leave();
     expect(reloadBarrier(one.engine, alone)).toEqual([
-      'node2 (left) was removed from the cluster, but may still run services',
+      'the new configuration removes node2 (left) from the cluster, ' +
+        'but node2 may still run services',
       'If it is off, type: ha confirm-dead node2 --i-have-checked',
     ]);
     one.command({verb: 'unfreeze', scope});

@@ -225,7 +225,10 @@ describe('two nodes that hear each other', () => {
   });
 
   it.each([
-    [{verb: 'switch', service: web, to: null}, 'no node can take web: node1 must not start it'],
+    [
+      {verb: 'switch', service: web, to: null},
+      'no node can take web: node1 would refuse to start it',
+    ],
     [{verb: 'restart', service: web}, 'web was not restarted, because it would stay'],
   ] as const)('stop nothing that no configuration lets start again: %j', (command, what) => {
     const pair = new Pair('exclusive');

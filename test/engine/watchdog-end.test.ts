@@ -130,8 +130,8 @@ describe('a daemon that leaves its services running', () => {
     beat([desk], 60_000);
     expect(did(desk)).toEqual([
       'reply 0: the daemon exits, but the other nodes may not have been informed; its ' +
-        'watchdog stays armed and resets this node, because not all nodes have confirmed that ' +
-        'the services keep running',
+        'watchdog stays armed and will reset this node, because not all other nodes have ' +
+        'acknowledged that the services keep running here',
       'exit 0',
     ]);
   });
@@ -143,7 +143,7 @@ describe('a daemon that leaves its services running', () => {
     beat(desks, 3_000);
     expect(did(desks[0])).toEqual([
       'reply 0: the other nodes were informed, and the daemon exits; its watchdog ' +
-        'can not be disarmed (nowayout) and resets this node in 4s',
+        'can not be disarmed (nowayout) and will reset this node in 4s',
       'exit 0',
     ]);
   });
@@ -247,7 +247,9 @@ describe('the watchdog', () => {
     tell(owner, released);
     expect(owner.engine.watchdog).toMatchObject({
       state: 'failed',
-      detail: 'the timeout of 1000 ms is too short, because this daemon may stall for 1000 ms (I6)',
+      detail:
+        'the watchdog timeout of 1000 ms is too short: this daemon may be blocked for up to ' +
+        '1000 ms, and the node could then be reset by mistake (I6)',
     });
   });
 

@@ -151,7 +151,7 @@ describe('no plan is made', () => {
       'with a deadline of days',
       serviceOf([app(1, {startMs: deadlineMsMax + 1})]),
       'HA_PLAN_DEADLINE',
-      /start time-out between 1ms and 24h, found 86400001 ms/,
+      /start time-out is 86400001 ms, but must be between 1ms and 24h/,
     ],
     [
       'with a deadline that is no number',

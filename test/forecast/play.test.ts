@@ -113,7 +113,7 @@ describe('the forecast of a fault', () => {
         "7946 to 14017 node2 take: the disk lease of the other node has expired, so that node
                           must have stopped the service",
         "7946 to 15017 node2 starts web, after it has recorded the decision",
-        "It starts on node2 after 7.946s to 15.017s and runs on node1 too if a stop takes",
+        "It starts on node2 after 7.946s to 15.017s and also runs on node1 if a stop takes",
         "longer than 4s. Its stop_timeout allows 5m. Set a lower stop_timeout, or a lease of",
         "at least twice the stop_timeout.",
       ]
@@ -131,8 +131,8 @@ describe('the forecast of a fault', () => {
     const manual = faultOf(withDisk.replace('name = blue', 'takeover = manual'), 'power-loss');
     expect(wrap(manual.summary, '')).toMatchInlineSnapshot(`
       [
-        "It stays down: the disk slot of node1 on hb#3 has not changed for 9.0 s, longer than",
-        "its lease; cluster.conf has takeover = manual, so an operator must decide. Once",
+        "It stays down: the disk heartbeat of node1 on hb#3 has not changed for 9.0 s, longer",
+        "than its lease; cluster.conf has takeover = manual, so an operator must decide. Once",
         "node1 is off, type on node2: ha confirm-dead node1 --i-have-checked",
       ]
     `);

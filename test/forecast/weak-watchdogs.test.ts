@@ -22,7 +22,7 @@ describe('a watchdog that proves less than it is configured for', () => {
 
   it('is that of a virtual machine, unless somebody vouches for it', () => {
     expect(weak({...hardware, isVirtual: true})).toEqual([
-      'node1: iTCO_wdt: this is a virtual machine, and a paused machine also pauses its watchdog',
+      'node1: iTCO_wdt: this is a virtual machine, and pausing it also pauses its watchdog',
     ]);
     expect(weak({...hardware, isVirtual: true}, 'assume = no-vm-pause\n')).toEqual([]);
     expect(weak({...hardware, isVirtual: null})).toHaveLength(1);
@@ -44,7 +44,7 @@ describe('a watchdog that proves less than it is configured for', () => {
     const driver = {options: 0x8180, nowayout: false, action: null, limitsMs: [1_000, 0]} as const;
     expect(weak({...hardware, driver})).toEqual([]);
     expect(weak({...hardware, driver: {...driver, options: 0x8080}})).toEqual([
-      'node1: iTCO_wdt: the watchdog is disarmed when the daemon is killed',
+      'node1: iTCO_wdt: killing the daemon disarms the watchdog, so it would not reset the node',
     ]);
     expect(weak({...hardware, identity: 'iamt_wdt', driver: {...driver, options: null}})).toEqual([
       'node1: iamt_wdt: the watchdog only raises an alarm, and does not reset the node',
@@ -60,10 +60,10 @@ describe('a watchdog that proves less than it is configured for', () => {
     const limited = (limitsMs: [number, number]): readonly string[] =>
       weak({...hardware, driver: {...told, limitsMs}}, 'timeout = 30s\n');
     expect(limited([120_000, 0])).toEqual([
-      'node1: its driver allows a timeout of 2m or more, but 30s is needed',
+      'node1: the watchdog driver supports a timeout of 2m or more, but 30s is needed',
     ]);
     expect(limited([1_000, 20_000])).toEqual([
-      'node1: its driver allows a timeout of 20s at most, but 30s is needed',
+      'node1: the watchdog driver supports a timeout of 20s at most, but 30s is needed',
     ]);
     expect(limited([1_000, 30_000])).toEqual([]);
   });

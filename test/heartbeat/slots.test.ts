@@ -182,7 +182,7 @@ describe('a slot that must not be believed is down, with the reason, and never a
       'of ourselves',
       () => slotOf({sender: hashName(given.node1)}),
       'own-name',
-      'was written under the name of this node',
+      "contains a heartbeat with this node's own name",
     ],
     [
       'of another disk',

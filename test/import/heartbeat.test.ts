@@ -31,7 +31,7 @@ describe('heartbeat', () => {
   it('keeps all ping targets, so that the check says if there are too many', async () => {
     const targets = Array.from({length: 8}, (_, at) => `192.0.2.${at + 101}`).join(' ');
     const result = await read(`${main}ping ${targets}\n`);
-    expect(() => accepted(result)).toThrow('at most 8 addresses, found 9');
+    expect(() => accepted(result)).toThrow('lists 9 addresses, but the limit is 8');
   });
 
   it('gives a service for each line, with its resources', async () => {
@@ -103,8 +103,8 @@ mnt_opt = noatime
     const result = await withLine(
       'node1 mirror::md3 192.0.2.10 Filesystem::/dev/md3::/srv::xfs web',
     );
-    expect(notesOf(result, 'missing').match(/^.* before \w+: ha starts/gm)).toEqual([
-      'haresources:2: mirror before Filesystem: ha starts',
+    expect(notesOf(result, 'missing').match(/^.* before \w+, but ha starts/gm)).toEqual([
+      'haresources:2: heartbeat started mirror before Filesystem, but ha starts',
     ]);
   });
 

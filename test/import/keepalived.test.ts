@@ -102,7 +102,9 @@ netmask = 24
       'ip -4 route replace 198.51.100.0/24 via 192.0.2.1 dev eth0',
       'ip -4 route replace 203.0.113.0/24 src 192.0.2.10 via 192.0.2.2',
     ]);
-    expect(notesOf(result, 'missing')).toContain('blackhole 203.0.113.9: write an [app#N]');
+    expect(notesOf(result, 'missing')).toContain(
+      'blackhole 203.0.113.9: this route was not imported',
+    );
     accepted(result);
   });
 });
@@ -135,8 +137,8 @@ describe('a sync group', () => {
     const scripts = text.replace('notify /opt/fw/any', 'notify /opt/fw/any nobody nogroup');
     expect(notesOf(await read(text), 'missing')).toBe('');
     expect(notesOf(await read(scripts), 'missing')).toBe(
-      'keepalived.conf:4: notify as nobody: ha runs it as root. Write runuser -u nobody ' +
-        '-g nogroup -- before the command',
+      'keepalived.conf:4: notify as nobody: ha runs this script as root. To keep the user, ' +
+        'put "runuser -u nobody -g nogroup --" before the command',
     );
   });
 
@@ -229,7 +231,7 @@ iface@node2 = ens3
   it('asks for the names of the nodes if it has those of keepalived -i', async () => {
     const text = both.replaceAll('node1', 'main').replaceAll('node2', 'spare');
     const refusal = await refusedOr(readKeepalived, {'keepalived.conf': text});
-    expect(refusal).toContain('lines for main,spare, which are not the names of nodes');
+    expect(refusal).toContain('lines for main,spare, but these are not known node names');
     const {nodes} = accepted(await read(text));
     expect(nodes).toEqual(['node1', 'node2']);
   });
@@ -250,23 +252,28 @@ describe('what can not be kept', () => {
     'is named with its line: an address with %s',
     async (option) => {
       expect(await lost(instance('', `192.0.2.10/24 ${option} dev eth1 scope global`))).toBe(
-        `keepalived.conf:4: ${option}: add this address with an [app#N]`,
+        `keepalived.conf:4: ${option}: [ip#N] does not support this option; ` +
+          'if you need it, add the address with an [app#N] script',
       );
     },
   );
 
   it.each([
-    ['track_interface { eth1 weight -5 }', 'track_interface eth1 weight -5: ha has no weights'],
+    ['track_interface { eth1 weight -5 }', 'track_interface eth1 weight -5: ha ignores the weight'],
     ['advert_int 1,5', 'advert_int 1,5: expected a number'],
-    ['@node2 notify_master /bin/tell', 'this line is for node2, but all nodes get the values of'],
-    ['@node1 notify_master /bin/tell', 'this line excludes node2'],
+    [
+      '@node2 notify_master /bin/tell',
+      'this line is for node2 and was not imported, so all nodes get the values of',
+    ],
+    ['@node1 notify_master /bin/tell', 'keepalived skips this line on node2'],
   ])('is named with its line: %s', async (line, text) => {
     expect(await lost(instance(line))).toContain(`keepalived.conf:2: ${text}`);
   });
 
   it('is the first of two instances with one name', async () => {
     expect(await lost(instance('') + instance('', '192.0.2.11'))).toBe(
-      'keepalived.conf:1: vrrp_instance web: only the last block of this name is converted',
+      'keepalived.conf:1: vrrp_instance web: this name is used twice; ' +
+        'only the last block of this name is converted',
     );
   });
 

@@ -72,14 +72,20 @@ describe('what is not converted', () => {
 
   it.each([
     ['order o Optional: a b', 'a before b: ha has no optional start order'],
-    [`order o inf: a m:promote\n${drbd}\nms m r\ncolocation c inf: a m`, 'a before m: DRBD starts'],
+    [
+      `order o inf: a m:promote\n${drbd}\nms m r\ncolocation c inf: a m`,
+      'a before m: ha always starts DRBD',
+    ],
     [`ms m r meta master-max=2\n${drbd}`, 'm is promoted on 2 nodes'],
     ['primitive c Route op monitor interval=P2W', 'c monitor interval=P2W: ha allows at most'],
     ['primitive c Route op start timeout=long', 'c start timeout=long: expected a time'],
     ['primitive c Route params table="******"', 'c: crm hides the value of table'],
-    ['primitive c params table=1', 'c: expected an agent, or a template that exists'],
+    [
+      'primitive c params table=1',
+      'c: this resource names neither an agent nor an existing template',
+    ],
     ['property wobble=3', 'wobble=3'],
-    ['xml <meta_attributes id="late"/>', '<defaults>: crm does not say'],
+    ['xml <meta_attributes id="late"/>', '<defaults>: the crm output does not show'],
     ['location l gone 5: node1', 'gone: no resource has this name'],
     ['location l a 5: node9', 'node9: no node has this name'],
     ['group g a gone', '<member id="gone">: no resource has this name'],
@@ -122,14 +128,17 @@ describe('what is not converted', () => {
   it('includes the quorum device of corosync', async () => {
     const files = {'old': 'node node1\n', 'corosync.conf': 'quorum {\n device {\n }\n}\n'};
     const said = notesOf(await imported(readPacemaker, files), 'missing');
-    expect(said).toBe('corosync.conf:2: quorum device: set up a witness with ha witness');
+    expect(said).toBe(
+      'corosync.conf:2: the quorum device is not imported: ' +
+        'set up an arbiter instead, with ha witness',
+    );
   });
 
   it('includes other operations, and the place of a fence device', async () => {
     const device = ['primitive f stonith:fence_virsh', 'location l f -inf: node1'];
     const said = notesOf(await crm(`${unit('a')} op reload timeout=9`, ...device), 'needless');
     expect(said).toContain('reload: ha has only the operations');
-    expect(said).toContain('constraints on f: in ha, any peer');
+    expect(said).toContain('constraints on f: in ha, fence devices need no placement');
   });
 });
 

@@ -189,7 +189,7 @@ describe('the scores of nodes', () => {
     const result = await read(cibWith(dummy('a'), at('node1', '-INFINITY'), optIn));
     const [service] = accepted(result).services;
     expect(service).toMatchObject({name: 'a', nodes: ['node1', 'node2'], orchestrate: 'no'});
-    expect(notesOf(result, 'changed')).toContain('no node may run this service');
+    expect(notesOf(result, 'changed')).toContain('allow this service on no node');
   });
 });
 
@@ -215,10 +215,10 @@ ${dummy(
     const said = notesOf(result, 'missing');
     for (const what of [
       'cib.xml:5: <bundle id="box">',
-      'cib.xml:6: all: an OCF agent can not run on all nodes',
+      'cib.xml:6: all: clones of OCF agents are not supported',
       'cib.xml:7: ms: promotable agents are not supported',
       'cib.xml:8: x allow-migrate=true',
-      'cib.xml:9: x monitor on-fail=fence: see the keys "monitor_action"',
+      'cib.xml:9: x monitor on-fail=fence: not imported; see the keys "monitor_action"',
       'node-health-red=-5',
     ]) {
       expect(said).toContain(what);
@@ -392,15 +392,15 @@ it.each(['false', 'False', 'off', 'no', '0'])('reads is-managed=%s', async (valu
   const meta = `<meta_attributes id="m">${pair('is-managed', value)}</meta_attributes>`;
   const result = await read(cibWith(dummy('a', meta)));
   expect(accepted(result).services[0]).toMatchObject({orchestrate: 'no'});
-  expect(notesOf(result, 'changed')).toContain('this service was not managed');
+  expect(notesOf(result, 'changed')).toContain('This service was unmanaged');
 });
 
 describe('a file that is not complete XML', () => {
   it.each([
-    ['<cib><a></cib>', 'line 1: expected another end tag, found "</cib>"'],
+    ['<cib><a></cib>', 'line 1: the end tag in "</cib>" does not match the open element'],
     ['<cib>\n<a x="1>\n</cib>', 'line 2: expected an element'],
     ['<!DOCTYPE x [<!ENTITY a "b">]><cib/>', 'expected an element, found "<!DOCTYPE'],
-    ['<a>'.repeat(100), 'nested 64 deep'],
+    ['<a>'.repeat(100), 'more than 64 levels of nesting'],
     ['<cib>', '<cib> has no end tag'],
     ['hello', 'expected a cib.xml, or the output of pcs config'],
   ])('%j is refused with its line', async (text, why) => {

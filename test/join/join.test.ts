@@ -178,7 +178,7 @@ describe('ha join', () => {
     expect(guests.map(({exit}) => exit)).toEqual([1, 1, 1, 1]);
     expect(guests[0]!.stderr).toContain('has refused the code');
     expect(guests[3]!.stderr).toContain(
-      'ha invite is not running on 127.0.0.1. Type there: ha invite',
+      'ha invite is not running on 127.0.0.1. Run "ha invite" on 127.0.0.1 first.',
     );
     expect([host.exit, host.stderr]).toEqual([
       1,

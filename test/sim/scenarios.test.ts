@@ -49,7 +49,9 @@ describe('the scenario', () => {
   it('that has not come to rest where it should have is broken', () => {
     const scenario = parseScenario('cluster\nservice web\nboot node1\nrun 20s\nsettled 10s\n');
     if (!scenario.ok) throw new Error(scenario.error);
-    expect(playScenario(scenario.value)).toContain('BROKEN L4: a daemon does not run at the end');
+    expect(playScenario(scenario.value)).toContain(
+      "BROKEN L4: this node's daemon is not running at the end of the simulation",
+    );
   });
 
   it('plays the schedule of a seed to the same end', () => {

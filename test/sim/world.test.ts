@@ -61,6 +61,8 @@ describe('the checks at the end', () => {
     world.runUntil(180_000);
     expect(faultsOf(world)).toEqual([]);
     act('die node1 web');
-    expect(faultsOf(world)).toEqual(['L4: STARTED though its resources are down']);
+    expect(faultsOf(world)).toEqual([
+      'L4: the daemon reports the service as STARTED, but its resources are down',
+    ]);
   });
 });

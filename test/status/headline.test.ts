@@ -159,8 +159,8 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a latched service',
     healthy({services: [service('web', {instances: [latched, other('STOPPED')]})]}),
-    'DOWN - web, this node took the service over recently, and must wait before it does so ' +
-      'again; 2/2 nodes, 3/3 links',
+    'DOWN - web, this node took the service over recently; to prevent flapping, the next ' +
+      'takeover is delayed; 2/2 nodes, 3/3 links',
     2,
   ],
   [

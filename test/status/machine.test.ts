@@ -174,7 +174,7 @@ describe('the metrics', () => {
       "# HELP ha_up 1 if the daemon of this node answered.
       # TYPE ha_up gauge
       ha_up 1
-      # HELP ha_build_info Always 1; version, cluster, node and safety grade as labels.
+      # HELP ha_build_info Always 1. The labels give the version, the cluster, the node and the configuration's safety grade (A to D).
       # TYPE ha_build_info gauge
       ha_build_info{version="0.1.0",cluster="blue",node="node1",grade="C"} 1
       # HELP ha_node_state 1 for the current state of each node, as this node sees it.
@@ -191,7 +191,7 @@ describe('the metrics', () => {
       ha_service_state{service="web",node="node2",state="STOPPED"} 1
       ha_service_state{service="db",node="node1",state="STARTED"} 1
       ha_service_state{service="db",node="node2",state="STOPPED"} 1
-      # HELP ha_service_disaster_node 1 for each node on which only an operator can start the service; absent without a disaster site.
+      # HELP ha_service_disaster_node 1 for each disaster-site node of a service. Only an operator can start the service there. Absent if the service has no disaster site.
       # TYPE ha_service_disaster_node gauge
       # HELP ha_service_running_nodes Number of nodes on which the service is STARTED or FROZEN_START. It should be 1.
       # TYPE ha_service_running_nodes gauge
@@ -214,15 +214,15 @@ describe('the metrics', () => {
       ha_link_age_seconds{link="hb#1",node="node2"} 0.4
       ha_link_age_seconds{link="hb#2",node="node2"} 0.4
       ha_link_age_seconds{link="hb#3",node="node2"} 0.9
-      # HELP ha_takeover_possible 1 if an automatic takeover would be possible if another node failed now.
+      # HELP ha_takeover_possible 1 if automatic takeover is currently possible after the failure of another node.
       # TYPE ha_takeover_possible gauge
       ha_takeover_possible{source="disk lease"} 1
       # HELP ha_takeover_worst_seconds Longest time from the death of a node to the start of its services elsewhere; absent if no automatic takeover is possible.
       # TYPE ha_takeover_worst_seconds gauge
       ha_takeover_worst_seconds 18.6
-      # HELP ha_copy_age_seconds Age of the copy on a node; absent if no copy is known.
+      # HELP ha_copy_age_seconds Age of the replicated data on a node; absent if no replica is known.
       # TYPE ha_copy_age_seconds gauge
-      # HELP ha_copy_dataset_age_seconds Age of a dataset in a copy; only the 15 oldest datasets and the newest one are listed.
+      # HELP ha_copy_dataset_age_seconds Age of one dataset of a replica; only the 15 oldest and the newest one are listed.
       # TYPE ha_copy_dataset_age_seconds gauge
       # HELP ha_alarm 1 for each active alarm, by code and severity.
       # TYPE ha_alarm gauge
@@ -244,17 +244,17 @@ describe('the metrics', () => {
       # TYPE ha_loop_lag_seconds summary
       ha_loop_lag_seconds{quantile="0.99"} 0.001
       ha_loop_lag_seconds{quantile="1"} 0.004
-      # HELP ha_watchdog_armed 1 if the watchdog of this node is armed, by state; absent if none is used.
+      # HELP ha_watchdog_armed 1 if this node's watchdog is armed. The label gives its state. Absent if no watchdog is used.
       # TYPE ha_watchdog_armed gauge
       # HELP ha_watchdog_timeout_seconds Timeout of the watchdog; absent if it is not armed.
       # TYPE ha_watchdog_timeout_seconds gauge
       # HELP ha_ping_reachable 1 if enough ping targets answer this node; absent if none are configured.
       # TYPE ha_ping_reachable gauge
-      # HELP ha_fence_state 1 for the current fencing state of each other node; absent if it can not be fenced.
+      # HELP ha_fence_state Always 1. The labels give a peer and its fencing state. Absent for peers that can not be fenced.
       # TYPE ha_fence_state gauge
       # HELP ha_fence_lied 1 if a node sent a heartbeat after its fence device had reported it as off.
       # TYPE ha_fence_lied gauge
-      # HELP ha_arbiter_lease_held 1 if this node holds its lease in the arbiter; absent if none is configured.
+      # HELP ha_arbiter_lease_held 1 if this node holds its lease in the arbiter; absent if no arbiter is configured.
       # TYPE ha_arbiter_lease_held gauge
       # HELP ha_arbiter_lease_seconds Remaining time of the lease in the arbiter; absent if there is none.
       # TYPE ha_arbiter_lease_seconds gauge

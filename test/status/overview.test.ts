@@ -485,7 +485,7 @@ test('what is left of a service that runs elsewhere is stopped there, never rest
   const web = service('web', {instances: [rests, other('STARTED')]});
   expect(abnormal(healthy({services: [web]}))).toMatchObject([
     {
-      title: 'a part of web is up on node1, but the service does not run there',
+      title: 'some resources of web are up on node1, although web is not started there',
       commands: ['ha stop web --rid fs#1 --node node1'],
     },
   ]);

@@ -123,7 +123,7 @@ describe('getting started', () => {
   test('started, with no check of the application and a copy that is old', () => {
     const app = {
       state: 'n/a',
-      log: 'no checkup scripts; its state is that of the last completed start or stop',
+      log: 'no checkup scripts; it is assumed to be up after a start, and down after a stop',
     } as const;
     const rows = started(['up'], app, update);
     expect(page({name: p26, running: true, rows})).toMatchInlineSnapshot(`

@@ -66,7 +66,7 @@ describe('the tree', () => {
       probed(
         'app',
         'unknown',
-        'no checkup scripts; its state is that of the last completed start or stop',
+        'no checkup scripts; it is assumed to be up after a start, and down after a stop',
         false,
       ),
     ];

@@ -103,12 +103,12 @@ test('a machine takes the disk of another one, whose next write fails', async ()
 
     const taken = await two.ask('start 8');
     expect(taken).toContain('"kind":"done"');
-    expect(taken).toContain('preempted without abort');
+    expect(taken).toContain('its pending writes were not aborted');
     expect(await one.ask('write')).toContain('"code":1');
     expect(await two.ask('write')).toContain('"code":0');
     expect(await one.ask('probe')).toContain('"lost":true');
     expect(await one.ask('start 7')).toContain(
-      'node2 has registered its key for a later start (epoch 8)',
+      'node2 has begun a later start of the service and has registered its key (epoch 8)',
     );
 
     expect(await two.ask('stop 8')).toContain('"kind":"done"');

@@ -19,7 +19,7 @@ test.each([
   ['1h', 'b.late'],
   ['b.', '2 snapshots with "b." in the name'],
   ['x', 'no snapshot with "x" in the name: the latest snapshots are\n  a.early'],
-  ['5h', 'no snapshot is as old as 5h'],
+  ['5h', 'there is no snapshot from 5h or earlier'],
 ])('%j is %s', (at, expected) => {
   const chosen = chooseSnapshot(points, at, noonMs + 2 * hourMs);
   expect(chosen.ok ? chosen.value.name : chosen.error).toContain(expected);

@@ -24,13 +24,13 @@ test.each<[string, Partial<PromotionFacts>, boolean, string]>([
     'it is too old',
     {allowed: true, nowMs: 31 * minuteMs},
     false,
-    '(auto_takeover accepts a copy at most 30 min old)',
+    '(the copy is too old for auto_takeover, whose limit is 30 min)',
   ],
   [
     'another node went on',
     {wasOriginal: true},
     false,
-    'may lack data: another node may have run the service',
+    'may lack data: since the service last ran on this node, it may have run on another node',
   ],
 ])('where %s', (_title, changes, ok, text) => {
   const judged = judgePromotion({...facts, ...changes});

@@ -10,7 +10,8 @@ test.each([
   [
     'cannot receive: destination dr/a has been modified\nsince most recent snapshot\n',
     'changed',
-    'since most recent snapshot: the copy on node2 was changed: "zfs rollback dr/a@b" there',
+    'since most recent snapshot: the copy on node2 was changed; ' +
+      'to discard the changes, run "zfs rollback dr/a@b" on node2',
   ],
   [
     'cannot receive: destination dr/a exists\nmust specify -F to overwrite it',

@@ -122,10 +122,10 @@ describe('hast.conf', () => {
     });
     expect(of('\nresource a {\n on n1 { remote none } }')).toEqual({
       line: 3,
-      message: 'resource a on n1 expected the key "local", found none',
+      message: 'resource a on n1 lacks the key "local"',
     });
     expect(of('resource a { local /dev/a on n1 { } }')).toMatchObject({
-      message: 'resource a on n1 expected the key "remote", found none',
+      message: 'resource a on n1 lacks the key "remote"',
     });
     expect(of(seed, 'disk2')).toMatchObject({hint: 'The resources in this file are: disk1.'});
   });
@@ -195,8 +195,8 @@ describe('a hast.conf that hastd refuses', () => {
   });
 
   it('is bounded', () => {
-    expect(refusal('#'.repeat(300_000))).toContain('expected at most 262144 characters');
+    expect(refusal('#'.repeat(300_000))).toContain('more than 262144 characters');
     const many = Array.from({length: 257}, (_, index) => `resource r${index} { }`).join('\n');
-    expect(refusal(many)).toBe('257: expected at most 256 resources, found more');
+    expect(refusal(many)).toBe('257: the file has more than 256 resources, which is the limit');
   });
 });

@@ -84,7 +84,7 @@ describe('the configuration directory', () => {
     conf = join(base, 'nowhere');
     expect(await findings()).toMatchInlineSnapshot(`
       "BASE/nowhere:0: error HA_CONF_EMPTY
-        expected cluster.conf or the file "nodes" in BASE/nowhere
+        BASE/nowhere contains neither cluster.conf nor OpenHA's file "nodes"
         -> Type "ha init --nodes node1,node2", or name another directory with --conf.
       secret.key:0: error HA_CONF_SECRET_MISSING
         the cluster key file secret.key is missing
@@ -94,7 +94,7 @@ describe('the configuration directory', () => {
     await writeFile(conf, 'x');
     expect(await findings()).toMatchInlineSnapshot(`
       "BASE/file:0: error HA_CONF_EMPTY
-        expected cluster.conf or the file "nodes" in BASE/file
+        BASE/file contains neither cluster.conf nor OpenHA's file "nodes"
         -> Type "ha init --nodes node1,node2", or name another directory with --conf.
       secret.key:0: error HA_CONF_SECRET_MISSING
         the cluster key file secret.key is missing
@@ -118,7 +118,7 @@ describe('the configuration directory', () => {
         -> The path must be a regular file that the daemon may read.
       c.conf:0: error HA_CONF_FILE_TOO_LARGE
         the file is larger than the limit of 524288 bytes
-        -> Check whether the file contains something else.
+        -> Check that this is really a configuration file, and not a log or other data.
       d.conf:0: error HA_CONF_FILE_UNREADABLE
         can not be read: missing
         -> The path must be a regular file that the daemon may read."

@@ -112,11 +112,11 @@ describe('the metadata of an agent', () => {
     [agent(''), 'required actions are missing: start, stop, monitor'],
     [
       agent(`<parameters><parameter name="a b"/></parameters><actions>${actions}</actions>`),
-      'expected each parameter to have a name of letters, digits, "_" and "-"',
+      'a parameter has an invalid name: only letters, digits, "_" and "-" are allowed',
     ],
     [
       agent(`<actions>${actions}${'<action name="x"/>'.repeat(64)}</actions>`),
-      'expected at most 256 parameters and 64 actions',
+      'the agent declares more than 256 parameters or 64 actions',
     ],
   ])('is none where it says: %#', (source, sentence) => {
     const read = readOcfMetadata(source);

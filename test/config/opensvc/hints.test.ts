@@ -19,7 +19,7 @@ function follow(text: string, {line, hint, message}: Finding): string {
     /[Ww]rite (\w+(?:@\w+)?) = (\S(?:.*?\S)?)(?: in (?:that section|\[DEFAULT\]))?[.,](?: |$)/.exec(
       hint,
     ) ?? [];
-  const there = /below ([\w#]+), write/.exec(hint)?.[1];
+  const there = /backing disk of ([\w#]+), write/.exec(hint)?.[1];
   const place = there === undefined ? start : lines.indexOf(`[${there}]`);
   if (key !== undefined) {
     const old = lines.findIndex((one, at) => at > place && at < end && one.startsWith(`${key} =`));

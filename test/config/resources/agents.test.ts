@@ -101,11 +101,11 @@ describe('[systemd#N]', () => {
   });
 
   test.each(['--now', 'a/b.service', 'web.slice', 'x'.repeat(256)])('refuses %s', (unit) => {
-    expect(complaint(`[systemd#1]\nunit = ${unit}\n`)).toContain('expected the name of a unit');
+    expect(complaint(`[systemd#1]\nunit = ${unit}\n`)).toContain('valid name for a systemd unit');
   });
 
   test('needs a unit', () => {
-    expect(complaint('[systemd#1]\n')).toContain('expected the key "unit"');
+    expect(complaint('[systemd#1]\n')).toContain('lacks the key "unit"');
   });
 
   test('starts in the order of the file, mixed with agents, and stops in the reverse', () => {
@@ -120,7 +120,7 @@ describe('[systemd#N]', () => {
 describe('[rc#N]', () => {
   test('takes the name of a service', () => {
     expect(resource('[rc#1]\nservice = nginx\n')).toMatchObject({type: 'app.rc', service: 'nginx'});
-    expect(complaint('[rc#1]\n')).toContain('expected the key "service"');
+    expect(complaint('[rc#1]\n')).toContain('lacks the key "service"');
     expect(complaint('[rc#1]\nservice = a/b\n')).toContain('expected a name');
   });
 });

@@ -66,7 +66,7 @@ limit_vmem = 1g
   test('needs a service with nodes', () => {
     const text = render(parse({'cluster.conf': twoLinks, 'web.conf': ''}).findings);
     expect(text).toContain('web.conf:0: error HA_CONF_MISSING_KEY');
-    expect(text).toContain('web.conf expected the key "nodes" in [DEFAULT], found none');
+    expect(text).toContain('web.conf lacks the key "nodes" in [DEFAULT]');
     expect(text).toContain('-> Write nodes = node1 node2.');
   });
 

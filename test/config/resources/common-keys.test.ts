@@ -176,7 +176,7 @@ describe('a condition of a start', () => {
     [
       '',
       'start_requires = impossible',
-      '10 HA_CONF_REQUIRES app#2 has a condition for its start that is never true, so it ' +
+      '10 HA_CONF_REQUIRES app#2 has a start condition that can never be true, so it ' +
         'never starts',
     ],
   ])('that can never hold is told: %j %j', (first, second, expected) => {

@@ -40,8 +40,8 @@ describe('[ip#N]', () => {
       'ipname = 10.0.0.300\nipdev = eth0',
       'ipname expected an address or a host name, found "10.0.0.300"',
     ],
-    ['', '[ip#0] expected the key "ipname", found none'],
-    ['ipname = 192.0.2.9\n', '[ip#0] expected the key "ipdev", found none'],
+    ['', '[ip#0] lacks the key "ipname"'],
+    ['ipname = 192.0.2.9\n', '[ip#0] lacks the key "ipdev"'],
     ['ipname = -x-\nipdev = eth0\n', 'ipname expected an address or a host name, found "-x-"'],
     [
       'ipname = a\nipdev = et/h\n',
@@ -75,7 +75,7 @@ describe('[ip#N] with type = carp', () => {
   });
 
   it.each([
-    ['ipname = 192.0.2.9\nipdev = eth0\n', '[ip#0] expected the key "vhid", found none'],
+    ['ipname = 192.0.2.9\nipdev = eth0\n', '[ip#0] lacks the key "vhid"'],
     [`${whole}netmask = 33\n`, 'netmask expected a mask such as 255.255.255.0, or its length'],
     [
       whole.replace('eth0', 'eth0:1'),
@@ -155,8 +155,8 @@ describe('[fs#N]', () => {
   });
 
   it.each([
-    ['', '[fs#0] expected the key "dev", found none'],
-    ['type = ext4\nmnt = /a\n', '[fs#0] expected the key "dev", found none'],
+    ['', '[fs#0] lacks the key "dev"'],
+    ['type = ext4\nmnt = /a\n', '[fs#0] lacks the key "dev"'],
     ['type = none\ndev = /a\nmnt = /b\n', 'type = none needs mnt_opt = bind, found ""'],
     ['type = ext4\ndev = sdb\nmnt = /b\n', 'dev expected an absolute path, found "sdb"'],
     ['type = nfs\ndev = /a\nmnt = /b\n', 'dev expected HOST:/PATH, found "/a"'],
@@ -187,9 +187,7 @@ describe('[disk#N]', () => {
       expect(resources(`${head} = vg-svc.1\n`)).toMatchObject([
         {type: 'disk.vg', name: 'vg-svc.1'},
       ]);
-      expect(said(`${head} = -vg\n`)).toContain(
-        'the key "name" expected the name of a volume group, found "-vg"',
-      );
+      expect(said(`${head} = -vg\n`)).toContain('"-vg" is not a valid name for a volume group');
     },
   );
 
@@ -200,9 +198,7 @@ describe('[disk#N]', () => {
         {type: 'disk.zpool', name: 'tank.1', devices: ['/dev/b', '/dev/a'], multihost: null},
       ]);
       expect(resources(`${head} = tank\nmultihost = no\n`)).toMatchObject([{multihost: false}]);
-      expect(said(`${head} = raidz2\n`)).toContain(
-        'the key "name" expected the name of a pool, found "raidz2"',
-      );
+      expect(said(`${head} = raidz2\n`)).toContain('"raidz2" is not a valid name for a ZFS pool');
     },
   );
 
@@ -210,11 +206,9 @@ describe('[disk#N]', () => {
     expect(resources('[disk#1]\ntype = hast\nname = disk1 disk2 disk1\n')).toMatchObject([
       {type: 'disk.hast', names: ['disk1', 'disk2'], conf: '/etc/hast.conf', workerMs: 25_000},
     ]);
-    expect(said('[disk#1]\ntype = hast\n')).toContain(
-      '[disk#1] expected the key "name", found none',
-    );
+    expect(said('[disk#1]\ntype = hast\n')).toContain('[disk#1] lacks the key "name"');
     expect(said('[disk#1]\ntype = hast\nname = disk1,disk2\n')).toContain(
-      'the key "name" expected resources of hast.conf, found "disk1,disk2"',
+      '"disk1,disk2" is not a valid name for a HAST resource',
     );
   });
 
@@ -262,8 +256,8 @@ describe('[disk#N]', () => {
       '[disk#1] expected type to be one of hp3par scsireserv loop vg lvm lv md crypt raw zpool ' +
         'hast drbd, found "vxvol"',
     );
-    expect(said('[vg#1]\n')).toContain('[vg#1] expected the key "name", found none');
-    expect(said('[loop#1]\n')).toContain('[loop#1] expected the key "file", found none');
+    expect(said('[vg#1]\n')).toContain('[vg#1] lacks the key "name"');
+    expect(said('[loop#1]\n')).toContain('[loop#1] lacks the key "file"');
   });
 });
 
@@ -354,7 +348,8 @@ describe('[container#N]', () => {
     ],
     [
       '[container#1]\ntype = lxc\n[app#1]\nstart = /a\n',
-      'app#1 needs one LXC container named in "encap" to run in; found container#0 container#1',
+      'app#1 needs the key "encap" to name an LXC container to run in ' +
+        '(LXC containers in this service: container#0 container#1)',
     ],
   ])('refuses %j inside', (section, expected) => {
     expect(said(`${lxc}${section}encap = yes\n`)).toContain(expected);

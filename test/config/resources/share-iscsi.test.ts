@@ -73,7 +73,7 @@ describe('[share#N] with iscsi', () => {
     [`${ends}serial = a,vendor_id=b\n`, 'serial expected at most 32 letters and digits'],
     [ends.replace('ALL', '--force'), 'clients expected up to 64 addresses or names'],
     [ends.replace('iqn.2026-01', 'disk'), 'iqn expected the name of a target'],
-    ['dev = /dev/sdb\n', '[share#1] expected the key "iqn", found none'],
+    ['dev = /dev/sdb\n', '[share#1] lacks the key "iqn"'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);
   });

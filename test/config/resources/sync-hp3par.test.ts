@@ -61,8 +61,8 @@ describe('a remote copy group', () => {
   });
 
   it.each([
-    ['', '[sync#1] expected the key "array" for node1, found none'],
-    [group, '[sync#1] expected the key "mode" for node1, found none'],
+    ['', '[sync#1] lacks the key "array" for node1'],
+    [group, '[sync#1] lacks the key "mode" for node1'],
     [`${group}mode = both\n`, 'mode expected async or sync, found "both"'],
     [
       `${group.replace('MYRCG\n', 'MYRCG;reboot\n')}mode = sync\n`,

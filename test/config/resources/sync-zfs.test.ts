@@ -59,8 +59,8 @@ describe('[sync#N] with zfs', () => {
   });
 
   test.each([
-    ['target = nodes\n', '[sync#1] expected the key "src", found none'],
-    ['src = tank/web\n', '[sync#1] expected the key "target", found none'],
+    ['target = nodes\n', '[sync#1] lacks the key "src"'],
+    ['src = tank/web\n', '[sync#1] lacks the key "target"'],
     ['src = tank/web@now\ntarget = nodes\n', 'src expected the name of a dataset'],
     ['src = /tank/web\ntarget = nodes\n', 'src expected the name of a dataset'],
     ['src = -rf/web\ntarget = nodes\n', 'src expected the name of a dataset'],

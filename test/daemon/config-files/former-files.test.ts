@@ -110,12 +110,12 @@ describe('a start is refused as ever', () => {
 
   test('on a node of another name', async () => {
     options = {...options, nodeName: 'node2'};
-    expect(await start()).toMatch(/can not be used: they belong to node node1$/);
+    expect(await start()).toMatch(/can not be used: they were saved by another node, node1$/);
   });
 
   test('where the files name another cluster, unless others may have written that', async () => {
     site.writeCluster('[hb#2]\ntype = pigeon', 'green');
-    expect(await start()).toMatch(/they belong to cluster blue, but cluster.conf names green$/);
+    expect(await start()).toMatch(/are for cluster blue, but .* cluster.conf is now green$/);
     chmodSync(join(site.conf, 'cluster.conf'), 0o666);
     expect(await start()).toEqual(other);
   });

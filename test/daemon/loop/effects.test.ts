@@ -104,7 +104,7 @@ describe('without its record, an effect', () => {
     dropEffect(plan('start'), full, ports);
     expect(done).toEqual([
       'give {"type":"plan-result","plan":"web/1/start/1","service":"web","outcome":' +
-        '{"kind":"failed","clean":true,"detail":"not attempted, because it could not be ' +
+        '{"kind":"failed","clean":true,"detail":"the start was refused, because it could not be ' +
         'recorded on disk: no space","durationMs":0}}',
     ]);
   });

@@ -185,11 +185,11 @@ describe('a dry run of an order for a node', () => {
       'the daemon would exit after these actions:',
       'web would be stopped here, then node2 may start it',
       expect.stringContaining('stop web: '),
-      'pg is FROZEN_START here and does not change',
+      'pg is FROZEN_START on this node and would stay in that state',
     ]);
     const alone = await heads({refusal: 'node2 is silent'});
     expect(alone).toContain(
-      'web would be stopped here, and would then run nowhere: node2 is silent',
+      'web would be stopped here, and no other node would start it: node2 is silent',
     );
   });
 

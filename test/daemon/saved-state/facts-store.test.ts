@@ -154,7 +154,7 @@ describe('the facts of a node', () => {
     const reading = await readFacts(directory, here);
     expect(reading).toMatchObject({
       kind: 'corrupt',
-      error: {message: expect.stringContaining('has 4194305 bytes, more than')},
+      error: {message: expect.stringContaining('too large for a state file (4194305 bytes)')},
     });
   });
 

@@ -95,7 +95,7 @@ describe('a copy that was cut off', () => {
   it('needs no mark where its node is proved to be out', async () => {
     expect(await fence({proved: [true], mark: 'outdated'})).toMatchObject({
       fate: 'off',
-      text: 'r0 continues without the replica on node2: it is off',
+      text: 'writes to r0 continue without the replica on node2: it is off',
       asked: ['vouch'],
     });
   });
@@ -123,7 +123,7 @@ describe('a copy that was cut off', () => {
     const told = await fence({state: 'STOPPED', mark: 'outdated'});
     expect(told).toMatchObject({fate: null, asked: ['vouch']});
     expect(told.text).toBe(
-      'r0 can not be written, because there was no proof that node2 is off or that its replica ' +
+      'writes to r0 are not allowed. There was no proof that node2 is off or that its replica ' +
         'is marked as outdated: silent',
     );
   });
@@ -149,8 +149,8 @@ describe('a copy that was cut off', () => {
       'no service of this node uses the DRBD resource r9',
     );
     expect((await fence({}, {peers: ['node3']})).text).toBe(
-      'can not tell which node DRBD has lost: DRBD names node3, ' +
-        'and the nodes of web are node1 node2',
+      'can not tell which node DRBD lost its connection to: DRBD reports node3, ' +
+        'but the nodes of web are node1 node2',
     );
     expect((await fence({proved: [true]}, {peers: []})).fate).toBe('off');
   });

@@ -96,7 +96,7 @@ describe('CARP of the kernel', () => {
     await act('node1', 'start');
     const seen = await probe('node1');
     expect(seen).toMatchObject({state: 'up', impaired: true});
-    expect(seen.detail).toContain('is demoted by 240 (net.inet.carp.demotion)');
+    expect(seen.detail).toContain('is lowered by 240 (net.inet.carp.demotion)');
   });
 
   // A start that fails lasts until its deadline. Before, it needs some seconds to see why.

@@ -57,7 +57,7 @@ describe.skipIf(!canEmulate)('an unmounted file system', {timeout: 60_000}, () =
     const after = ['start app#3', 'probe fs#1', 'stop fs#1'];
     const [, , , seen, stopped, ...ended] = await host.driven(conf, ...steps, ...after);
     expect(seen).toMatch(
-      /^unknown: .* still in use, perhaps after umount -l\. .* type: fuser -vm \/dev\/loop\d+/,
+      /^unknown: .* still in use, perhaps after .*umount -l\)\. .* type: fuser -vm \/dev\/loop\d+/,
     );
     expect(stopped).toMatch(/^failed: .* still in use/);
     expect(ended).toEqual(['done', 'down', 'done']);

@@ -152,7 +152,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       [
         'a relative path',
         async () => ['./script'],
-        /needs an absolute path, or a name without "\/"$/,
+        /Use an absolute path, or a program name without "\/"$/,
       ],
       ['an unknown bare name', async () => ['no-such-program-here'], /no such program in/],
       ['nothing at all', async () => [], /empty/],

@@ -149,7 +149,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(emulator.targets.size).toBe(0);
 
     emulator.hostGroups.set('esx', [client, 'iqn.1998-01.com.vmware:vh1']);
-    expect(await start(here)).toContain('no way to deny access to iqn.1998-01.com.vmware:vh1: ');
+    expect(await start(here)).toContain('no way to keep out iqn.1998-01.com.vmware:vh1, ');
     emulator.hostGroups.clear();
     emulator.targets.set(own.iqn, {isOnline: true, auth: 'none', tpg: 'default'});
     expect(await start(here)).toContain(
@@ -228,7 +228,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     const base = join(folder.path, 'sys/kernel/config/target');
     expect((await foresee(here)).join('\n')).not.toContain(secret);
     expect(await start({...here, identity: {...here.identity, serial: 'SN1'}})).toContain(
-      'no way to set a serial number that differs from the NAA (write serial = 0c49b91)',
+      'no way to set the serial number independently of the NAA identifier (set serial = 0c49b91)',
     );
     await start(here);
     // Another disk of the same target, by hand: neither is touched.

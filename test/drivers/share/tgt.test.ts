@@ -198,7 +198,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
       `  iscsiadm -m node -T ${share.iqn} -p dr1 -o new -l`,
     ]);
     expect(await ask(own)).toEqual(share.identity);
-    expect(await probe(own)).toBe(`down: ${share.iqn} serves a copy that is being tested`);
+    expect(await probe(own)).toBe(`down: ${share.iqn} serves a test clone made by "ha dr test"`);
     expect(await start(own)).toMatchObject({kind: 'done', detail: expect.stringMatching(/served/)});
     // It is the service's now, and the end of the test leaves it alone.
     expect(await hideLuns(at(own))).toBe(null);
@@ -209,8 +209,9 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     await stop(own);
 
     expect(await showLuns(at({...own, clientsElsewhere: [name]}))).toEqual([
-      `share#1 is not served, because ${name} may also reach the original disk: ` +
-        'write clients@dr1 = ... with only the clients of this site',
+      `the test clone of share#1 is not served, because the clients ${name} ` +
+        'could also reach the original disk and confuse the two: ' +
+        'set clients@dr1 to the clients of this site only',
     ]);
     await folder.file('kept', `${share.iqn} 3 600144f0 SN0001 SUN COMSTAR`);
     expect(await showLuns(at(own))).toMatch(

@@ -65,7 +65,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await read('node2')).toBe('one\n');
     // What node1 wrote last is still there, and is not used without an order.
     const late = await drive('node1', 3, start, {gone: ['node2'], proof: 'P4'});
-    expect(late.detail).toMatch(/may lack data: another node may have run the service since/);
+    expect(late.detail).toMatch(/may lack data: since the service last ran on this node, it may/);
     expect(await read('node1')).toBe('one\ntwo\n');
   });
 
@@ -79,7 +79,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const kept = await drive('node2', 4, [...start, ...stop], {forced: true});
     expect(kept.detail).toBe('the last changes were not sent: another node may have newer data');
     const late = await drive('node1', 5, start);
-    expect(late.detail).toMatch(/may lack data: another node may have run the service since/);
+    expect(late.detail).toMatch(/may lack data: since the service last ran on this node, it may/);
     expect(await drive('node1', 5, start, {forced: true})).toMatchObject({kind: 'done'});
     expect(await read('node1')).toBe('one\ntwo\n');
   });
@@ -118,7 +118,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is not final if a part of the service may still write', async () => {
     await drive('node1', 1, start);
     const handed = await drive('node1', 1, stop, {stillRuns: true});
-    expect(handed.detail).toMatch(/^node2 may lack changes, because a part of the service may/);
+    expect(handed.detail).toMatch(/^node2 may miss the last changes, because the service did/);
     await pair.at('node1', 'echo late >>srv/web/file');
     expect(await drive('node2', 2, start)).toMatchObject({kind: 'failed', untouched: true});
     // Once all of it has ended, the next stop sends the rest.
@@ -133,7 +133,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const refused = await drive('node2', 3, start, {gone: ['node1'], proof: 'P4'});
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toMatch(
-      /^the service has never run on data:srv\/web here, and this dataset is not a copy/,
+      /^data:srv\/web on this node was never used by the service and never received a replica/,
     );
     expect(await drive('node2', 3, start)).toMatchObject({kind: 'failed', untouched: true});
     // The section was added while the service was running, so only its copy shows the last start.

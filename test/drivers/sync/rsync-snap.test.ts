@@ -100,10 +100,10 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
   });
 
   it.each([
-    ['mount -t tmpfs none TOP/web/data', /it is on none \(tmpfs\): move it to btrfs/],
+    ['mount -t tmpfs none TOP/web/data', /it is on none \(tmpfs\), .* Move it to btrfs/],
     ['mkdir TOP/web/data/m; mount -t tmpfs none TOP/web/data/m', /data\/m is mounted below/],
-    ['btrfs -q subvolume create TOP/web/data/s', /web\/data\/s is another subvolume/],
-    ['mount --bind TOP/web/data TOP/web/data', /only a part of its subvolume is mounted/],
+    ['btrfs -q subvolume create TOP/web/data/s', /web\/data\/s is a nested subvolume/],
+    ['mount --bind TOP/web/data TOP/web/data', /only a subfolder of a btrfs subvolume/],
     ['mount --make-rprivate /', /mount --make-rshared/],
     ['rm -r TOP/web/data', /data\/ can not be read: ENOENT/],
   ])('copies and deletes nothing after: %s', async (command, reason) => {

@@ -133,7 +133,7 @@ test('verbs go the way of the pair, and back', {timeout: 60_000}, async () => {
   );
   expect(await verb(first, 'update')).toBe('done: DG1 is R1, Synchronized');
   expect(await verb(first, 'swap')).toMatch(
-    /^failed: .*: run the swap on a node that uses the R2 array/,
+    /^failed: .*, but the swap must run on a node that uses the R2 array/,
   );
   expect(await verb(second, 'swap')).toBe('done: DG1 is R1, Synchronized');
   expect(await sent()).toEqual(['suspend', 'resume', 'split', 'establish', 'failover -establish']);

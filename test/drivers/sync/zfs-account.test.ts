@@ -47,7 +47,8 @@ test('an account has the rights that copies need, and in the end no others', asy
     );
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(await faults()).toEqual([
-      'dr/site/a: it has rights on all of dr/site, which were only needed for the first copy',
+      'dr/site/a: the account still has rights on all of dr/site; ' +
+        'only the first transfer needed them',
     ]);
     await setUp();
     expect(await faults()).toEqual([]);
@@ -60,7 +61,9 @@ test('an account has the rights that copies need, and in the end no others', asy
     expect([...pair.node2.asked].toSorted()).toEqual(copyRights);
 
     pair.node2.grants = pair.node2.grants.map((one) => ({...one, below: false}));
-    expect(await faults()).toEqual([`dr/site/a: it lacks the rights ${copyRights.join(',')}`]);
+    expect(await faults()).toEqual([
+      `dr/site/a: the account lacks the rights ${copyRights.join(',')}`,
+    ]);
   } finally {
     await rig.end();
     await host.remove();

@@ -172,9 +172,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     rig.source().snapshots.push(snapshot(1_800, 'x'));
     expect(await loss()).toMatch(/^tank\/a is a copy as of .* in the last 30 min is missing$/);
     rig.source().snapshots.push(snapshot(1_200, 'x'.repeat(2_048)), snapshot(600, ''));
-    expect(await loss()).toMatch(
-      /in the last 10 min, about 1\.0 KiB at the usual rate, is missing/,
-    );
+    expect(await loss()).toMatch(/in the last 10 min \(an estimated 1\.0 KiB\) is missing/);
   });
 
   test('is no original to start on where nobody says which start wrote to it last', async () => {
@@ -199,7 +197,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const origin = originOf(zfsCopy, zfsCopy, false);
     await driver.start(origin, rig.context());
     const handed = await driver.stop(origin, rig.context({stillRuns: true}));
-    expect(handed.detail).toMatch(/^node2 may lack changes, because a part of the service may/);
+    expect(handed.detail).toMatch(/^node2 may miss the last changes, because the service did/);
     expect(rig.target().properties['ha:final']).toBe('0');
     // The application can still write here.
     expect(rig.source().properties).toMatchObject({'readonly': 'off', 'ha:run': '7'});
@@ -230,7 +228,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       const refused = await startWith({epoch: 3, ...gone});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused.detail).toMatch(
-        /^the service has never run on tank\/a here, and this dataset is not a copy/,
+        /^tank\/a on this node was never used by the service and never received a replica/,
       );
       expect(rig.source().properties['ha:run']).toBeUndefined();
       expect(await startWith({epoch: 3})).toMatchObject({kind: 'done'});
@@ -250,7 +248,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       const refused = await startWith({epoch: 3});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused.detail).toMatch(
-        /^the service has never run on tank\/a here, and this dataset is not a copy/,
+        /^tank\/a on this node was never used by the service and never received a replica/,
       );
     });
 

@@ -215,7 +215,9 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     );
     const kept = await snapshots(node2, 'dr/site/v');
     expect(kept).toHaveLength(2);
-    expect((await trial('move', 'sync#1', '9h')).detail).toContain('no snapshot is as old as 9h');
+    expect((await trial('move', 'sync#1', '9h')).detail).toContain(
+      'there is no snapshot from 9h or earlier',
+    );
     expect(await node2.run('cat', file)).toBe('mine\n');
     expect(await trial('move', 'sync#1', kept[1]!.split('@')[1]!)).toMatchObject({kind: 'done'});
     expect(await node2.run('cat', file)).toBe('three\n');

@@ -181,7 +181,8 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     const [start] = await node1.drive(conf, {}, 'start disk#1');
     expect(start?.kind).toBe('done');
     expect(start?.lines[0]).toBe(
-      'tank may be imported, because this host used it last. But this host has no host id. ' +
+      'importing tank is allowed, because this host was its last user. ' +
+        'But this host has no host id. ' +
         'To correct this: rm -f /etc/hostid; zgenhostid',
     );
   });
@@ -194,7 +195,7 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     const [refused] = await again.drive(conf, {}, 'start disk#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused?.detail).toContain(
-      'This host has the same name, but a different host id. If no other host is named node1',
+      'This host has that name too, but a different host id. If no other host is named node1',
     );
     const [taken] = await again.drive(conf, {proof: 'P4'}, 'start disk#1');
     expect(taken?.kind).toBe('done');

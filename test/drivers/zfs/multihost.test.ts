@@ -107,7 +107,7 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
     expect(unset?.kind).toBe('failed');
     expect(unset?.detail).toContain('requires a non-zero system hostid');
     expect(unset?.lines.join('\n')).toContain(
-      'tank may be imported, because this host used it last. But this',
+      'importing tank is allowed, because this host was its last user. But this',
     );
   });
 

@@ -130,7 +130,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect((await stop(node2, 7))[1]!.detail).toContain('node1 lacks the last changes');
     const [behind] = await start(node1, 8);
     expect(behind!.detail).toContain(
-      'tank/web may lack data: another node may have run the service',
+      'tank/web may lack data: since the service last ran on this node, it may have run',
     );
 
     // Back again, once somebody gave that up.

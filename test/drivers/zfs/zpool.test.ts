@@ -152,8 +152,8 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(taken?.kind).toBe('done');
     expect(taken?.lines.join('\n')).toContain(
-      'was not exported by node2, but there is proof (P3) that node2 no longer ' +
-        'uses the pool: the import is forced',
+      'forcing the import of tank: node2 did not export the pool, but there is proof (P3) ' +
+        'that node2 no longer uses it',
     );
     expect(up).toMatchObject({state: 'up'});
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');
@@ -171,7 +171,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(old?.kind).toBe('failed');
     expect(old?.detail).toContain(
-      'tank was last used by web with epoch 3, but this start has the older epoch 2',
+      'tank was already used by a later start of web (epoch 3), so this start (epoch 2) is',
     );
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
   });

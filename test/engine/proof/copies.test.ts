@@ -213,6 +213,6 @@ describe('the question of DRBD whether a node is out', () => {
   it('is no yes for a copy that may be old', () => {
     const {two} = running(true);
     lose(two);
-    expect(ask(two)).toMatch(/^reply 107: the last writes on node1 are missing here/);
+    expect(ask(two)).toMatch(/^reply 107: the local replica lacks the last writes of node1/);
   });
 });

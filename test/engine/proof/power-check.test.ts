@@ -44,7 +44,7 @@ describe('a silent node that is let fire first', () => {
     expect(shots(one)).toBe(1);
     expect(words(one).at(-1)).toBe(
       'node2 is silent, and web can not start here until node2 is known to be off; ' +
-        'node2 already has no power, so the wait is over: fencing node2 now',
+        'node2 already has no power, so the fencing delay is skipped: fencing node2 now',
     );
     one.runUntil(one.nowMs + 10_000);
     expect(one.waiting()).toBe('fencing');

@@ -111,7 +111,8 @@ describe('a node that is taken out of the cluster', () => {
     run(desks, 6_000);
     expect(reloadBarrier(one.engine, before)).toBeNull();
     expect(reloadBarrier(one.engine, alone)).toEqual([
-      'node2 (alive) was removed from the cluster, but may still run services',
+      'the new configuration removes node2 (alive) from the cluster, ' +
+        'but node2 may still run services',
       'First type on node2: ha daemon stop',
     ]);
     one.runUntil(20_000);

@@ -122,7 +122,8 @@ describe('a planned move', () => {
     one.take();
     one.command({verb: 'switch', service: web, to: node3});
     expect(one.take().join()).toContain(
-      'node2 is silent and belongs to the other site, so proof P4 is needed',
+      'node2 is silent and belongs to the other site, so a takeover ' +
+        'needs proof that it is off (P4)',
     );
     expect(one.state()).toBe('STARTED');
     one.command({verb: 'confirm-dead', node: node2});

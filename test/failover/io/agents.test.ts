@@ -106,7 +106,7 @@ esac`,
     );
     const outcome = await rig.run(serviceOf([agent('roles')]));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toContain('write unpromoted = yes');
+    expect(outcome.detail).toContain('set unpromoted = yes');
     expect(existsSync(join(folder.path, 'touched'))).toBe(false);
     const plain = agent('roles', {}, {unpromoted: true, startMs: 500});
     await rig.run(serviceOf([plain]));
@@ -129,7 +129,7 @@ esac`,
     const outcome = await rig.run(serviceOf([agent('stuck', {}, {stopMs: 500})]));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
     expect(outcome.detail).toContain(
-      'it was in a failed state, and stopping it before the start did not work',
+      'the resource had failed and had to be stopped before the start, but that stop failed',
     );
     expect(rig.lines.map(({line}) => line).filter((line) => line.endsWith(' start'))).toEqual([]);
   });

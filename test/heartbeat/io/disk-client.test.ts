@@ -170,7 +170,9 @@ describe('the process of a disk', () => {
     expect(side.last('write')).toMatch(/: a write timed out after 200 ms$/);
     process.kill(pid, 'SIGCONT');
     await until('it is refused', () => side.last('write').endsWith('was cancelled'));
-    expect(side.last('write')).toMatch(/: the write waited too long and was cancelled$/);
+    expect(side.last('write')).toMatch(
+      /: the write was cancelled, because it could not begin in time$/,
+    );
     expect(readFileSync(path, 'latin1')).not.toContain('stale');
   });
 
@@ -268,8 +270,8 @@ describe.runIf(process.getuid?.() === 0)('two nodes on a block device', () => {
     one.write('x');
     await until('it fails', () => one.last('write') !== '');
     expect(one.last('write')).toBe(
-      `${large}: the slot of node2 shares a block of 4096 bytes with the slot of this node: ` +
-        'set "slot" of each node to a multiple of 8',
+      `${large}: the slots of node2 and of this node share one disk block of 4096 bytes: ` +
+        'set each node\'s "slot" to a multiple of 8',
     );
   });
 
@@ -277,7 +279,7 @@ describe.runIf(process.getuid?.() === 0)('two nodes on a block device', () => {
     const one = open(node1, diskOf(small, slotsAt(0, 4_096)));
     await until('it fails', () => one.last('read') !== '');
     expect(one.last('read')).toBe(
-      `${small}: the device ends before the slot of node2 at block 4096`,
+      `${small}: the device is too small for the slot of node2, which begins at block 4096`,
     );
   });
 });

@@ -137,7 +137,7 @@ describe('the journal', () => {
     appendFileSync(newest(), 'rubbish\n');
     const second = await opened();
     expect(second.faults.map((fault) => fault.text)).toEqual([
-      'the last 1 lines, from record 3, are damaged',
+      'the last 1 lines are damaged, starting at record 3',
     ]);
     await append(second.journal, 'four');
     await second.journal.close();
