@@ -53,8 +53,8 @@ function subject({what, cause}: Message): Readonly<Record<string, string>> {
     return {
       CRM_alert_kind: 'resource',
       CRM_alert_rsc: cause.service,
-      // The end of a fault is reported as a successful `start`. Reporting it as a successful
-      // `monitor` would not work, because alert agents ignore those.
+      // Alert agents ignore a successful `monitor` operation. So that they pass on the end of a
+      // fault, we report it as a successful `start`.
       CRM_alert_task: isOver ? 'start' : 'monitor',
       CRM_alert_interval: '0',
       CRM_alert_rc: isOver ? '0' : '1',

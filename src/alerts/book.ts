@@ -8,7 +8,10 @@ import {limits} from '../kernel/limit-table.ts';
 import type {Cause} from './causes.ts';
 
 export interface Telling {
-  /** What the last alert reported: the fault, its end, or nothing if no alert has been sent. */
+  /**
+   * What the last alert said: `problem` (the fault exists) or `clear` (the fault is over). The
+   * value is `nothing` until the first alert is sent.
+   */
   readonly said: 'nothing' | 'problem' | 'clear';
   /** The node that sent the last alert. Null if no alert has been sent. */
   readonly by: string | null;
@@ -76,10 +79,9 @@ export interface Sight {
 }
 
 /**
- * Filters the saved entries after a restart of the alert process. An entry is kept if its fault is
- * over, or if an alert for it was sent or attempted. The other entries are dropped, because nobody
- * knows whether their faults lasted through the restart. If such a fault still exists, it is
- * recorded again as a new fault.
+ * Chooses which saved faults to keep after a restart of the alert process: those that are over, and
+ * those for which an alert was sent or attempted. The others are dropped, because they may have
+ * disappeared while the process was down. If a dropped fault still exists, it is recorded as new.
  */
 export function resume(book: readonly Entry[]): readonly Entry[] {
   const isNoted = ({overMs, tellings}: Entry): boolean =>
@@ -190,13 +192,13 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
 }
 
 /**
- * True if another node's note is about the fault in this entry, although the ids differ. Ids can
- * differ because each node generates its own id when it first sees a fault.
+ * Each node generates its own id when it first sees a fault, so one fault can have several ids.
+ * Returns true if a note with a different id is still about the fault in this entry.
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;
-  // A fault can occur several times, so the note may be about an earlier occurrence. While this
-  // node still sees the fault, it accepts only a `problem` note. Once the fault is over, it accepts
-  // a note only if it has tried to send an alert itself.
+  // The same fault can occur repeatedly, and a note about an earlier occurrence must not match. So
+  // while the fault lasts, a `clear` note does not match. After the fault is over, a note matches
+  // only if this node has tried and failed to send an alert about the fault.
   return overMs === null ? said === 'problem' : own.tries > 0;
 }

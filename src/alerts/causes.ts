@@ -47,8 +47,9 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
 }
 
 /**
- * Avoids two alerts for one link failure. If links are down and only one link is left (JEOPARDY),
- * the JEOPARDY fault is dropped. Its text is added to the link faults, and they become critical.
+ * Avoids two alerts for one link failure. When only one link is left, there is a JEOPARDY fault in
+ * addition to the LINK faults. In that case this drops the JEOPARDY fault, adds its text to each
+ * LINK fault, and makes each LINK fault critical.
  */
 function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
   const jeopardy = causes.filter(({kind}) => kind === 'JEOPARDY');
@@ -79,8 +80,8 @@ function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
     sentence: title,
     proof: sentences,
     commands,
-    // A lost node already causes an alert. So the alert about its services is delayed, and is sent
-    // only if no other node takes them over in time.
+    // When a node is lost, its services are down until the takeover. The node has an alert of its
+    // own, so the alert for a service is sent only if the takeover does not happen in time.
     graceMs: isService && kind.startsWith('DOWN') ? takeoverMs : 0,
   };
 }
@@ -90,8 +91,8 @@ function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
  * must get the same result.
  */
 function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
-  // For CONFIG_SKEW, each node names the other nodes, so the names differ from node to node. They
-  // are left out to give all nodes the same key.
+  // Every node that reports CONFIG_SKEW lists the peers whose configuration differs from its own.
+  // These lists differ, so the key must not contain them.
   if (kind === 'CONFIG_SKEW') return '';
   if (subject !== '') return subject;
   const named = nodesIn(view, title);

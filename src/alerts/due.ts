@@ -17,8 +17,8 @@ export interface Turn {
 }
 
 /**
- * Extra waiting time before this node sends an alert in place of another node, ms. For each node
- * that ranks before it, this node waits the alert's timeout plus this time.
+ * The nodes take turns to send an alert, so that a second node sends it only if the first has
+ * failed to. Each turn lasts for the alert's timeout plus this margin, ms.
  */
 const standInMs = 15_000;
 /** The initial and the maximum delay before a failed alert is retried, ms. */
@@ -52,8 +52,8 @@ export function dueNow(entry: Entry, alert: AlertConfig, {node, nowMs, rank}: Tu
 
 function isWanted({cause}: Entry, {severity, services, nodes}: AlertConfig): boolean {
   if (!isAtLeast(cause.severity, severity)) return false;
-  // The `services` filter applies only to faults of a service, and the `nodes` filter only to
-  // faults of a node.
+  // The `services` filter is skipped if the fault is not about a service. Likewise, the `nodes`
+  // filter is skipped if the fault is not about a node.
   const ofService = services === null || cause.service === null;
   const ofNode = nodes === null || cause.node === null;
   return (

@@ -32,8 +32,8 @@ export interface MemberEntry {
    */
   readonly watchdogMs: number;
   /**
-   * True if the node left its services running on purpose. Then the end of its lease does not prove
-   * that they stopped.
+   * True if the node deliberately left its services running. For such a node, an expired lease does
+   * not prove that the services have stopped.
    */
   readonly keeping: boolean;
   /**
@@ -68,8 +68,8 @@ export interface ArbiterRow {
 export type ArbiterQuestion =
   | {readonly kind: 'read'}
   /**
-   * Takes a new lease, but only if the node's own entries have not changed since they were read.
-   * Revision 0 means that the entry did not exist.
+   * Acquires a new lease for this node. The write succeeds only if the node's `node` and `mark`
+   * entries still have the given revisions. Revision 0 means that the entry must not exist.
    */
   | {
       readonly kind: 'acquire';

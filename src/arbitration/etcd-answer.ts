@@ -49,8 +49,8 @@ export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
   const error = typeof nested === 'object' && nested !== null ? nested : body;
   if (status === 200 && error === body) return {ok: true, body};
   const detail = textIn(error, 'message') ?? textIn(error, 'error') ?? `HTTP ${status}`;
-  // The lease exists because an earlier attempt created it, and only the response was lost. This
-  // counts as success.
+  // "Already exists" counts as success: an earlier attempt created the lease, and its response was
+  // lost.
   if (path === '/v3/lease/grant' && detail.includes('already exists')) return {ok: true, body: {}};
   // The lease to revoke has already expired. This counts as success.
   if (path === '/v3/lease/revoke' && detail.includes('not found')) return {ok: true, body: {}};
@@ -61,15 +61,15 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
   if (detail.includes('authentication is not enabled')) {
     return refused('credentials', detail, 'no-users');
   }
-  // The token is outdated because an etcd user was changed. Logging in again fixes this without an
-  // operator, so it is not reported as a `credentials` fault.
+  // A change to any etcd user has invalidated our token. A new login fixes this, so report
+  // `unreachable` rather than `credentials`, which would ask an operator to act.
   if (oldRevision.test(detail)) return refused('unreachable', detail, 'log-in');
   if (code === codes.unauthenticated || noToken.test(detail)) {
     return refused('credentials', detail, 'log-in');
   }
-  // etcd's JSON gateway connects to etcd as a client, and presents etcd's server certificate. If
-  // that certificate is not valid for client authentication, the gateway fails although etcd is
-  // healthy.
+  // This error means that the JSON gateway could not connect to etcd behind it. The gateway uses
+  // etcd's server certificate as its client certificate. So it fails, even with a healthy etcd, if
+  // that certificate is not valid for client authentication.
   if (code === codes.unavailable && !detail.startsWith('etcdserver:')) {
     const remedy =
       'if etcd runs with --client-cert-auth, ' +

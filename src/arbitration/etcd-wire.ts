@@ -33,7 +33,7 @@ export type Json = Readonly<Record<string, unknown>>;
 export interface WireReading {
   readonly clusterId: string;
   readonly revision: number;
-  /** The raft term of the etcd member when it answered. */
+  /** The raft term (the number of etcd's current leader election) that the response reports. */
   readonly term: string;
   /** True if the conditions of the transaction were met. */
   readonly succeeded: boolean;
@@ -266,8 +266,8 @@ function nodeEntry(value: Json): NodeEntry {
 }
 
 /**
- * Decodes a `member` entry. A missing field gets the safest default: we assume that the node has no
- * watchdog, and that it leaves its services running.
+ * Decodes a `member` entry. Missing fields get the defaults that make a takeover hardest: no
+ * watchdog, and services that keep running after the lease has expired.
  */
 function memberEntry(value: Json): MemberEntry {
   const {held, keeping} = value;

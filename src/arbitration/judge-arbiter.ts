@@ -51,9 +51,10 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
 }
 
 /**
- * Permits the takeover after this node has written its takeover mark in etcd. etcd accepts the mark
- * only after the peer's lease has ended, so the peer must have stopped its services (proof P2).
- * After `resetMs`, the peer's watchdog has also reset it if the stop failed (proof P3).
+ * Permits the takeover once this node has written its takeover mark in etcd, `markedMs` ago. etcd
+ * accepts the mark only after the peer's lease has expired, so the peer must have stopped its
+ * services (proof P2). If the peer has a watchdog, the proof rises to P3 after `resetMs`: by then,
+ * a peer that failed to stop has been reset.
  */
 function attested(peer: PeerEvidence, markedMs: number): Part {
   const {medium, resetMs} = peer.arbiter!;

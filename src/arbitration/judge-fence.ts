@@ -40,8 +40,9 @@ export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   if (!isTold || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
-    // Mention the pause only if it is what prevents fencing. Otherwise the message would lead the
-    // operator to fence a peer that should not be fenced.
+    // Fencing is paused because the peer was fenced recently. Say so only if the peer would be
+    // fenced without the pause. Otherwise the operator might fence a peer by hand that must not be
+    // fenced.
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;

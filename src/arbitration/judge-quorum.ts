@@ -11,9 +11,9 @@ import {restOfPromise} from './promise-rest.ts';
 import type {PeerEvidence} from './types.ts';
 
 /**
- * Permits the takeover if the peer must have lost quorum, and otherwise waits. Returns null unless
- * `no_quorum` is `stop` or `self-fence`, because only then does a node without quorum stop its
- * services.
+ * Permits the takeover if the peer must have lost quorum, and otherwise waits. Loss of quorum is a
+ * proof only if it makes a node stop its services. So this returns null unless the option
+ * `no_quorum` is `stop` or `self-fence`.
  */
 export function judgeQuorum(peer: PeerEvidence): Part | null {
   const {quorum} = peer;

@@ -146,8 +146,8 @@ function judgeWords({peer}: JudgeQuestion): Part | null {
  */
 function judgeSilence(peer: PeerEvidence): Part | null {
   const auth = peer.links.find((link) => link.authFailing);
-  // A peer that was verified to be off sends nothing. So heartbeats in its name come from somebody
-  // else, and are ignored.
+  // Heartbeats with a wrong signature may come from the live peer, so they block the takeover. The
+  // exception is a peer that fencing has verified to be off: it can not be their sender.
   if (auth !== undefined && peer.fence !== 'confirmed') {
     const detail =
       `heartbeats of ${peer.node} on ${auth.medium} can not be verified; compare secret.key ` +
@@ -171,8 +171,8 @@ function judgeProof(question: JudgeQuestion): Part {
   if (peer.fence === 'confirmed') {
     return enough(question, take('P4', 'fenced', `${peer.node} was fenced and is off`, 'D10'));
   }
-  // If the peer has another configuration, it may run its services for longer than this node
-  // expects. So its silence proves nothing, however long it lasts.
+  // Our waiting times assume that the peer has the same configuration as this node. With a
+  // different one, the peer may run its services for longer, so no waiting time is safe.
   if (question.own.configSkew) {
     const detail =
       `${peer.node} had a different configuration when it was last heard; if it is off, ` +
@@ -183,8 +183,8 @@ function judgeProof(question: JudgeQuestion): Part {
     const detail = 'too few nodes answer, so this node may be in the minority of a split network';
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
-  // A peer in maintenance keeps its services running when its lease expires. So the lease is no
-  // proof in that case.
+  // A peer that announced maintenance keeps its services running after its lease expires, so its
+  // lease proves nothing. If we get here, that maintenance is overdue.
   const lease =
     peer.keepingMs === null
       ? judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)])
@@ -198,17 +198,17 @@ function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
 }
 
 /**
- * Decides the takeover when fencing is not used, from the lease or else from this node's own
- * connectivity.
+ * Decides the takeover if the peer is not going to be fenced. The proof is then the peer's expired
+ * lease or, failing that, the fact that this node's own network works.
  */
 function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
     return enough(question, lease);
   }
-  // If all of this node's links are down, the peer's silence proves nothing, so refuse. There is
-  // one exception: a service that needs a lease as proof keeps waiting for that lease to expire.
-  // The reason is that a direct cable also loses its carrier when the peer dies.
+  // If all links of this node are down, the peer's silence proves nothing, so refuse. But the links
+  // may be direct cables, which also lose carrier when the peer dies. So if the service needs a
+  // lease as proof and we are waiting for that lease to expire, keep waiting.
   const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
   if (own.isolated && !(leased && lease?.decision === 'wait')) {
     const detail =
@@ -243,8 +243,8 @@ function enough(question: JudgeQuestion, part: Part): Part {
     const reason = weaknessOf(question, proof);
     return {
       ...part,
-      // `waitMs` is set if the proof will become strong enough once the peer's watchdog has fired.
-      // In that case, wait instead of refusing.
+      // The proof is too weak for now. If `waitMs` is set, the peer's watchdog will have fired
+      // after that time, which gives a stronger proof. Then wait instead of refusing.
       decision: part.waitMs === undefined ? 'refuse' : 'wait',
       reason,
       detail,
@@ -301,7 +301,7 @@ function restOfLink(link: LinkEvidence): number {
 }
 
 function restOfDisk(disk: PeerEvidence['disks'][number]): number {
-  // This node has never seen a record of the peer on this disk, so the disk is no evidence.
+  // Do not wait for a disk on which this node has never seen a heartbeat of the peer.
   if (disk.watchedMs === 0) return 0;
   return Math.max(0, disk.deadMs - Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs));
 }

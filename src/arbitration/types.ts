@@ -33,8 +33,8 @@ export interface LinkEvidence {
    */
   readonly proven: boolean;
   /**
-   * The fault of this node's end of the link, such as no carrier, no address or send errors. Such a
-   * link says nothing about the peer.
+   * What is wrong with this node's end of the link, such as no carrier, no address or send errors.
+   * Null if nothing is. Silence on a faulty link is no evidence that the peer is down.
    */
   readonly localFault: string | null;
   /**
@@ -56,8 +56,8 @@ export interface DiskEvidence {
   readonly changeAgeMs: number | null;
   /**
    * How long this node has been reading the peer's disk heartbeat without interruption. Only this
-   * period can count as silence of the peer. It begins with the first valid heartbeat, and begins
-   * again after a daemon stall or a disk fault.
+   * period can count as silence of the peer. The count starts at the first valid heartbeat, and
+   * restarts after a daemon stall or a disk fault.
    */
   readonly watchedMs: number;
   /**
@@ -68,8 +68,8 @@ export interface DiskEvidence {
   readonly waitMs: number;
   readonly deadMs: number;
   /**
-   * The longest time that the peer needs to stop its services, or to be reset by its watchdog, once
-   * it may no longer run them (rules I4 and I5 of docs/safety.md).
+   * The longest time from the moment the peer loses the right to run services until it has stopped
+   * them, or its watchdog has reset it (rules I4 and I5 of docs/safety.md).
    */
   readonly stopMs: number;
   /**
@@ -97,14 +97,14 @@ export interface ArbiterEvidence {
   /** True if the peer held its lease at the last read. */
   readonly present: boolean;
   /**
-   * How long ago this node wrote its takeover mark to the arbiter, ms. The mark denies the peer a
-   * new lease until it has stopped its services. Null if there is no mark, or if the peer has shown
-   * a sign of life since it was written.
+   * How long ago this node wrote its takeover mark to the arbiter, ms. (The mark keeps the peer
+   * from getting a new lease before the peer has stopped its services.) Null if there is no mark,
+   * or if the peer has shown a sign of life since the mark was written.
    */
   readonly markedMs: number | null;
   /**
-   * The longest time that the peer needs to stop its services, or to be reset by its watchdog, once
-   * it may no longer run them.
+   * The longest time from the moment the peer loses the right to run services until it has stopped
+   * them, or its watchdog has reset it.
    */
   readonly stopMs: number;
   /**
@@ -122,8 +122,8 @@ export interface QuorumEvidence {
   /** The number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * For each node, the time since it last heard the peer. This node comes first, followed by the
-   * nodes that acknowledge this node's heartbeats.
+   * How long each node has not heard the peer. The first value is this node's own. The others come
+   * from the nodes that currently acknowledge this node's heartbeats.
    */
   readonly quietMs: readonly number[];
   /** After this time without contact to a majority, the peer has certainly stopped its services. */

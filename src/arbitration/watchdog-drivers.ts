@@ -1,8 +1,9 @@
 /**
- * Determines from a watchdog driver's options whether the watchdog will reset the node, even after
- * the daemon was killed. It will not in two cases:
- * - The driver lacks `magicClose` and nowayout is off. Killing the daemon then disarms it.
- * - The driver has `alarmOnly`. It then never resets the node.
+ * Decides from a watchdog driver's options whether the watchdog would still reset the node after
+ * the daemon was killed. It would not in two cases:
+ * - The driver has neither `magicClose` nor nowayout. Any close of the device then disarms the
+ *   watchdog, including the close when the daemon is killed.
+ * - The driver has `alarmOnly`: it raises an alarm instead of resetting the node.
  *
  * Some drivers report wrong options, and old kernels report options only for an armed watchdog. The
  * table `known` supplies the options in these cases.
@@ -45,7 +46,10 @@ const known: Readonly<Record<string, number>> = {
 };
 const resets = ['reset', 'power_cycle', 'power_off'];
 
-/** Returns the options to assume for a driver that reports its options only while it is armed. */
+/**
+ * Guesses the options of a driver from its name. This is needed on old kernels, which report the
+ * options only while the watchdog is armed.
+ */
 export function presumedOptions(identity: string): number {
   return known[identity] ?? magicClose;
 }

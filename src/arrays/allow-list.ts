@@ -11,8 +11,9 @@ export interface AllowList {
 }
 
 /**
- * Builds the allow list from the proxy's rules. Its keys are hashes (`digest`) of service, uuid and
- * array, so that lookup times do not help an attacker to guess a uuid.
+ * Builds the allow list from the proxy's rules. A client's uuid acts as its password. So the list
+ * is indexed by a hash (`digest`) of service, uuid and array, which keeps an attacker from guessing
+ * a uuid by timing the lookups.
  */
 export function allowList(
   rules: readonly ProxyRule[],

@@ -16,7 +16,7 @@ export interface CopySight {
   readonly local: GroupSight;
   readonly remote: GroupSight;
   readonly link: LinkState;
-  /** Why the state of the links is unknown, or an empty text. */
+  /** Why the state of the replication links is unknown. Empty if it is known. */
   readonly linkWhy: string;
 }
 
@@ -49,15 +49,15 @@ export interface CopyOrder {
   readonly here: GroupAt;
   /** The counterparts of this group, on the arrays that the other nodes of the service use. */
   readonly others: readonly GroupAt[];
-  /** True if a person was told which data will be lost, and confirmed it. */
+  /** True if an operator has seen which data will be lost, and has accepted the loss. */
   readonly forced: boolean;
   /** True if the configuration permits a promotion while the arrays do not reach each other. */
   readonly autoTakeover: boolean;
   /** True if the replica must be updated before the replication is reversed. */
   readonly finalSync: boolean;
   /**
-   * True if the scheduler made this request, not an operator. A scheduled request also succeeds if
-   * it does not apply to the group.
+   * True if the scheduler made this request, not an operator. If the group has the wrong role for
+   * the request, a scheduled request is skipped, whereas an operator gets an error.
    */
   readonly scheduled: boolean;
   /**

@@ -62,16 +62,17 @@ export function nodeOf(group: CopyGroup, {others}: CopyOrder): string {
 }
 
 /**
- * Returns the array command that overwrites the other array with the promoted array's data. ha
- * never sends this command. It only suggests it to the operator in messages.
+ * Returns the array command that copies the data of the promoted array over that of the other
+ * array. It is only for messages that advise the operator: ha never sends this command itself.
  */
 export function recoverLine({array, group}: GroupAt): string {
   return `setrcopygroup recover -f -waittask ${group} on ${array}`;
 }
 
 /**
- * Returns the peer group's role and status, as the other array reports them. If they are unclear,
- * returns a decision that ends the request.
+ * Returns the role and status of the group's counterpart on the other array. If the counterpart is
+ * missing, unreadable or replicates to a different array, returns a `refused` or `unknown` decision
+ * instead.
  */
 export function partnerOf(
   {remote}: CopySight,

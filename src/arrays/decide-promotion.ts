@@ -30,8 +30,8 @@ export function decidePromotion(sight: CopySight, order: CopyOrder, known: Known
 }
 
 /**
- * Decides a start when the local volumes are already writable. No command is needed, but the start
- * is refused if the other array was promoted and so has newer data.
+ * Decides a start when the local volumes are already writable, so that no command is needed. The
+ * start may still be refused if the other array is writable too, because it may have newer data.
  */
 function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const {here, service} = order;
@@ -54,8 +54,8 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
     );
   }
   if (!isWritable(theirs.known)) return done;
-  // This side was promoted by a failover, so it has the current data. The other side is outdated,
-  // although its role is still `Primary`.
+  // `Primary-Rev` means that a failover promoted the local array, so it has the current data. The
+  // other array still reports `Primary`, but its data is outdated.
   if (role === 'Primary-Rev' && theirs.known === 'Primary') return done;
   const text =
     `both arrays are writable: ${here.group} on ${here.array} is ${role}, and ${where} ` +
@@ -164,9 +164,9 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
 }
 
 /**
- * Decides whether to promote the local volumes while replication is stopped. If this request
- * stopped replication itself, the promotion is safe. If replication was already stopped, the other
- * array may have newer data, so `--force` is required.
+ * Decides whether to promote the local volumes while replication is stopped. If the stop was an
+ * earlier step of this same request, the promotion is safe. If replication had stopped before the
+ * request, the other array may have newer data, so `--force` is required.
  */
 function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): CopyDecision {
   if (partner.status !== 'Stopped') {

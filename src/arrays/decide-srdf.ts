@@ -9,7 +9,7 @@ import {wordOf, type SrdfSight} from './srdf-pairs.ts';
 export interface SrdfOrder {
   readonly intent: CopyIntent;
   readonly service: string;
-  /** True if a person was told which data will be lost, and confirmed it. */
+  /** True if an operator has seen which data will be lost, and has accepted the loss. */
   readonly forced: boolean;
   /** The commands that this run has sent and the array has reported as successful. */
   readonly ran: readonly string[];
@@ -22,8 +22,9 @@ export type SrdfDecision =
   | {readonly kind: 'refused'; readonly text: string}
   /**
    * Run `symrdf` with the arguments in `words`. `takes` is true if the command makes the local
-   * array the active one, which blocks or later discards writes on the other array. A service start
-   * may run such a command only with proof that the other node is off or was reset (P3).
+   * array the active one. Writes on the other array are then blocked, or discarded later. So a
+   * service start may run such a command only with proof that the other node is off or was reset
+   * (P3).
    */
   | {
       readonly kind: 'run';
@@ -66,8 +67,9 @@ const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
  */
 function startFirst(known: Known): SrdfDecision {
   const {word, state, writable} = known;
-  // Check whether R2 was promoted. The state alone is not enough, because it is `Partitioned`
-  // whenever the links are down. But a promotion of R2 also makes the local devices read-only.
+  // Refuse if R2, the receiving array, was promoted. The state then is `Failed Over`, but while the
+  // links are down it only says `Partitioned`. So also check for read-only local devices, which are
+  // another result of a promotion of R2.
   if (word === 'failedover' || writable === false) {
     const text = `R1, ${state}: the other side was promoted and has newer data`;
     return refuse(
@@ -93,8 +95,8 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
       : refuse(`R2, ${state}: both sides are writable, and their data differs. ${way}`);
   }
   if (word === 'partitioned' || word === 'suspended') {
-    // `Partitioned` and `Suspended` do not show whether this side was promoted before. If its
-    // devices are writable, it was promoted, and the start needs no command.
+    // In these two states, only the devices show whether R2 (the local array) is already promoted.
+    // If they are writable, it is, and the start needs no command.
     if (known.writable === true) return done(known);
     if (known.writable === null)
       return refuse(

@@ -23,8 +23,8 @@ export function groupIn(
 ): GroupSight {
   if (!read.ok) return {kind: 'unreadable', why: read.error};
   const rows = read.value.filter((one) => one.name === name);
-  // A row without a readable target or name may be the wanted group. Then the state of the wanted
-  // group is unknown.
+  // Look for a damaged row that could belong to the wanted group: one without a name, or one with
+  // the wanted name but no target.
   const odd = [...rows, ...read.value].find(
     (one) => one.fault !== null && (one.name === '' || (one.name === name && one.target === '')),
   );
@@ -32,8 +32,8 @@ export function groupIn(
   const meant = rows.filter(({target}) => targets.includes(target));
   const among = meant.length > 0 ? meant : rows;
   const used = among.filter(({status}) => status.text !== standbyStatus);
-  // A group that replicates to two arrays may have two matching rows. Prefer the row that is not
-  // `Started`, because its target array may have been promoted.
+  // A group that replicates to two arrays has one row for each. Prefer a row whose replication is
+  // not `Started`, so that the caller notices if that row's target array has been promoted.
   const group = used.find(({status}) => status.known !== 'Started') ?? used[0] ?? among[0];
   if (group === undefined) return {kind: 'missing'};
   return group.fault === null ? {kind: 'group', group} : unreadable(group);

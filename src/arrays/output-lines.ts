@@ -15,14 +15,17 @@ export function linesOf(text: string): Result<readonly string[], string> {
   if (!bare.endsWith('\n')) return err("the array's output ends in the middle of a line");
   const all = bare.split('\n').slice(0, -1);
   const lines = bare.includes('\r') || bare.includes('cli%') ? all.map(cleaned) : all;
-  // The whole text is searched for control characters at once. This is faster than a search in each
+  // Fast path: one search of the whole text for control characters, instead of one search for each
   // of thousands of lines.
   if (!control.test(bare)) return ok(lines);
   const odd = lines.findIndex((line) => control.test(line));
   return odd === -1 ? ok(lines) : err(`line ${odd + 1} of the output is not text`);
 }
 
-/** Control characters except tabs and line ends. */
+/**
+ * Matches what is not text: a control character other than a tab or line end, or the replacement
+ * character for invalid UTF-8.
+ */
 const control = /[^\P{Cc}\t\r\n]|\ufffd/u;
 
 function cleaned(line: string): string {

@@ -36,8 +36,10 @@ type Row =
   | {readonly kind: 'volume'; readonly fields: readonly string[]}
   | {readonly kind: 'blank'}
   /**
-   * A line that cannot be parsed. For a group's line, `name` is the group's name, or empty if the
-   * name is unreadable too. For a volume's line, `name` is null.
+   * A line that can not be parsed. `name` tells what is known about it:
+   * - a name: the line describes the group of that name
+   * - empty: it describes a group whose name is unreadable
+   * - null: it describes a volume
    */
   | {readonly kind: 'odd'; readonly name: string | null; readonly why: string}
   | {readonly kind: 'heading'};
@@ -75,8 +77,8 @@ function csvRow(line: string): Row | null {
 }
 
 /**
- * Joins the options of a group. If the array prints them without quotes, their commas spread them
- * over several columns.
+ * Rejoins a group's options into the sixth and last field. The options are a comma-separated list,
+ * so the CSV parser splits them if the array prints them without quotes.
  */
 function withOptions(fields: readonly string[]): readonly string[] {
   return fields.length <= 6 ? fields : [...fields.slice(0, 5), fields.slice(5).join(',')];
@@ -132,8 +134,9 @@ function gather(rows: readonly Row[]): Read<readonly CopyGroup[]> {
         row.kind === 'odd' ? row.why : `volume ${row.fields[0]} is listed without a group`;
       const own: Draft | undefined = open ?? groups.at(-1);
       if (own !== undefined) own.fault ??= why;
-      // This line may belong to a group whose header line was lost. Add a nameless, unreadable
-      // group, so that callers do not conclude that the group they look for does not exist.
+      // No group is open, so a group's header line may be missing from the output. That could be
+      // the very group a caller looks for. Add a placeholder without a name, so that the caller
+      // gets "unreadable" instead of "no such group".
       if (open === null) begin([], why);
     }
     if (groups.length > groupsMax) return err(`the array lists more than ${groupsMax} groups`);

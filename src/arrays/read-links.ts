@@ -1,7 +1,7 @@
 /**
- * Parses `showrcopy links`, which shows whether the arrays can reach each other. If any line is
- * unreadable, no array is reported as unreachable, because that line might describe a working link
- * to it.
+ * Parses `showrcopy links`, which shows whether the arrays can reach each other. An unreadable line
+ * might describe a working link to any array. So if there is such a line, no array is reported as
+ * unreachable.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';

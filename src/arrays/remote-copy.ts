@@ -78,8 +78,9 @@ export function wordOf<Known extends string>(list: readonly Known[], text: strin
 }
 
 /**
- * The status of a standby replication path. If a group replicates to two secondary arrays, these
- * two also list a path to each other. That path has this status while the primary array works.
+ * The status of a replication path that is not in use. If a primary array replicates a group to two
+ * secondary arrays, there is also a standby path between the two secondaries. It has this status as
+ * long as the primary works.
  */
 export const standbyStatus = 'Backup';
 

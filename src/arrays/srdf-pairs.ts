@@ -50,7 +50,8 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
     const words = new Set(found.map((pair) => textOf(pair, key)));
     return words.size === 1 ? [...words][0]! : 'mixed';
   };
-  // Each pair has two ends. Only the end on this array has a name in the group (`ld_name`).
+  // Pick the local device of each pair, which may be the source or the target. It is the one that
+  // has a logical device name (`ld_name`).
   const own = found.flatMap((pair) =>
     within(pair, 'Source')
       .concat(within(pair, 'Target'))

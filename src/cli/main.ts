@@ -8,12 +8,13 @@ import {run} from './run.ts';
 import type {Output, World} from './terminal/process-context.ts';
 
 function output(stream: NodeJS.WriteStream): Output {
-  // A reader may close the pipe early, as in `ha events | head`. That is not an error.
+  // Ignore write errors. They are normal if the reader closes the pipe, as in `ha events | head`.
   if (stream.listenerCount('error') === 0) stream.on('error', () => undefined);
   return {
     write: (text) => void stream.write(text),
     isTerminal: stream.isTTY,
-    // Some terminals report the size 0. The size is read each time, because it may change.
+    // A getter, because the terminal may be resized. Some terminals report 0, so there is a
+    // default.
     get columns() {
       return stream.columns || 80;
     },
@@ -31,8 +32,8 @@ const world: World = {
   env: process.env,
   platform: process.platform,
   stdout: output(process.stdout),
-  // Standard error and standard input are opened only when a command uses them, because this takes
-  // time.
+  // These are getters so that stderr and stdin are opened only if the command uses them. Opening
+  // them slows down the start.
   get stderr() {
     return output(process.stderr);
   },

@@ -45,8 +45,8 @@ async function commandAt(args: readonly string[]): Promise<number> {
 }
 
 /**
- * True for OpenHA's command `hb`, which has an option such as `-s`, `-a` or `-r`. Without such an
- * option, `ha hb` is our own command.
+ * Both OpenHA and ha have a command `hb`. Returns true if OpenHA's is meant, which is recognized by
+ * an option `-s`, `-a` or `-r`.
  */
 function isOpenhaHb(name: string, args: readonly string[]): boolean {
   return name === 'hb' && args.some((word) => /^-[sar]/.test(word));

@@ -36,8 +36,9 @@ export const arbitratorKeys = {
 } as const satisfies KeyTable;
 
 /**
- * The number of lease renewals per TTL. A node whose renewals fail may have to begin stopping its
- * services after half the TTL. With four renewals per TTL, one can fail and be retried before then.
+ * How many times a node renews its lease per TTL. If renewals fail, the node may have to start
+ * stopping its services when half the TTL has passed. Four renewals leave time for one retry before
+ * that point.
  */
 const renewalsPerLease = 4;
 const endpointsMax = limits.cluster.endpoints.most;
@@ -107,8 +108,8 @@ function checkEndpoints(endpoints: readonly string[], place: Place, report: Repo
     const message = `the etcd endpoint ${quote(plain[0]!)} is not encrypted`;
     report('HA_CONF_ARBITER_PLAIN', place, message);
   }
-  // One member is acceptable, because services keep running while etcd is down. Two members are
-  // worse than one, because etcd stops as soon as either of them fails.
+  // Warn only about exactly two members. They are less reliable than one, because etcd stops if
+  // either fails. A single member is acceptable, because services keep running while etcd is down.
   if (endpoints.length === 2) {
     const message =
       '"endpoints" lists two etcd members. ' +

@@ -1,7 +1,7 @@
 /**
  * Reads `[array#NAME]` of cluster.conf, which says how the nodes access a storage array. Resources
- * refer to the array by NAME. Other arrays that replicate to this array must use the same NAME as
- * the target in their remote copy groups.
+ * refer to the array by NAME. NAME must also match the name by which other arrays know this one as
+ * a replication target.
  */
 
 import {quote, type Report} from './findings.ts';
@@ -79,7 +79,7 @@ const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export interface ArrayOptions {
   readonly report: Report;
-  /** The nodes that may appear after `@`. */
+  /** The node names that are allowed in a per-node option, `key@NODE`. */
   readonly nodes: readonly string[];
   /** The node for which the section is read. */
   readonly node: string;

@@ -30,7 +30,10 @@ export interface Bundle {
  * Size limit for all files together. Encoded in base64, they must fit into one response to a peer.
  */
 export const bundleBytesMax = limits.files.copiedBytes.most;
-/** The maximum number of files, links and folders. It is twice the maximum number of launchers. */
+/**
+ * The maximum number of files, links and folders in a bundle. It leaves room for twice as many
+ * entries as a service may have launcher scripts.
+ */
 export const bundleEntriesMax = limits.files.copiedFiles.most;
 /** Limit for the depth of folders below `NAME.d`. */
 export const bundleDepthMax = limits.files.copiedDepth.most;
@@ -69,8 +72,8 @@ export function bytesOf(content: string): number {
 }
 
 /**
- * Checks files from another node. Every path must be unique, must begin with one of the three names
- * of the service, and must respect the limits.
+ * Validates a bundle that came from another node. Every path must be unique, must respect the
+ * limits, and must belong to the service: `NAME.conf`, `NAME.env`, or `NAME.d` and its contents.
  */
 export function parseBundle(value: unknown, service: string): Result<Bundle> {
   const list = isObject(value) && value['service'] === service ? value['entries'] : null;
@@ -155,8 +158,8 @@ export interface HeldFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum that the local files had when they were last sent or received. If it differs from
-   * `sum`, somebody has edited them since. Null if unknown.
+   * The checksum of the local files as of the last transfer to or from a peer. If it differs from
+   * `sum`, somebody has edited the files since then. Null if unknown.
    */
   readonly base: string | null;
   /** True if the service runs on this node, or if its state is unknown. */
@@ -167,8 +170,8 @@ export interface OfferedFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum that the peer's files had when they were last sent or received. Null if unknown.
-   * If the local files still have this checksum, nobody has edited them, so they can be replaced.
+   * The checksum of the peer's files as of their last transfer. Null if unknown. If the local files
+   * have this checksum, the peer's version is an edit of ours, so it is safe to replace ours.
    */
   readonly base: string | null;
   readonly force: boolean;

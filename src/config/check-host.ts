@@ -1,6 +1,6 @@
 /**
- * Checks the configuration against the devices, interfaces and programs of this host. Skips
- * everything about which the host reported nothing.
+ * Checks the configuration against the devices, interfaces and programs of this host. A check is
+ * skipped if the fact that it needs was not collected from the host.
  */
 
 import type {NodeName} from '../kernel/ids.ts';
@@ -56,8 +56,8 @@ export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Repo
 }
 
 /**
- * Returns the resources of each service that may run on `node`. Resources inside a container are
- * left out.
+ * Returns one list of resources for each service that may run on `node`. Resources inside a
+ * container are left out.
  */
 function resourcesOn(draft: ClusterDraft, node: NodeName): readonly (readonly ResourceConfig[])[] {
   return draft.config.services
@@ -179,8 +179,8 @@ function checkInterfaces(draft: ClusterDraft, own: NodeName, {facts, report}: Ju
 }
 
 /**
- * Checks that this host has the scripts and programs that the resources need. If several resources
- * need the same one, a problem with it is reported only once, for the last of them.
+ * Checks that this host has the scripts and programs that the resources need. Each script or
+ * program is reported at most once, at the last resource that needs it.
  */
 function* checkNeeds(
   services: readonly (readonly ResourceConfig[])[],
@@ -216,8 +216,8 @@ function* checkNeeds(
 }
 
 /**
- * Reports a resource with `type = simple` on a system other than Linux. Such a resource finds its
- * processes in /proc, in the form that only Linux has.
+ * Reports a resource with `type = simple` if this host is not Linux. That type needs Linux's /proc
+ * to find its processes.
  */
 function checkSupervised(
   {type, rid, place, disabled}: ResourceConfig,
@@ -244,9 +244,8 @@ function checkLaunches(
 }
 
 /**
- * Checks a resource that needs only one of several programs. A finding is only reported if all of
- * them are missing. If the host did not report anything about a program, the program counts as
- * present.
+ * Checks a resource that can work with any one of several programs, and reports it if all of them
+ * are missing. A program that was not looked up on this host is assumed to exist.
  */
 function checkAnyProgram(
   {rid, place}: ResourceConfig,

@@ -51,9 +51,9 @@ function checkEndpoints(links: readonly LinkDraft[], report: Report): void {
 }
 
 /**
- * Reports a unicast link that may conflict with a multicast link. A multicast link binds its port
- * not only on the group address, but also on its interface's own address. If a unicast link binds
- * the same address and port, one of the two links does not work.
+ * Reports a unicast link that may need the same address and port as a multicast link, so that one
+ * of the two would not work. This can happen because a multicast link binds its port on two
+ * addresses: the group address, and the address of its interface.
  */
 function checkCopies(links: readonly LinkDraft[], report: Report): void {
   const groups = links.filter(({config}) => config.kind === 'multicast' && !config.loopback);
@@ -76,8 +76,8 @@ function checkCopies(links: readonly LinkDraft[], report: Report): void {
 }
 
 /**
- * True if a multicast link and a unicast link may bind the same address and port on one node. If
- * the multicast link has no configured address, the interfaces are compared instead.
+ * True if the multicast end `group` and the unicast end `own` of one node may bind the same address
+ * and port. If `group` has no configured address, the same interface counts as the same address.
  */
 function mayMeet(group: LinkEnd | undefined, own: LinkEnd): boolean {
   if (group === undefined || (group.iface === null && group.address === null)) return false;
@@ -118,8 +118,9 @@ interface Slot {
 }
 
 /**
- * Reports slots that overlap. A slot is the part of a disk that one node writes. Nodes may know a
- * disk by different paths, so the check is repeated with the paths of each node.
+ * Reports disk heartbeat slots that overlap. (A slot is the area of the disk that one node writes.)
+ * Whether two slots are on the same disk is judged by the device path. Paths can differ between
+ * nodes, so the check runs once with each node's paths.
  */
 function checkSlots(disks: readonly DiskDraft[], report: Report): void {
   const told = new Set<string>();

@@ -52,7 +52,7 @@ function checkFences({config}: ClusterDraft, report: Report): void {
 /**
  * Warns about services that can not fail over, because this configuration can not give the proof
  * that their class requires. Also warns about class `none`, which fails over without any proof.
- * Each class gets one finding, at its first service.
+ * There is one warning per class, and it points to the first service of that class.
  */
 function checkProofs({config}: ClusterDraft, report: Report): void {
   for (const serviceClass of ['none', 'exclusive', 'data'] as const) {
@@ -80,8 +80,8 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
 }
 
 /**
- * True if the service has a single main node and a disaster site. Only an operator can move such a
- * service, so no proof for an automatic takeover is needed.
+ * True if the service has just one regular node, plus nodes at a disaster site. Such a service
+ * never fails over automatically, only on an operator's command, so it needs no proof.
  */
 function isMovedByOrder(service: ServiceConfig): boolean {
   return service.drpnodes.length > 0 && mainNodes(service).length === 1;

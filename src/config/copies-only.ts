@@ -1,7 +1,8 @@
 /**
- * Handles services that have only `[sync#N]` resources, such as a service that clones disks for
- * other servers. These resources have no up or down state, so they do not show where the service
- * runs. A `flag` resource is added for this purpose: a file that exists only on the active node.
+ * Adds a `flag` resource to services that have only `[sync#N]` resources, such as a service that
+ * clones disks for other servers. Sync resources are neither up nor down, so without the flag
+ * nothing would show where such a service runs. The flag is a file that exists only on the active
+ * node.
  */
 
 import {flagKind} from './resources/fs-flag.ts';

@@ -9,9 +9,10 @@
  */
 export const actionMsDefault = 300_000;
 /**
- * How long a resource may still be down after a successful start, or up after a successful stop,
- * ms. After that, the action has failed. Many start scripts exit before their program listens, and
- * some programs keep running for a while after a stop. One minute is enough for nearly all.
+ * The default time that a resource gets to come up after its start command has succeeded, or to go
+ * down after its stop command, ms. If it takes longer, the action has failed. This is needed
+ * because many start scripts exit before their program listens, and some programs linger after a
+ * stop.
  */
 export const settleMsDefault = 60_000;
 /**
@@ -30,11 +31,12 @@ export const restartsDefault = 1;
  */
 export const failureMemoryMsDefault = 0;
 /**
- * After a failed start, this node first tries again at once, up to `startRetries` times. Then other
- * nodes may try. This node tries again after `retryDelayMs`. Each further delay is twice as long,
- * up to `retryDelayMaxMs`.
- * So the service is soon up again after a temporary fault, and a permanent fault causes only few
- * tries.
+ * The defaults for retrying a failed start:
+ * 1. This node retries at once, up to `startRetries` times.
+ * 2. Then other nodes may try.
+ * 3. This node retries after `retryDelayMs`. The delay doubles each time, up to `retryDelayMaxMs`.
+ *
+ * So the service recovers quickly from a temporary fault, and a permanent fault causes few retries.
  */
 export const retryDefaults = {
   startRetries: 1,

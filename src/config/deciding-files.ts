@@ -1,7 +1,7 @@
 /**
- * Checks that no other user can change the files that control the daemon. Whoever can change one of
- * them can run commands as the daemon's user, which is usually root. A table lists the kinds of
- * files, each with the code that is reported for it.
+ * Checks the permissions of the files that control the daemon. Whoever can change such a file can
+ * run commands as the daemon's user, usually root, so no other user may have write access. The
+ * table `decidingKinds` lists the kinds of files, and the finding code for each.
  */
 
 import type {NodeName} from '../kernel/ids.ts';
@@ -23,7 +23,7 @@ import {serviceOfFile} from './service-names.ts';
 import type {ClusterConfig, ServiceConfig} from './types.ts';
 
 interface Kind {
-  /** Describes this kind of file in docs/configuration.md. */
+  /** The text that docs/configuration.md shows for this kind of file. */
   readonly files: string;
   readonly code: ConfigCode;
 }
@@ -57,16 +57,16 @@ export const decidingKinds = {
     files: '`cf` of a container of LXC, `conf` of HAST',
     code: 'HA_CONF_FILE_WRITABLE',
   },
-  // These files only cause a warning. On a host that also runs etcd, they often belong to the etcd
-  // user, and that user could stop the arbiter anyway.
+  // Write access to these files is only a warning. On a host that also runs etcd they often belong
+  // to the etcd user, who could stop the arbiter anyway.
   arbiter: {files: 'those of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 
 type KindName = keyof typeof decidingKinds;
 
 /**
- * Other security-relevant files of the daemon and the array proxy, which cluster.conf does not
- * name. The code that reads such a file checks that no other user can change it.
+ * Files of the daemon and the array proxy that also need safe permissions, but are not named in
+ * cluster.conf. They are not checked here, but by the code that reads them.
  */
 export const otherFiles = {
   state: {

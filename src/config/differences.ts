@@ -8,14 +8,14 @@ import {readIni, unquote} from './ini.ts';
 import {isSecretName} from '../kernel/secret-names.ts';
 
 /**
- * The contents of one file, as a map from `[section] key@scope` to the value. For a file without
- * sections, the map has each whole line as a key, with an empty value.
+ * The contents of one file in a form that can be compared. For an INI file, it maps `[section]
+ * key@scope` to the value. For a file without sections, it maps each line to an empty string.
  */
 export type FileEntries = Readonly<Record<string, string>>;
 
 /**
- * The configuration files of one node, by file name. A folder is stored like a file: its map goes
- * from the path of each file in the folder to that file's checksum and mode.
+ * The configuration files of one node, by file name. A folder such as `web.d` has an entry too,
+ * which maps the path of each file in the folder to the file's checksum and mode.
  */
 export type FileTable = Readonly<Record<string, FileEntries>>;
 
@@ -63,7 +63,9 @@ function lineEntries(text: string): readonly (readonly [string, string])[] {
     .map((line) => [line, ''] as const);
 }
 
-/** What the output calls the two nodes. Each is either a node name or the word `here`. */
+/**
+ * The labels of the two compared nodes in the output: a node name, or `here` for the local node.
+ */
 export interface SideNames {
   readonly ours: string;
   readonly theirs: string;
@@ -91,7 +93,8 @@ function fileLines(
   if (theirs === undefined) return [`${file}: only ${at(names.ours)}`];
   const keys = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])];
   const differing = keys.filter((key) => ours[key] !== theirs[key]);
-  // The entries of a folder have a path as key, and a checksum and a mode as value.
+  // A folder's differences are worded differently: its keys are file paths, and its values are a
+  // checksum and a mode.
   const isFolder = file.endsWith('.d');
   return differing.map((key) =>
     isFolder

@@ -12,8 +12,8 @@ import {kindOf} from './resources/table.ts';
 import type {ClusterConfig, Endpoint, FenceConfig, ResourceConfig, ServiceConfig} from './types.ts';
 
 /**
- * A service's resources with the values for one node. They can differ between nodes because of
- * `key@node`. The service's checksum includes the values for all nodes.
+ * A service's resources as one node sees them, with that node's `key@node` values applied. The
+ * service's checksum covers the variants of all nodes.
  */
 export interface ServiceVariant {
   readonly node: NodeName;
@@ -62,9 +62,9 @@ export function partDigests(config: ClusterConfig): Readonly<Record<string, stri
 }
 
 /**
- * Returns the checksum of the configuration, without the settings that may differ between nodes.
- * The order of links and services does not matter. The order of nodes matters only if several nodes
- * have a fence section.
+ * Returns the checksum of the settings that must be the same on all nodes. Links and services are
+ * sorted first, so their order in the files does not matter. The order of `nodes` matters only if
+ * several nodes have a fence section, because the fence sections are hashed in that order.
  */
 export function clusterDigest(config: Omit<ClusterConfig, 'digest'>): string {
   const {timing} = config;

@@ -1,6 +1,6 @@
 /**
- * The times and the slot size of a disk heartbeat. The defaults follow sanlock: if one disk access
- * may take the time D, the lease is renewed every 2D and lasts 8D.
+ * The timing and the slot size of a disk heartbeat. The defaults are those of sanlock: with a
+ * timeout D for one disk access, the lease is renewed every 2D and lasts 8D.
  */
 
 import type {DiskId, NodeName} from '../kernel/ids.ts';
@@ -45,8 +45,8 @@ export function diskConfig(
 }
 
 /**
- * Returns the default slot size in blocks: the smallest distance between two slots, so that none
- * overlap. It is capped at `slotBlocksMax`.
+ * Returns the default slot size in blocks: the largest size at which no two slots overlap, but at
+ * most `slotBlocksMax`. `slots` has the first block of each slot.
  */
 function smallestDistance(slots: readonly number[]): number {
   const ordered = [...slots].sort((left, right) => left - right);

@@ -111,8 +111,9 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
 }
 
 /**
- * Returns the node names that are allowed in `key@node` within `[cluster]`. The names are taken
- * from the node list as it is written, because that list is validated only later.
+ * Returns the node names for `key@node` options in `[cluster]`. The validated node list is not
+ * available yet, because it is itself an option of `[cluster]`. So this splits the raw text of
+ * `nodes`, or OpenHA's file `nodes`.
  */
 function knownNames(files: ConfigFiles, sections: ClusterSections): readonly string[] {
   const entries = 'entries' in sections.cluster ? sections.cluster.entries : [];

@@ -66,8 +66,8 @@ export function unsetKey(text: string, path: KeyPath): Result<string> {
 }
 
 /**
- * Returns all keys and values except the key at `path`, as one text. Callers compare this text
- * before and after an edit, to verify that the edit changed nothing else.
+ * Returns a fingerprint of the file without the key at `path`: a text with all other keys and
+ * values. An edit of that key must leave the fingerprint unchanged.
  */
 function rest(text: string, path: KeyPath): string {
   const {sections} = readIni('', text, silent);

@@ -68,8 +68,9 @@ export function addMonitorLine(text: string, words: readonly string[]): Result<s
 }
 
 /**
- * Removes the line of the monitor file that begins with `words`. The last fields may be missing in
- * `words`, such as the TIMEOUT. If several lines begin with `words`, this is an error.
+ * Removes one line from the monitor file: the line whose first fields are `words`. So the caller
+ * may leave out trailing fields, such as the timeout. It is an error if no line or several lines
+ * match.
  */
 export function removeMonitorLine(text: string, words: readonly string[]): Result<string> {
   const wanted = words.join(' ');

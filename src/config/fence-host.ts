@@ -51,9 +51,9 @@ export function checkFenceHost(
 }
 
 /**
- * Removes the fence sections whose agent can not prove that a node is off, according to its
- * metadata. So the forecasts of `ha check` do not rely on these sections. If the metadata of an
- * agent is unknown, its section stays.
+ * Removes each fence section whose agent, according to its metadata, can not prove that a node is
+ * off. This keeps the forecasts of `ha check` from relying on that agent. A section stays if the
+ * agent's metadata is unknown.
  */
 export function withoutUnfit(config: ClusterConfig, facts: HostFacts): ClusterConfig {
   const isFit = ({method}: FenceConfig): boolean =>
@@ -62,8 +62,9 @@ export function withoutUnfit(config: ClusterConfig, facts: HostFacts): ClusterCo
 }
 
 /**
- * Reports what the agent's metadata reveals: the agent can not prove that a node is off, or needs a
- * longer timeout. fence.ts has already run the checks that need no metadata.
+ * Checks a fence agent against its metadata. Reports an agent that can not prove that a node is
+ * off, and a timeout that is too short for the agent. The checks that need no metadata are in
+ * fence.ts.
  */
 function checkAgent({method, timeoutMs, place}: FenceConfig, facts: HostFacts, report: Report) {
   if (method.kind !== 'agent') return;

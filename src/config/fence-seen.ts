@@ -48,8 +48,8 @@ export function deviceMark(fence: FenceConfig): string {
 }
 
 /**
- * True if the device can not report whether the node has power. Then the exit code of the fence
- * command is trusted, as configured.
+ * True if the fence method has no way to query the power state: it is a `command` without a
+ * `status` command. The exit code of the fence command is then the only evidence, and is trusted.
  */
 export function isBlind({method}: FenceConfig): boolean {
   return method.kind === 'command' && method.status === null;

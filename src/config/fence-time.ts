@@ -29,9 +29,10 @@ export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
 }
 
 /**
- * The longest time that `node` needs for its first attempt to fence a peer, ms. This is the longest
- * timeout of the peers' first fence levels, plus `skewMs`, because `node` may notice the lost
- * connection late. Timing rule I11 (docs/safety.md) recommends a fence delay of at least this.
+ * The longest time from a lost connection until `node` has finished its first attempt to fence a
+ * peer, ms. It is the sum of `skewMs`, because `node` may notice the loss late, and the longest
+ * timeout among the peers' first fence levels. Timing rule I11 (docs/safety.md) recommends a fence
+ * delay at least this long.
  */
 export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
   const others = fences.filter((fence) => fence.node !== node);
@@ -54,18 +55,18 @@ export function powerDeviceOf(
 }
 
 /**
- * The fence delay that protects `node`, ms. If two nodes want to fence each other and `node` runs
- * more services, its peer waits this long, so that `node` fences first.
+ * The fence delay of `node`, ms: how long a peer waits before fencing it. The delay gives `node` a
+ * head start if both want to fence each other and `node` runs more services.
  */
 export function biasMs(config: Fenced, node: NodeName): number {
   return levelsOf(config.fences, node)[0]?.delayMs ?? firstShotMs(config, node);
 }
 
 /**
- * Returns the shortest and longest time that the node `own` waits before it fences `node`, ms. The
- * wait keeps two nodes from fencing each other: the node that runs fewer services waits. Both nodes
- * may believe that they run fewer. For this case, the node that comes later in `nodes` waits
- * longer: for its own fence delay plus that of its peer.
+ * Returns the shortest and the longest time that the node `own` waits before it fences `node`, ms.
+ * To keep two nodes from fencing each other, the one that runs fewer services waits for the other's
+ * fence delay. If each believes that it runs fewer, both wait. To break that tie, the one listed
+ * later in `nodes` also adds its own fence delay.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,

@@ -75,8 +75,9 @@ interface Target {
 }
 
 /**
- * Reads `node1`, or `node1.2` for the second fence level of node1. The name of a node may contain
- * dots, so this first looks for a node with the whole text as its name.
+ * Reads the node and the fence level from a section name: `[fence#node1]` is level 1 of node1, and
+ * `[fence#node1.2]` is level 2. Node names may contain dots, so a node that is really named
+ * `node1.2` takes precedence.
  */
 function targetOf(section: IniSection, nodes: readonly string[], report: Report): Target | null {
   const id = section.name.slice(section.name.indexOf('#') + 1);
@@ -116,7 +117,7 @@ function readOne(section: IniSection, target: Target, report: Report): FenceConf
 type FenceSection = Section<typeof fenceKeys>;
 
 /**
- * Reports an agent that can not prove that the node is off, and returns true for it. The caller
+ * Returns true, and reports a finding, if the agent can not prove that the node is off. The caller
  * then drops this fence level, so that nothing relies on it.
  */
 function isUnfit(method: FenceMethod, values: FenceSection, report: Report): boolean {

@@ -71,8 +71,8 @@ function printable(text: string): string {
 }
 
 /**
- * True if the file as a whole has an error, for example because it can not be read. The caller then
- * skips the error "no nodes", because the file may well list some.
+ * True if there is an error about the whole file (line 0), such as that it can not be read. Then
+ * the error "no nodes" would be misleading, and the caller skips it.
  */
 function isRefused(errors: readonly Finding[], {file}: Place): boolean {
   return errors.some((one) => one.file === file && one.line === 0);

@@ -18,7 +18,7 @@ export interface HbOptions {
   readonly report: Report;
   /** The dead time of links without the key `dead`. */
   readonly deadMs: number;
-  /** The default of D, the time limit for one disk access. It depends on the profile. */
+  /** The default timeout for one disk access, ms. It depends on the option `profile`. */
   readonly ioMs: number;
   readonly clockErrorRatio: number;
 }
@@ -75,8 +75,8 @@ function typeOf(section: IniSection, report: Report): HbType | null {
   const keys = {type: multicastKeys.type};
   const type = readSection({...section, entries}, keys, {report, nodes: []}).get('type');
   if (type === null && entries.length === 0) {
-    // Without a type, the other keys of the section are not checked. So a misspelt `type` must be
-    // reported here.
+    // Look for a misspelt `type` here. The usual check for unknown keys would find it, but that
+    // check is skipped for a section without a type.
     const slip = section.entries.find((entry) => nearest(entry.key, ['type']) !== null);
     const found = slip === undefined ? 'none' : quote(slip.key);
     const message = `[${section.name}] expected the key "type", found ${found}`;

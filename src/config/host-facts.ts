@@ -13,8 +13,8 @@ export interface FenceProgramFact {
   /** The parameters in the agent's metadata. Null if the agent was not asked or did not answer. */
   readonly parameters: readonly string[] | null;
   /**
-   * Why, according to its metadata, this agent can not prove that a node is off. Empty if it can.
-   * Absent if the metadata was not requested.
+   * The reason why this agent can not prove that a node is off, as its metadata shows. Empty if the
+   * agent can prove it. Absent if the metadata was not requested.
    */
   readonly unfit?: string;
   /** The agent's default timeouts. Absent if they are unknown. */

@@ -89,9 +89,9 @@ export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
 }
 
 /**
- * How long a node must wait before it takes over from a node with a watchdog, ms (timing rule I5).
- * The watchdog timeout is added to the lease twice. After the lease has expired, the failed node
- * may still feed its watchdog for one timeout. The reset comes one timeout after that.
+ * How long to wait before a takeover from a node that has a watchdog, ms (timing rule I5). The wait
+ * covers the lease plus two watchdog timeouts: the failed node may keep feeding its watchdog for
+ * one timeout after its lease has expired, and is reset one timeout after the last feed.
  */
 export function watchedWaitMs(
   leaseMs: number,
@@ -107,17 +107,18 @@ export function feedSlackMs(watchdogMs: number): number {
 }
 
 /**
- * The shortest allowed dead time of a disk heartbeat, ms (timing rule I2). It covers two renewal
- * intervals, one write and one read. A third interval is added, because the peers read the disk
- * only once per interval.
+ * The shortest allowed dead time of a disk heartbeat, ms (timing rule I2). It allows two renewal
+ * intervals and one write for the sender. The receiver needs another interval and one read, because
+ * it polls the disk once per interval.
  */
 export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: number}): number {
   return 3 * disk.renewMs + 2 * disk.ioMs;
 }
 
 /**
- * Returns the leases that allow a node to run its services: one for each disk, and one for the
- * arbiter. With `no_quorum = stop` or `self-fence`, returns only the lease of the node majority.
+ * Returns the leases that allow a node to run its services. Normally there is one for each
+ * heartbeat disk and one for the arbiter. With `no_quorum = stop` or `self-fence`, there is a
+ * single lease instead, which the node holds while a majority of the nodes answers it.
  */
 export function leasesOf({
   disks,
@@ -161,8 +162,8 @@ export function stopBudgetMs(service: Pick<ServiceConfig, 'resources'>): number 
 }
 
 /**
- * When a node acknowledges a peer's heartbeat, it guarantees that it will not take over from that
- * peer for some time. Returns this time, ms. It is the shortest configured dead time.
+ * How long the acknowledgement of a heartbeat is valid, ms. By acknowledging, a node promises not
+ * to take over from the sender for this time. It is the shortest configured dead time.
  */
 export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number {
   let shortestMs = config.timing.deadMs;
@@ -171,16 +172,17 @@ export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number
 }
 
 /**
- * Returns how early a node begins to stop a service, ms. The time counts back from the moment when
- * the peers' heartbeat acknowledgements expire and they may take over (see `promiseMs`).
+ * How long before its peers' last acknowledgements expire a node must begin to stop a service, ms.
+ * Once they have expired, the peers may take over (see `promiseMs`). The result is the time that
+ * the stop needs, but at most a fifth of `promisedMs`.
  */
 export function promiseReserveMs(stopMs: number, promisedMs: number): number {
   return Math.min(stopMs, promisedMs / 5);
 }
 
 /**
- * The lease time and watchdog timeout that the node which runs a service has announced to its
- * peers. They are 0 if it has announced none.
+ * The lease time and watchdog timeout of a service's active node (its "owner"), as that node has
+ * announced them to its peers. A value is 0 if it was not announced.
  */
 export interface OwnersNumbers {
   readonly leaseMs: number;
@@ -213,29 +215,29 @@ export interface BoundQuestion {
   readonly serviceClass: ServiceClass;
   readonly nodeCount: number;
   readonly leaseCount: number;
-  /** True if the other nodes may rely on the watchdog of this node. */
+  /** True if the peers may count on this node's watchdog to reset it. */
   readonly mayAttest: boolean;
   /** True with `no_quorum = stop` or `self-fence`: see `isLeasedByMajority`. */
   readonly byMajority: boolean;
 }
 
 /**
- * True if a node that loses the majority must stop its services of class `exclusive` and `data`. A
- * takeover by the other nodes relies on this stop. A node has the majority if, counting itself,
- * more than half of all nodes answer it.
- * Even a service that lists only this node is stopped, because the other nodes may already have a
- * newer configuration that lets them run it.
+ * True if the majority acts as a lease (`no_quorum = stop` or `self-fence`). A node then may run
+ * services of class `exclusive` and `data` only while more than half of the nodes, counting itself,
+ * answer it. Otherwise it must stop them, and a takeover relies on that.
+ *
+ * This applies even to a service that lists only this node, because the other nodes may have a
+ * newer configuration that lets them run the service.
  */
 export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boolean {
   return quorum?.leaseMs != null;
 }
 
 /**
- * True if a node must stop the service before its lease expires, because another node may take the
- * service over after that.
- * - For class `address` this is false, because its takeover does not wait for a lease.
- * - For class `data` with a disk or etcd lease, it is true only if the node has a watchdog. Without
- *   a watchdog, an expired lease is not enough for a takeover of this class.
+ * True if a node must stop the service before its lease expires. That is needed whenever the peers
+ * accept an expired lease as proof for a takeover. They do not in these cases:
+ * - class `address` or `none`: the takeover does not wait for a lease
+ * - class `data` with a disk or etcd lease, if the node has no watchdog: the proof is too weak
  */
 export function isBoundByLease(question: BoundQuestion): boolean {
   const {serviceClass, nodeCount, leaseCount, mayAttest, byMajority} = question;

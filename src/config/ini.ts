@@ -25,8 +25,8 @@ export interface IniEntry extends Place {
   readonly scope: string | null;
   readonly raw: string;
   /**
-   * The comment after the value, if it begins with `;`. If the value is a command, this is
-   * reported, because the author may have meant it as a second command.
+   * The trailing comment, if it begins with `;`. It is kept in order to warn about a value such as
+   * `cmd1 ; cmd2`, whose author probably did not mean `cmd2` as a comment.
    */
   readonly cut?: string;
 }
@@ -102,8 +102,8 @@ function readLine(state: ReaderState, line: Line, report: Report): void {
 }
 
 /**
- * Stores a comment that begins with `;` in the last entry. If the value of this entry is a command,
- * a finding warns that the text after `;` is not run.
+ * Saves a trailing `;` comment in the last entry, as `cut`. If the entry turns out to be a command,
+ * a later check warns that the text after `;` is not run.
  */
 function noteCut({section}: ReaderState, comment: string): void {
   const cut = comment.trim();
@@ -113,8 +113,8 @@ function noteCut({section}: ReaderState, comment: string): void {
 
 function openSection(state: ReaderState, line: Line, report: Report): void {
   const match = /^\[\s*([^[\]]+?)\s*\]$/.exec(line.text);
-  // After an invalid section header, the keys below it are ignored. They must not be added to the
-  // previous section.
+  // Open a new section even if the header is invalid, so that the keys below it do not end up in
+  // the previous section. The keys of an invalid section are ignored.
   state.section = {file: line.file, line: line.line, name: match?.[1] ?? '', entries: []};
   if (match === null) {
     report('HA_CONF_SYNTAX', line, `expected "[section]", found ${quote(line.text)}`);

@@ -1,4 +1,7 @@
-/** Why a key of OpenSVC has no effect here, and what to do instead. */
+/**
+ * Advice for OpenSVC keys that ha does not implement: why the key has no effect, and what to do
+ * instead.
+ */
 
 import {leftKey, unsupportedKey} from './language/left-key.ts';
 
@@ -75,7 +78,8 @@ export function adviceOn(key: string, section: string): Advice | null {
 }
 
 /**
- * Maps "SECTION KEY" to the `type` that this key requires. `file` in `[disk#N]` requires `loop`.
+ * Keys that are valid only with a certain `type`, as "SECTION KEY" and that type. For example,
+ * `file` in `[disk#N]` needs `type = loop`.
  */
 const typeOfKey = new Map([
   ['disk file', 'loop'],

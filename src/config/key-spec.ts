@@ -15,8 +15,8 @@ interface KeyBase {
   /** True if `key@node` is allowed. */
   readonly scoped?: true;
   /**
-   * True if a resource does not inherit this key from [DEFAULT]. In [DEFAULT] the key has another
-   * meaning, or none.
+   * True if a resource does not inherit this key from [DEFAULT], because a key of that name means
+   * something else there or is not valid there.
    */
   readonly ownOnly?: true;
   /**
@@ -26,9 +26,9 @@ interface KeyBase {
   /** True if an empty value (`key =`) is valid. It then overrides the value from [DEFAULT]. */
   readonly emptyIsValue?: true;
   /**
-   * Set for a key that is parsed but not implemented in this version. `unused`: using it causes a
-   * note. `refused`: using it is an error, because ignoring it would change how the service
-   * behaves.
+   * Set for a key that is parsed but not implemented in this version. With `unused`, the key is
+   * ignored with a note. With `refused`, it is an error, because the service would behave
+   * differently if the key were ignored.
    */
   readonly fate?: 'unused' | 'refused';
 }
@@ -37,7 +37,7 @@ export interface DurationKey extends KeyBase {
   readonly type: 'duration';
   readonly minMs: number;
   readonly maxMs: number;
-  /** The unit of a number that is written without a unit. Default: seconds. */
+  /** `m` if a number without a unit means minutes. By default it means seconds. */
   readonly bare?: 'm';
 }
 export interface IntegerKey extends KeyBase {
@@ -45,8 +45,8 @@ export interface IntegerKey extends KeyBase {
   readonly min: number;
   readonly max: number;
   /**
-   * Allows a unit suffix. `many` accepts values such as `10k`; `seconds` accepts values such as
-   * `1h`.
+   * Which unit suffixes the number may have: `many` for multipliers as in `10k`, or `seconds` for
+   * time units as in `1h`.
    */
   readonly unit?: 'many' | 'seconds';
 }
@@ -177,8 +177,8 @@ export const requiredStates = ['up', 'stdby up', 'down', 'stdby down', 'warn', '
 export type RequiredState = (typeof requiredStates)[number];
 
 /**
- * A condition that the resource `rid` is in one of `states`. The keyword `impossible` is stored
- * with `rid` null. That condition is never true.
+ * A condition that holds if the resource `rid` is in one of `states`. If `rid` is null, the
+ * condition never holds; this represents the keyword `impossible`.
  */
 export interface Condition {
   readonly rid: string | null;

@@ -10,7 +10,8 @@ const keysMax = limits.files.clusterKeys.most;
 
 /**
  * True if the text is a valid secret.key: one or two lines with a key id and 64 hexadecimal digits,
- * plus comments. The daemon has its own parser, and this check must be at least as strict.
+ * plus comments. The daemon reads the file with a separate parser, so this check must never accept
+ * a text which that parser rejects.
  */
 export function isKeyText(text: string): boolean {
   const lines = text.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('#'));

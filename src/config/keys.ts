@@ -73,7 +73,10 @@ export const diskKeys = {
   dead: {type: 'duration', minMs: 200, maxMs: hourMs, fallback: '3 x renew + 2 x io'},
 } as const satisfies KeyTable;
 
-/** The keys that control retries of a failed start. `failure_memory` disables the other three. */
+/**
+ * The keys that control retries of a failed start. If `failure_memory` is set, it is the delay
+ * before a retry, and the other three keys are ignored.
+ */
 export const retryKeys = {
   start_retries: {type: 'integer', min: 0, max: 100, fallback: '1'},
   retry_delay: {type: 'duration', minMs: secondMs, maxMs: dayMs, fallback: '10s'},

@@ -8,8 +8,12 @@ import {leftKey, unsupportedKey} from './language/left-key.ts';
 import {sharedKeys} from './resources/common-keys.ts';
 
 /**
- * How a key without an effect is reported: `cosmetic` not at all, `unused` as a note, `unsupported`
- * as a warning, and `refused` as an error. Null means an unknown key, which causes a warning.
+ * How a key that has no effect is reported:
+ * - `cosmetic`: not at all
+ * - `unused`: as a note
+ * - `unsupported`: as a warning
+ * - `refused`: as an error
+ * - null: as a warning about an unknown key
  */
 export type KeyFate = 'cosmetic' | 'unused' | 'unsupported' | 'refused' | null;
 
@@ -140,8 +144,8 @@ export function isResourceKey(key: string): boolean {
 }
 
 /**
- * Decides how to report a key that this resource type does not have. If it is one of the keys that
- * resources have in common, it counts as unused instead of unknown.
+ * Decides how to report a key that this resource type does not support. A key that most other
+ * resource types have is reported as unused rather than unknown.
  */
 export function resourceKeyFate(key: string, section: string): KeyFate {
   const isCommon = key === 'restarts' || Object.hasOwn(sharedKeys, key);

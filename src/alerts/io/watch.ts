@@ -24,7 +24,10 @@ export interface WatchPorts {
   readonly deliver?: typeof deliver;
 }
 
-/** If more services or nodes than this have the same fault, they share one alert. */
+/**
+ * Up to this many services or nodes with the same fault get one alert each. If there are more, one
+ * alert covers all of them.
+ */
 const singlyMax = 3;
 /** An alert lists recent events. The list begins this long before the fault began or ended, ms. */
 const beforeMs = 60_000;
@@ -36,8 +39,8 @@ export class Watch {
   #alerts: readonly AlertConfig[] = [];
   #book: readonly Entry[] | null = null;
   /**
-   * The result of the last attempt to save the list of faults: the saved JSON, or an error message.
-   * Comparing with it avoids writing the same list twice, and logging the same error twice.
+   * Avoids writing the same list of faults twice, and logging the same write error twice. Holds the
+   * JSON that was last saved, or the error message if the last save failed.
    */
   #saved = '';
   #keeping: Promise<void> = Promise.resolve();
@@ -119,8 +122,9 @@ export class Watch {
   }
 
   /**
-   * Returns the faults in the batch whose alert is still due. While this node sent the earlier
-   * batches, another node may have sent the alert, or the fault's id may have changed.
+   * Filters a batch just before it is sent, and returns the faults that still need the alert. A
+   * batch can wait a long time behind earlier ones. Meanwhile another node may have sent the alert,
+   * or the id of a fault may have changed.
    */
   #stillDue(alert: AlertConfig, {what, entries}: Batch): readonly Entry[] {
     const turn = this.#turn();
@@ -155,9 +159,9 @@ export class Watch {
     const nowMs = this.#ports.nowMs();
     this.#book = (this.#book ?? []).map((entry) => {
       const id = ids.get(faultOf(entry));
-      // During the delivery, the entry may have adopted the id from another node's alert. If our
-      // delivery succeeded, switch back to our id. The receiver needs the same id in the later
-      // message that the fault is over.
+      // The receiver matches the later "fault is over" message to this alert by the fault's id.
+      // While we were sending, the entry's id may have been replaced by that of another node. So if
+      // our alert was delivered, restore the id that we sent.
       if (id === undefined || (id !== entry.id && !ok)) return entry;
       return afterTry({...entry, id}, alert.name, {...outcome, nowMs});
     });

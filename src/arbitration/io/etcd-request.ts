@@ -78,8 +78,8 @@ export class HttpClient {
   }
 
   /**
-   * Returns the HTTP agents, which keep connections open between requests. They are created on
-   * first use and after `close`, so the certificate files are read again then.
+   * Returns the HTTP agents, which keep connections open between requests. The first call, and the
+   * first call after `close`, reads the certificate files and creates the agents.
    */
   async #connect(): Promise<Agents | null> {
     if (this.#agents !== null) return this.#agents;

@@ -50,8 +50,8 @@ export class EtcdSession {
   async ask(endpoint: string, request: Request, timeoutMs: number): Promise<Asked> {
     const asked = await this.#askUntilKnown({endpoint, endMs: this.#nowMs() + timeoutMs}, request);
     if (asked.ok) return asked;
-    // The operator may have replaced the certificate files. Closing the connections makes the next
-    // request read them again.
+    // After an error such as a TLS failure, close the connections. The next request then reads the
+    // certificate files again, in case the operator has replaced them.
     if (asked.fault !== 'unreachable') this.#http.close();
     return {ok: false, fault: asked.fault, detail: `${endpoint}: ${asked.detail}`};
   }

@@ -102,9 +102,9 @@ export class EtcdArbiter {
   }
 
   /**
-   * Renews the lease, and confirms the renewal with a quorum read. The renewal counts only if both
-   * responses have the same raft term. If the terms differ, a deposed etcd leader may have renewed
-   * a lease that the new leader has already revoked.
+   * Renews the lease, then confirms the renewal with a quorum read. The read is needed because a
+   * former etcd leader can renew a lease that the new leader has already revoked. To detect such a
+   * change of leader, both responses must have the same raft term.
    */
   async #renew(
     question: ArbiterQuestion & {readonly kind: 'renew'},
@@ -197,8 +197,8 @@ export class EtcdArbiter {
         this.#favourite = index;
         return asked;
       }
-      // Of all members' errors, report the first one that is not `unreachable`, because it needs an
-      // operator. An unreachable member may recover by itself.
+      // If all members fail, report the first error other than `unreachable`. Those errors need an
+      // operator, whereas an unreachable member may recover by itself.
       if (worst.fault === 'unreachable') worst = asked;
     }
     this.#favourite = (this.#favourite + 1) % Math.max(1, endpoints.length);

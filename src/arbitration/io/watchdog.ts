@@ -116,9 +116,9 @@ export class Watchdog {
   }
 
   /**
-   * Called at daemon shutdown. Waits for an open or release that is in progress. A watchdog that is
-   * just being opened is disarmed again. One that was armed earlier stays armed, unless the engine
-   * has released it.
+   * Called at daemon shutdown. Waits until any open or release of the device has finished. If the
+   * device is still being opened, it is disarmed right after the open. A watchdog that was already
+   * armed is not disarmed here: only the engine decides that.
    */
   async close(): Promise<void> {
     this.#isEnding = true;
@@ -132,9 +132,9 @@ export class Watchdog {
     const {timeoutMs, identity} = device;
     const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, order);
     const mayRelease = device.nowayout !== true;
-    // Disarm and close a watchdog that is unsuitable. With nowayout this is impossible, and closing
-    // it would reset the node. So such a watchdog stays open and is fed, but does not count as
-    // proof of a reset.
+    // An unsuitable watchdog is disarmed and closed. The exception is a driver with `nowayout`,
+    // which can not be disarmed and would reset the node after a close. We keep feeding such a
+    // watchdog, but peers can not count on it as proof of a reset.
     if (unfit !== null && (mayRelease || this.#isEnding)) {
       await within(device.release(), callMsMax);
       return {state: 'failed', detail: unfit};
@@ -184,8 +184,8 @@ function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null 
 }
 
 /**
- * Waits for `work`, with a timeout of `ms`. On a timeout, it calls `late` and rejects. `work` is
- * not cancelled, so the caller can use `late` to clean up after it.
+ * Waits at most `ms` for `work`. On a timeout, calls `late` and rejects. `work` keeps running after
+ * the timeout, so `late` lets the caller arrange a cleanup for when `work` finishes.
  */
 function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Promise<Value> {
   return new Promise((resolve, reject) => {

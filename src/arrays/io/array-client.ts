@@ -157,7 +157,10 @@ function byProgram({name, access}: ArrayConfig): Way {
   };
 }
 
-/** Detects that the array rejected the session before it ran the command. */
+/**
+ * Returns `busy` if the reply shows that the array rejected the session without running the
+ * command. Any other reply is returned unchanged.
+ */
 function orBusy(reply: Extract<ArrayReply, {kind: 'answered'}>): Attempt {
   const text = reply.code === 0 ? '' : reply.stderr;
   const found = [tooMany, closed].find((one) => text.includes(one));

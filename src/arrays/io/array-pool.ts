@@ -37,7 +37,8 @@ export function createArrayPool({find, connect = createArrayClient}: ArrayPoolOp
       // Reuse the connection unless its access settings or its timeout have changed.
       const written = config === null ? '' : JSON.stringify([config.access, config.questionMs]);
       if (known !== undefined && known.written === written) return known.questions;
-      // `close` only ends idle connections to the array. Running commands can finish.
+      // The settings have changed, so drop the old connection. Commands that are still running on
+      // it can finish, because `close` only ends idle sessions.
       known?.questions.accessor.close();
       open.delete(key);
       if (config === null) return null;

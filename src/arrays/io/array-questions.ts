@@ -14,8 +14,8 @@ import type {ArrayAccessor} from './array-client.ts';
 export type Answer<Value> = Result<Value, string>;
 
 /**
- * How long a response is cached, ms. It is long enough for services that are probed together to
- * share it, and short enough for their next probes to query the array again.
+ * How long a response is cached, ms. Services that are probed at about the same time should share
+ * one query, but the next round of probes should get fresh data.
  */
 export const roundMs = 4_000;
 
@@ -37,16 +37,16 @@ export interface ArrayQuestions {
 interface Kept {
   readonly sinceMs: number;
   /**
-   * The abort signal of the caller that started the query. If that caller aborts, the other callers
-   * that were waiting for the response start a new query.
+   * The abort signal of the caller that started this shared query. Other callers that wait for the
+   * same response check it: if the query was aborted, they send a new one.
    */
   readonly signal: AbortSignal;
   readonly answer: Promise<Answer<readonly CopyGroup[]>>;
 }
 
 /**
- * Creates the query functions for one array. If `only` names a group, only that group is queried,
- * because a proxy may not allow listing all groups. If `only` is null, all groups are listed.
+ * Creates the query functions for one array. Normally `only` is null, and the array is asked for
+ * all its groups. Behind a proxy that may be forbidden, so `only` can limit the query to one group.
  */
 export function arrayQuestions(
   accessor: ArrayAccessor,

@@ -15,10 +15,7 @@ export type ArrayReply =
   | {readonly kind: 'unknown'; readonly why: string};
 
 export interface ArrayBounds {
-  /**
-   * The time limit of the command, ms. It begins with the call, so it includes the time in the
-   * queue.
-   */
+  /** The timeout of the command, ms. It includes the time that the command waits in the queue. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
 }

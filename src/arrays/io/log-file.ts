@@ -22,8 +22,8 @@ export class LogFile {
   #droppedCount = 0;
   #isTurning = false;
   /**
-   * The error that was reported last, so that it is not reported again for each line. It is cleared
-   * when a line is written.
+   * The last reported write error, remembered to avoid reporting it again for every line. A
+   * successful write clears it.
    */
   #said = '';
 
@@ -95,8 +95,8 @@ export class LogFile {
     try {
       await rename(this.#path, `${this.#path}.1`);
     } catch (error) {
-      // Keep writing to the current file if the rename fails. Resetting the counter postpones the
-      // next rotation by another `#bytesMax` bytes.
+      // The rename failed, so keep writing to the current file. Reset the byte count, so that the
+      // rotation is retried after another `#bytesMax` bytes rather than at every line.
       this.#bytes = 0;
       this.#tell(`the log can not be rotated: ${String(error)}`);
       this.#isTurning = false;

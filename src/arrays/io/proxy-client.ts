@@ -28,7 +28,7 @@ export function byProxy(target: ProxiedArray): Way {
   return {
     close: () => undefined,
     async send(words, _table, bounds) {
-      // The parameter `table` is ignored, because the proxy always asks the array for CSV output.
+      // `_table` (the request for CSV output) is ignored: the proxy always asks the array for CSV.
       const signal = AbortSignal.any([
         bounds.signal,
         AbortSignal.timeout(Math.max(1, Math.round(bounds.deadlineMs))),
@@ -58,8 +58,8 @@ async function open({access}: ProxiedArray, signal: AbortSignal): Promise<TLSSoc
   const onAbort = (): void => reject(signal.reason as Error);
   signal.addEventListener('abort', onAbort, {once: true});
   socket.once('secureConnect', () => resolve(socket));
-  // This listener is never removed, because Node.js ends the process at an `error` event without a
-  // listener.
+  // Keep this listener even after the connection is established. An `error` event without a
+  // listener would crash the process.
   socket.on('error', reject);
   socket.once('close', () => reject(new Error('the proxy closed the connection')));
   try {
@@ -123,7 +123,8 @@ function textOf(error: unknown): string {
   const {code, name, message = String(error)} = error as Partial<NodeJS.ErrnoException>;
   if (name === 'TimeoutError') return 'no answer in time';
   if (name === 'AbortError') return 'the request was cancelled or timed out';
-  // Node.js adds advice for programmers to some error messages. It is removed here.
+  // Keep only the first line, and cut off the advice for programmers that Node.js appends to a
+  // certificate error.
   const [line = ''] = message.split(/\n|; if the root CA /);
   return code === undefined || line.includes(code) ? line : `${code}: ${line}`;
 }

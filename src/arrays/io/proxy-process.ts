@@ -20,8 +20,8 @@ export interface ProxyProcess {
 }
 
 /**
- * The options that are only read at the start, while the process still has root's rights. A reload
- * does not change them.
+ * The options that a reload can not change. They are applied only at startup, while the process
+ * still runs as root.
  */
 const onlyAtStart = ['address', 'port', 'user', 'accessLog', 'errorLog'] as const;
 

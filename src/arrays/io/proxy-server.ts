@@ -75,7 +75,10 @@ export class ProxyServer {
     this.#server.maxRequestsPerSocket = 1;
   }
 
-  /** Opens the port. Rejects if this fails. Requests are answered only after `open` was called. */
+  /**
+   * Binds the port, and rejects if that fails. The server does not handle requests until `open` is
+   * called.
+   */
   async listen(): Promise<number> {
     const {address, port} = this.#config;
     await new Promise<void>((resolve, reject) => {
@@ -102,8 +105,8 @@ export class ProxyServer {
     });
     for (const event of ['tlsClientError', 'clientError'] as const) {
       server.on(event, (error: NodeJS.ErrnoException, socket: Duplex) => {
-        // `ECONNRESET` is not logged: the client has disconnected, or the rate limit has rejected
-        // it.
+        // Do not log `ECONNRESET`. It only means that the client disconnected, or that our rate
+        // limit dropped the connection.
         if (error.code !== 'ECONNRESET') {
           complain((socket as TLSSocket).remoteAddress, error.message);
         }
@@ -137,7 +140,7 @@ export class ProxyServer {
     for (const array of [...this.#arrays.values(), ...this.#former]) array.close();
   }
 
-  /** Closes the connections to these arrays when the commands that are running have finished. */
+  /** Closes the given array clients, after waiting for all commands that are running now. */
   #retire(arrays: readonly ArrayAccessor[]): void {
     for (const array of arrays) this.#former.add(array);
     void Promise.allSettled(this.#running).then(() => {

@@ -89,8 +89,9 @@ export async function reconcile(task: Reconciliation): Promise<Reconciled> {
 }
 
 /**
- * Reads the arrays' state and decides the next step. `other` is the peer group on the target array.
- * It is looked up by array name, because group names need not be unique across arrays.
+ * Reads the arrays' state and decides the next step. Also returns `other`, the group's counterpart
+ * on the array that it replicates to. The counterpart is found by the array's name, because several
+ * arrays may use the same group name.
  */
 async function decideNow(
   task: Reconciliation,
@@ -204,9 +205,10 @@ function logOutput(reply: ArrayReply, log: (line: string) => void): void {
 const outputLinesMax = 20;
 
 /**
- * Interprets the response to a command. Returns null on success. An unclear response returns
- * `look`, which tells the caller to check the arrays' state. For `sync` it is reported as unknown
- * or failed instead, because the state does not show whether a sync has run.
+ * Interprets the response to a command, and returns null on success. If the response is unclear,
+ * the result is `look`: the caller must read the arrays' state to see whether the command worked.
+ * That does not work for a `sync` command, which leaves no trace in the state. So an unclear `sync`
+ * is reported as `unknown` or `failed`.
  */
 function failureOf(reply: ArrayReply, kind: CopyCommandKind, head: string): Failure | null {
   if (reply.kind === 'unsent') return {kind: 'unsent', text: `${head}not sent: ${reply.why}`};

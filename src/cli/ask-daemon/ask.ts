@@ -18,8 +18,8 @@ import type {SeenView, ViewQuestion} from '../terminal/seen-view.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * How long the daemon may stay silent before a request times out, ms. This value is for the local
- * daemon, which normally answers in milliseconds. The next one is for a remote daemon.
+ * A request times out if the daemon sends nothing for this long, ms. There is one limit for the
+ * local daemon, which normally answers in milliseconds, and one for the daemon of another node.
  */
 const localSilenceMs = 5_000;
 const remoteSilenceMs = 15_000;
@@ -71,9 +71,9 @@ export async function ask(
 export type Failed = number;
 
 /**
- * Requests the status of the service `about`. If `about` is null, requests a summary of all
- * services without their resources. An older daemon that does not support this request is asked for
- * the full status instead.
+ * Requests only a part of the cluster status. If `about` is a name, the part is that service. If it
+ * is null, the part is a summary of all services without their resources. Falls back to the full
+ * status if `about` is undefined, or if the daemon is too old to know this request.
  */
 export async function askPart(
   place: Pick<Invocation, 'paths' | 'world'>,
@@ -95,8 +95,10 @@ export async function askPart(
 
 /**
  * Returns the status from the local daemon, or from the one named by `--node`. On a failure, prints
- * the reason and returns the exit code. `about` selects one service. With null or an unknown name,
- * all services are returned; with null, their resources are left out.
+ * the reason and returns the exit code. `about` selects what is returned:
+ * - the name of a service: that service
+ * - null or an unknown name: all services, without their resources
+ * - undefined: the full status
  */
 export async function askView(
   invocation: Pick<Invocation, 'paths' | 'world' | 'flags'>,

@@ -41,7 +41,7 @@ export async function confirmLoss(
   node: NodeName,
 ): Promise<number | null> {
   const exit = await showLoss(invocation, service, node);
-  // The service has no replicas, so no other node has newer data and the start loses nothing.
+  // Here `noSuch` means that the service has no replicas, so a start can not lose any data.
   if (exit === exitCodes.noSuch) return null;
   if (exit !== exitCodes.done) return exit;
   const warning =

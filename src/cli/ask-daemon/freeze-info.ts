@@ -13,8 +13,8 @@ const whyCharsMax = limits.running.whyChars.most;
 
 /**
  * Builds the freeze request from `--for` and `--why`. Returns an exit code if `--for` is invalid.
- * In the request, `untilMs` is a duration and not a point in time: each daemon computes the end
- * from its own clock.
+ * Despite its name, the request's `untilMs` is a duration. Each daemon adds it to its own clock to
+ * get the end of the freeze.
  */
 export function freezeInfo(invocation: Invocation, by: string): FreezeInfo | number {
   const {flags, command, world} = invocation;

@@ -33,17 +33,17 @@ export interface Step {
    */
   readonly duty: 'needed' | 'wanted' | 'each' | 'finally';
   /**
-   * True if the step ends the daemon. The connection may then break before the daemon has answered.
+   * True if the step shuts the daemon down, so that the connection may close without a response.
    */
   readonly endsDaemon?: boolean;
   /**
-   * True if `--dry-run` should print only this step's title. The details are left out because the
-   * start step's dry run already shows them.
+   * True for a step that only accompanies a start, such as an unfreeze. `--dry-run` prints just the
+   * title of such a step, because the output for the start already covers its effect.
    */
   readonly toldByStart?: boolean;
   /**
-   * True if the step succeeds even when the service is not configured on the node. That is safe,
-   * because such a node never starts the service.
+   * True if it is no error that the node does not have the service in its configuration. For
+   * example, there is no need to freeze a service on a node that would never start it.
    */
   readonly mayLack?: boolean;
 }
@@ -65,8 +65,8 @@ interface StepEnd {
 export type Afterword = (failed: readonly Step[]) => string;
 
 /**
- * The timeout for cleanup steps that are sent even after Ctrl-C, ms. It is long enough for a live
- * node to accept the request.
+ * Cleanup steps are still sent after Ctrl-C, but with this short timeout, ms. It is long enough for
+ * a live node to accept the request.
  */
 const restMs = 1_000;
 
@@ -141,8 +141,8 @@ async function runStep(
     invocation,
     {op: 'command', node: step.node, command: step.command, wait},
     {
-      // While a daemon waits for a script, it sends nothing. So this client sets no time limit for
-      // the answer. The daemon has its own time limit for the script.
+      // While waiting for the result, disable the idle timeout: the daemon sends nothing while it
+      // runs a long script. The daemon enforces the script's own timeout.
       ...(wait ? {silenceMs: null} : {}),
       onProgress: (text) => line.progress(text),
       onEvent: (record) => line.log(record),
@@ -178,8 +178,8 @@ function hintsAfter(
   {command}: Step,
   {exit, text}: Pick<StepEnd, 'exit' | 'text'>,
 ): Pick<StepEnd, 'hints'> {
-  // Always add the hint if the command failed for lack of proof. After other failures, add it only
-  // if the message does not already suggest an `ha` command.
+  // Suggest `ha explain` whenever the command failed for lack of proof. After another failure or
+  // refusal, suggest it only if the daemon's message does not already name an `ha` command.
   const isRefused = exit === exitCodes.failed || exit === exitCodes.unsafe;
   const isOpen = isRefused && !/\bha [a-z]/.test(text);
   if ((exit !== exitCodes.noProof && !isOpen) || !('service' in command)) return {};

@@ -83,8 +83,8 @@ function firstStep({conf}: Paths): string {
 }
 
 /**
- * Returns the typed command with `sudo` before it. `run` is the run directory, or null for the
- * default one. It is added as `--run`, because sudo removes the variable HA_RUN.
+ * Returns the user's command line with `sudo` in front. A non-default run directory (`run`,
+ * otherwise null) is appended as `--run`, because sudo would drop the variable HA_RUN.
  */
 export function asRoot({programName, args}: Unreachable['world'], run: string | null): string {
   const isSaid = args.some((one) => one === '--run' || one.startsWith('--run='));

@@ -19,7 +19,7 @@ import type {World} from '../terminal/process-context.ts';
  * connection.
  */
 const redrawMs = 250;
-/** Interval at which the daemon is asked for the progress. */
+/** How often the daemon is polled for the progress, ms. */
 const lookMs = 500;
 
 const eraseLine = '\r\u001b[K';

@@ -26,8 +26,8 @@ export function patienceOf(invocation: Invocation): Patience | number {
   if (typeof text !== 'string' || text === '') return {wait, waitMs: null};
   if (!wait) return misuse(world, command, '--wait and --no-wait can not be combined');
   const waitMs = parseDuration(text);
-  // Treat `--wait=0` as `--no-wait`. A real timeout of 0 would disconnect immediately, which
-  // cancels a request that the daemon is still forwarding to another node.
+  // Treat `--wait=0` as `--no-wait`. With a real timeout of 0 we would disconnect at once, and the
+  // daemon would cancel the request if it was still forwarding it to another node.
   if (waitMs === 0) return {wait: false, waitMs: null};
   if (waitMs !== null) return {wait, waitMs};
   return misuse(world, command, `--wait expected a duration such as 30s or 2m, found "${text}"`);

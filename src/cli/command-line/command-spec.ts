@@ -33,7 +33,7 @@ export interface CommandSpec extends NamedCommand {
   /** Describes the command in the overview of the help. It is one line of at most 54 characters. */
   readonly summary: string;
   readonly operands: readonly Operand[];
-  /** The number of required operands. The others are optional. */
+  /** How many of the operands are required. The remaining ones are optional. */
   readonly needed: number;
   readonly options: readonly OptionName[];
   readonly load: (program: Program) => Promise<Verb>;

@@ -33,7 +33,10 @@ function flagsOf(command: CommandSpec): readonly string[] {
   return command.options.map((name) => `--${name}`);
 }
 
-/** Returns the possible words of an operand, or null if the script must ask the daemon. */
+/**
+ * Returns the fixed values to offer when completing an operand. Returns null for services and
+ * nodes, whose names the completion script must get from the daemon.
+ */
 function wordsOf(
   commands: Commands,
   command: CommandSpec,

@@ -2,8 +2,11 @@
 
 interface OptionSpec {
   /**
-   * Whether the option takes a value. With `maybe`, the value is optional and must follow `=`. With
-   * `values`, the option may be repeated.
+   * Whether the option takes a value:
+   * - `nothing`: no value
+   * - `value`: one value
+   * - `values`: a value, and the option may be repeated
+   * - `maybe`: an optional value, which must be attached with `=`
    */
   readonly takes: 'nothing' | 'value' | 'values' | 'maybe';
   readonly short?: string;

@@ -1,7 +1,7 @@
 /**
- * Parses arguments by the command table, with `parseArgs` of node:util. Unlike `parseArgs`, it
- * accepts options before the command and options with an optional value, and its error messages say
- * what to type.
+ * Parses a command line against the command table. It wraps `parseArgs` of node:util and adds three
+ * things: options before the command name, options with an optional value, and error messages that
+ * say what to type.
  */
 
 import type {parseArgs as ParseArgs} from 'node:util';
@@ -80,8 +80,8 @@ function parserOption(name: OptionName): ParserOption {
 }
 
 /**
- * Adds `=` to an option whose optional value was left out, such as `--wait`. Otherwise the parser
- * would take the next word as its value.
+ * Turns `--wait` into `--wait=`, and likewise any other option with an optional value. Without the
+ * `=`, the parser would take the next word as the option's value.
  */
 function withValue(word: string, command: Parsable): string {
   const name = word.slice(2) as OptionName;

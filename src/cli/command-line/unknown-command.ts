@@ -1,4 +1,4 @@
-/** The answer to an unknown command name. */
+/** Handles a command name that `ha` does not know. */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';

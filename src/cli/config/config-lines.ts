@@ -11,8 +11,8 @@ const severityTones: Readonly<Record<Finding['severity'], Tone>> = {
 };
 
 /**
- * Returns the lines for each finding: `cluster.conf:14: error: expected ..., found ...`, then what
- * to write.
+ * Formats the findings for printing. Each has a line such as `cluster.conf:14: error: expected ...,
+ * found ...`, followed by a hint on how to fix it.
  */
 export function findingLines(directory: string, findings: readonly Finding[]): readonly Line[] {
   const count = (severity: Finding['severity']): string => {
@@ -37,9 +37,9 @@ export function findingLines(directory: string, findings: readonly Finding[]): r
 }
 
 /**
- * Wraps a hint to the page width. A shell command at its end, written as `type: (COMMANDS)`, is
- * never wrapped. Pasting it with a line break before `>` would print a secret on the screen instead
- * of writing it to its file.
+ * Wraps a hint to the page width, but keeps a shell command at its end (`type: (COMMANDS)`) on one
+ * line. Users paste such commands. If a line break fell before a `>`, the command would print a
+ * secret on the screen instead of writing it to a file.
  */
 function hintLines(hint: string): readonly Line[] {
   const [text = '', ...commands] = hint.split(/(?<= type:) (?=\()/);

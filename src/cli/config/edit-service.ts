@@ -1,7 +1,7 @@
 /**
- * `ha config edit` opens an editor on a copy of the file. The copy replaces the file only if it
- * adds no errors. The typed text is never lost: if the copy is refused, it can be edited again, or
- * it is kept.
+ * `ha config edit` opens an editor on a copy of the service file. The copy replaces the file only
+ * if it adds no errors. If it does add errors, the user can edit it again or leave it on disk, so
+ * the changes are never lost.
  */
 
 import {mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';

@@ -22,8 +22,8 @@ import type {ServiceFile} from './service-file.ts';
 const newFileMode = 0o644;
 
 /**
- * Returns true if the new text adds no errors to the configuration. Prints the errors that it adds.
- * If there are none, prints the warnings and notes that it adds.
+ * Checks a new text for the service file, and returns true if it adds no errors to the
+ * configuration. Prints the new errors or, if there are none, the new warnings and notes.
  */
 export async function accepts(
   invocation: Invocation,

@@ -1,7 +1,7 @@
 /**
- * Finds ZFS pools that two hosts could import at the same time, because their host ids are equal or
- * missing. It compares the id of this host, the label of each pool, and what the daemon knows about
- * the other nodes.
+ * Finds ZFS pools that two hosts could import at the same time. ZFS prevents this only if the hosts
+ * have different host ids, so an equal or missing id is a fault. The sources are the daemon's
+ * HOST_ID alarms, the id of this host, and the id of the last user in each pool's label.
  */
 
 import {poolsOn} from '../../config/pools.ts';

@@ -54,7 +54,10 @@ function plainOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, plainOf(item)]));
 }
 
-/** A section for the cluster, each heartbeat, each service and each of its resources. */
+/**
+ * Formats the configuration as text, with one section each for the cluster, every heartbeat link,
+ * every service and every resource.
+ */
 function configText(config: ClusterConfig): string {
   const {links, disks, services, fences, arrays, alerts = [], ...cluster} = config;
   return [
@@ -72,8 +75,9 @@ function configText(config: ClusterConfig): string {
 }
 
 /**
- * Renames the quorum field `policy`, so that it is printed as `no_quorum`. The general rename table
- * `words` can not be used, because it already maps a service's `policy` to `placement`.
+ * Makes the quorum's field `policy` print as `no_quorum`, its name in the files. Fields are
+ * normally renamed by the table `words`, but there `policy` already stands for a service's
+ * `placement`.
  */
 function quorumWords(quorum: QuorumConfig | null): object | null {
   if (quorum === null) return null;
@@ -82,8 +86,8 @@ function quorumWords(quorum: QuorumConfig | null): object | null {
 }
 
 /**
- * Converts a service's tracking settings to the fields that are printed as `track` keys. Empty if
- * tracking is not configured.
+ * Converts a service's tracking settings to fields that print as `track` and the related options.
+ * Empty if tracking is not configured.
  */
 function trackWords(track: TrackConfig | undefined): object {
   if (track === undefined) return {};
@@ -155,7 +159,10 @@ const words: Readonly<Record<string, string>> = {
   program: 'cli',
 };
 
-/** Lines `key = value` and `key@node = value`, in the order of the fields in the code. */
+/**
+ * Formats the fields of a section as `key = value` lines, or `key@node = value` for a per-node
+ * value. The lines are in the order of the object's fields.
+ */
 function lines(section: object, node: string): readonly string[] {
   return Object.entries(section).flatMap(([key, value]: [string, unknown]) => {
     // `failureMemoryMs` is not printed if the section has `retry`, which replaces it.

@@ -68,8 +68,9 @@ function printWritten({world, flags}: Invocation, {file, text}: ServiceFile): nu
 }
 
 /**
- * Returns the node whose values are printed: the node that `--impersonate` names, otherwise this
- * node. If the cluster and the service have no such node, prints an error and returns null.
+ * Options can have per-node values. This returns the node whose values to print: the one given with
+ * `--impersonate`, or else this node. If `--impersonate` names an unknown node, prints an error and
+ * returns null.
  */
 function nodeOf({flags, world}: Invocation, {loaded, service}: ServiceFile): string | null {
   const wanted = flags['impersonate'];

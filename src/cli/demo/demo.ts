@@ -101,8 +101,8 @@ async function tend(stage: World, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await Promise.race([gone, new Promise((resolve) => setTimeout(resolve, tendMs))]);
     if (signal.aborted) return;
-    // A failed start can be ignored here, because `revive` retries after `reviveMs`. Meanwhile the
-    // screen shows that the daemon is down.
+    // Ignore a failed restart: `revive` tries again after `reviveMs`, and until then the screen
+    // shows the daemon as down.
     await stage.revive(reviveMs).catch(() => undefined);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The conditions that confirm a step of the demo. Each one can also describe what was observed
- * instead, for the error message.
+ * The conditions that must hold before a step of the demo counts as successful. For the error
+ * message of a failed step, each condition can also describe what was observed instead.
  */
 
 import {formatAge} from '../../kernel/duration.ts';
@@ -18,7 +18,8 @@ export interface Expectation {
 }
 
 /**
- * Expects that this node answers the demo's HTTP client. With null, expects that no node answers.
+ * Expects that the demo's HTTP client gets its responses from `node`. If `node` is null, expects
+ * that the client gets no response.
  */
 export function answers(node: DemoNodeName | null): Expectation {
   return {
@@ -46,8 +47,8 @@ export function answersThroughout(node: DemoNodeName): Expectation {
 }
 
 /**
- * Expects that the process table shows one web server, and that this server belongs to the node.
- * With null, the table must show no web server.
+ * Expects that exactly one web server is in the process table: the one of `node`. If `node` is
+ * null, expects none at all.
  */
 export function serverRuns(node: DemoNodeName | null): Expectation {
   const wanted = node ?? '';

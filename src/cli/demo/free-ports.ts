@@ -11,7 +11,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   const held: Server[] = [];
   const ports: number[] = [];
   try {
-    // Each port stays open until the last one is found, so that no port is returned twice.
+    // Keep each port bound until all are found, so that the kernel can not hand out a port twice.
     for (let attempt = 0; ports.length < count && attempt < attemptsMax; attempt += 1) {
       const {server, port} = await listenAnywhere();
       held.push(server);

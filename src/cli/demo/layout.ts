@@ -34,8 +34,8 @@ export interface NodePaths {
   /** The file with the pid of this node's web server. */
   readonly webPid: string;
   /**
-   * A file for a shell to read. It sets HA_CONF, HA_STATE, HA_RUN and HA_NODE, and puts `ha` on the
-   * PATH.
+   * The path of a script to source in a shell. The script sets HA_CONF, HA_STATE, HA_RUN and
+   * HA_NODE, and puts `ha` on the PATH.
    */
   readonly environment: string;
 }
@@ -46,8 +46,9 @@ export interface NodePaths {
  */
 const diskBytes = 1_024 * 1_024;
 /**
- * The longest temporary directory path that the demo accepts; with a longer one it uses /tmp. A
- * socket path is limited to about 100 characters, and the demo appends about 40.
+ * If the path of the system's temporary directory is longer than this, the demo uses /tmp instead.
+ * The reason is that a socket path is limited to about 100 characters, of which the demo needs
+ * about 40.
  */
 const parentCharsMax = 50;
 

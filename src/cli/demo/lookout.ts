@@ -20,7 +20,7 @@ export class Lookout {
     this.#loop = this.#run();
   }
 
-  /** Resolves with the first observation that begins after this call. */
+  /** Returns a fresh observation: the result of the first poll that starts after this call. */
   next(): Promise<Sight> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }

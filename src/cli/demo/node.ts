@@ -146,6 +146,6 @@ function signalGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // The process has already ended, as intended.
+    // The process has already exited, so there is nothing to kill.
   }
 }

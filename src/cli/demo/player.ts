@@ -63,8 +63,8 @@ async function playStep(
 }
 
 /**
- * True if the service could not be started or stopped. The step has failed in this case, and the
- * player does not wait for a retry.
+ * True if the node has failed to start or stop the service. The demo then fails the step at once,
+ * instead of waiting for the daemon to retry.
  */
 function isStuck(node: NodeSight): boolean {
   const state = instanceOf(node)?.state;

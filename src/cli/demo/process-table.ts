@@ -1,6 +1,6 @@
 /**
- * Reads the process table, which shows on which node the service really runs. The daemons are not
- * asked. Only processes whose command line contains the directory of the demo are considered.
+ * Finds the demo's processes in the process table, by the demo's directory in their command lines.
+ * This shows where the service really runs, independently of what the daemons report.
  */
 
 import {readdir, readFile} from 'node:fs/promises';
@@ -14,7 +14,10 @@ export interface ProcessLine {
 const psMs = 5_000;
 const psBytesMax = 8 * 1_024 * 1_024;
 
-/** Processes whose command line contains `text`. Zombies have no command line. */
+/**
+ * Returns the processes whose command line contains `text`. This leaves out zombies, because their
+ * command line is empty.
+ */
 export async function processesNaming(text: string): Promise<readonly ProcessLine[]> {
   const lines = process.platform === 'linux' ? await fromProc() : await fromPs();
   return lines.filter(({commandLine}) => commandLine.includes(text));

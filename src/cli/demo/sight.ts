@@ -16,8 +16,8 @@ export interface NodeSight {
   /** The status from the node's own daemon, or null if it does not answer. */
   readonly view: DaemonView | null;
   /**
-   * The states of the service on this node since the last action of the demo, from the journal of
-   * the node.
+   * The states that the service has gone through on this node since the demo's last action. They
+   * are read from the node's journal.
    */
   readonly passed: readonly string[];
   /** The reasons for which the node has waited since the last action of the demo. */

@@ -12,7 +12,8 @@ import {createServer} from 'node:http';
 const [port = '', node = '', pidFile = ''] = process.argv.slice(2);
 
 const server = createServer((_request, response) => {
-  // The connection is closed after each answer. So each new request shows which node answers now.
+  // Close the connection after each response. The client must then reconnect for every request, and
+  // so sees which node is serving right now.
   response.writeHead(200, {'content-type': 'text/plain', 'connection': 'close'});
   response.end(`${node}\n`);
 });
@@ -23,8 +24,8 @@ server.on('error', (error) => {
 });
 
 server.listen(Number(port), '127.0.0.1', () => {
-  // On FreeBSD, the launcher starts this server through daemon(8), which forks. So the launcher
-  // does not know the pid of the server. The server writes the pid file itself.
+  // The server writes its own pid file, because the launcher may not know the pid: on FreeBSD it
+  // starts the server through daemon(8), which forks.
   writeFileSync(`${pidFile}.new`, `${process.pid}\n`);
   renameSync(`${pidFile}.new`, pidFile);
   process.stdout.write('listening\n');

@@ -66,8 +66,9 @@ export class World {
   }
 
   /**
-   * Returns the demo's processes, which it finds by their command lines. A command line is briefly
-   * empty during an exec. So if a running daemon is not found, the process table is read once more.
+   * Returns the demo's processes, found by their command lines. If a daemon that is known to run is
+   * missing, the process table is read a second time: a command line is briefly empty during an
+   * exec.
    */
   async #processes(): Promise<readonly ProcessLine[]> {
     const table = await processesNaming(this.#paths.directory);
@@ -93,7 +94,8 @@ export class World {
 
   /** Starts both daemons so that the service starts on neither node. */
   async startFrozen(): Promise<void> {
-    // node1 does not start the service yet, because it has no proof that node2 is down.
+    // No need to freeze node1 before its daemon starts. Without proof that node2 is down, it will
+    // not start the service.
     await this.startDaemon('node1');
     await this.#nodes.node1.freezeStop('the demo begins');
     // node2 would start the service as soon as it hears that node1 does not run it. So node2 is
@@ -149,8 +151,7 @@ export class World {
       for (const {pid} of left) if (pid !== process.pid) kill(pid);
       await sleep(lookMs);
     }
-    // A process that was just killed may have created a file meanwhile. So the removal is tried
-    // again.
+    // Retry the removal, because a process that was being killed may have created one more file.
     await rm(this.#paths.directory, {recursive: true, force: true, maxRetries: 5});
   }
 
@@ -198,7 +199,7 @@ function kill(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
-    // The process has already ended, as intended.
+    // The process has already exited, so there is nothing to kill.
   }
 }
 

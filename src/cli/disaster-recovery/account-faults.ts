@@ -8,8 +8,8 @@ import {readGrants, rightsFault} from '../../zfs/rights.ts';
 import {solarisProfile} from './copy-account.ts';
 
 /**
- * A special command line that `ha dr check-user` sends over ssh. It is not a real program:
- * `ha dr serve` on the receiver recognizes it, and responds with the account's problems.
+ * The pseudo-command that `ha dr check-user` sends to the receiver over ssh. There, `ha dr serve`
+ * responds with a list of what is wrong with the account, instead of running a program.
  */
 export const checkLine = 'ha-copy-check';
 

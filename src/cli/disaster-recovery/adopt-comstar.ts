@@ -11,7 +11,7 @@ interface Block {
   readonly name: string;
   readonly line: number;
   readonly rows: Map<string, string[]>;
-  /** The view entries of a disk. They say which hosts can use it. */
+  /** A disk's "view entries": COMSTAR's rules for which hosts may access the disk. */
   readonly views: Block[];
 }
 

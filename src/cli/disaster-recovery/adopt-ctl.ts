@@ -61,7 +61,9 @@ function clausesOf(text: string): readonly Clause[] {
 const allOf = ({inner}: Clause, key: string): readonly string[] =>
   inner.filter(({words}) => words[0] === key).map(({words}) => words[1] ?? '');
 
-/** Returns which clients may connect, and the name with which they log in. */
+/**
+ * Converts a target's access rules to options of a share: the allowed clients and the CHAP login.
+ */
 function accessOf(target: Clause, all: readonly Clause[], tell: Tell): ServedDisk {
   const clause = target.inner.find(({words}) => words[0] === 'auth-group');
   const name = clause?.words[1];

@@ -48,8 +48,8 @@ export function disksOfLio(text: string): readonly ServedDisk[] | null {
     .flatMap(({wwn: iqn, tpgs = []}) =>
       tpgs.flatMap((group) =>
         (group.luns ?? []).flatMap(({index, storage_object: path}) => {
-          // Two disks may have the same name if their types of backend differ. So the type is
-          // compared, too.
+          // Find the disk by its backend type (`plugin`) as well as its name, because disks of
+          // different types may have the same name.
           const object = (objects as Saved['storage_objects']).find(
             ({plugin, name}) => path === `/backstores/${plugin}/${name}`,
           );
@@ -83,8 +83,8 @@ function diskOf(found: {
     naa: `6001405${digits.slice(0, 25).padEnd(25, '0')}`,
     serial: wwn,
     vendor: 'LIO-ORG',
-    // LIO uses the disk's name as its product name, cut to 15 characters, unless
-    // `emulate_model_alias` is off.
+    // Keep the SCSI product name that clients see. LIO reports the first 15 characters of the
+    // disk's name, or the model if `emulate_model_alias` is off.
     product: attributes?.emulate_model_alias === 0 ? model : name.slice(0, 15),
     ...(user === undefined ? {} : {chap_user: user, chap_file: `/etc/ha/chap.${name}`}),
   };

@@ -13,5 +13,5 @@ export class AdoptFault extends Error {
 /** Tells the user about a setting that can not be converted, or that works differently in ha. */
 export type Tell = (line: number, text: string) => void;
 
-/** The section for one disk: its keys and values. */
+/** The options of the [share#N] section that is printed for one disk. */
 export type ServedDisk = Readonly<Record<string, string>>;

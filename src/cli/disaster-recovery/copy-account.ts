@@ -59,9 +59,9 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
 }
 
 /**
- * Returns shell commands that replace a file's content with `lines`. `silent` has one grep pattern
- * for each node that reported no SSH keys. The file's existing lines for those nodes are kept, so
- * that replication with them keeps working.
+ * Returns shell commands that rewrite a file of SSH keys with `lines`. A node that did not report
+ * its keys must not lose its access. So `silent` has a grep pattern for each such node, and the old
+ * lines that match are carried over.
  */
 function replaced(
   path: string,

@@ -1,7 +1,6 @@
 /**
- * Finds out from the service files which nodes send ZFS copies to each other. A configuration key
- * can have a different value on each node. So the files are read once for each sender, with the
- * values that apply on this sender.
+ * Finds out from the service files which nodes send ZFS copies to which. Options can have per-node
+ * values, so the files are evaluated once for each sender, as that sender would read them.
  */
 
 import type {ClusterConfig} from '../../config/types.ts';

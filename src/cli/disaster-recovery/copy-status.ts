@@ -1,6 +1,6 @@
 /**
- * `ha dr status [SVC]` shows how much data would be lost if the node with the data failed now, and
- * how much would have been lost in the last days.
+ * `ha dr status [SVC]` shows how far the replicas lag behind, now and over the last days. That lag
+ * is the data that would be lost if the active node failed.
  */
 
 import {oldestOf, type CopyLag, type CopyView} from '../../kernel/copy-view.ts';

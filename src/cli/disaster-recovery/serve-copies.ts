@@ -46,8 +46,8 @@ export async function serve({world}: Invocation, names: string): Promise<number>
     return exitCodes.failed;
   }
   const ended = await world.runAtTerminal([found.path, ...rest]);
-  // Returns the exit code of ZFS. The sender needs it: code 2 means that this ZFS does not know an
-  // option.
+  // Pass the exit code of `zfs` on to the sender. From code 2, the sender learns that our version
+  // of ZFS does not support one of the options that it used.
   const [, code] = /exit code (\d+)$/.exec(ended ?? 'exit code 0') ?? [];
   return code === undefined ? exitCodes.failed : Number(code);
 }
@@ -61,9 +61,9 @@ function withProfile({platform}: World, words: readonly string[]): readonly stri
 }
 
 /**
- * Returns an error message for a `zfs receive` without `-x mountpoint`, which would let the sender
- * set the mount point. Returns null for other commands, and if this host's ZFS is too old to
- * support `-x`.
+ * Keeps the sender from choosing mount points on this host, by refusing a `zfs receive` without `-x
+ * mountpoint`. Returns the error message, or null if the command is allowed. A ZFS that is too old
+ * to support `-x` is exempt. It is recognized by not knowing `receive_resume_token`.
  */
 async function strayProperties(words: readonly string[], ask: Ask): Promise<string | null> {
   if (!takesAllProperties(words)) return null;

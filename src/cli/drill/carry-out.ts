@@ -26,9 +26,12 @@ export interface Setting {
   readonly view: DaemonView;
   readonly nodes: readonly NodeName[];
   readonly plan: DrillPlan;
-  /** How long to watch the cluster at most after the end of the fault, in ms. */
+  /** The longest time to keep watching the cluster after the fault has ended, in ms. */
   readonly afterMs: number;
-  /** Ends the watch early. The fault still ends by itself, at the planned time. */
+  /**
+   * Stops watching the cluster early. This does not cancel the fault, which ends at its planned
+   * time.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -51,8 +54,8 @@ export async function carryOut(
     const passed = formatDuration(Math.round((world.wallMs() - beganMs) / 100) * 100);
     world.stderr.write(`${passed.padStart(8)}  ${printable(text)}\n`);
   };
-  // Frozen services are not watched. If the fault stops a frozen service, no node starts it again,
-  // and the cluster would never count as stable.
+  // Watch only services that are running and not frozen. A frozen service that the fault stops is
+  // not restarted, so the drill would wait in vain for the cluster to become stable.
   const services = view.services
     .filter(({owner, frozen}) => owner !== null && !frozen)
     .map(({name}) => name);

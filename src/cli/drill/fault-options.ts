@@ -39,8 +39,8 @@ interface Target {
   /** Name of a node, link, disk or service. */
   readonly id: string;
   /**
-   * The node on which the link, disk or service fails, or `*` for all nodes. If the target is
-   * itself a node, this field is unused and set to `*`.
+   * The node on which the link, disk or service fails, or `*` for all nodes. Always `*` if `id` is
+   * a node.
    */
   readonly node: string;
 }

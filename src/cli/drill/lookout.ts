@@ -26,7 +26,7 @@ export class Lookout {
   readonly #runs = new Map<NodeName, ReadonlySet<ServiceName>>();
   readonly #silent = new Set<NodeName>();
   /**
-   * For each node, the nodes that it currently sees as alive. `#aliveBefore` is the same map from
+   * Maps each node to the peers that it currently reports as alive. `#aliveBefore` is a copy from
    * before the fault.
    */
   readonly #alive = new Map<NodeName, ReadonlySet<NodeName>>();
@@ -111,8 +111,8 @@ export class Lookout {
   }
 
   /**
-   * True if the node again hears all nodes that it heard before the fault. Links take a while to
-   * recover. The drill waits for them, because the next drill would be refused until then.
+   * True if the node hears all the peers again that it heard before the fault. The drill waits for
+   * this, because the next drill would be refused while links are still recovering.
    */
   #isWhole(node: NodeName, before: ReadonlySet<NodeName>): boolean {
     if (node === this.#dark) return true;

@@ -3,7 +3,7 @@
 import {formatDuration} from '../../kernel/duration.ts';
 
 export interface Entry {
-  /** The fault, in words. */
+  /** A description of the fault for the reader. */
   readonly title: string;
   /** What the forecast says, one line for each service. */
   readonly expected: readonly string[];

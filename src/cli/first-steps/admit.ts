@@ -62,8 +62,8 @@ export async function admit(
   const fault = await edit();
   if (typeof fault === 'string') return fault;
   if (!isKnown && !(await agree())) return `the operator of ${own} has refused ${guest.node}`;
-  // Somebody may have edited the files while the operator was deciding. So the new node is added
-  // once more, to the current files.
+  // Read the files and add the new node again, because somebody may have edited them while we
+  // waited for the operator's answer.
   const changed = await edit();
   if (typeof changed === 'string') return changed;
   const conf = resolve(paths.conf);

@@ -48,8 +48,8 @@ export async function chooseByOptions(given: Circumstances): Promise<InitialChoi
 }
 
 /**
- * Asks a question for each missing option, and returns all options with the answers. Null if the
- * input has ended, or after too many wrong answers.
+ * Prompts for each option that is missing from the command line. Returns the given options merged
+ * with the answers. Null at the end of the input, or after too many invalid answers.
  */
 export async function askForRest(
   world: World,

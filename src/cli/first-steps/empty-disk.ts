@@ -10,8 +10,8 @@ import {open, readdir, realpath} from 'node:fs/promises';
 import {join} from 'node:path';
 
 /**
- * The number of bytes that are read from the beginning of a disk. All common disk formats write
- * something there. The heartbeats of eight nodes use a quarter of this space.
+ * How many bytes at the start of a disk must be zero for it to count as empty. All common disk
+ * formats write something in this range. It is four times what the heartbeats of eight nodes need.
  */
 const lookedAtBytes = 1_024 * 1_024;
 const disksMax = 256;

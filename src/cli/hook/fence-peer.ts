@@ -55,9 +55,10 @@ export async function fencePeer(invocation: Invocation, disk: string): Promise<n
 }
 
 /**
- * Asks the daemon for the peer's state. If DRBD is blocking writes, this retries for up to
- * `answerMsMax`, in case the daemon is restarting. That matters because DRBD calls the handler only
- * once: after a failure, an operator must unblock the writes. Otherwise it asks only once.
+ * Asks the daemon for the peer's state. If the daemon does not answer while DRBD is blocking
+ * writes, this retries for up to `answerMsMax`, in case the daemon is restarting. Giving up is
+ * costly: DRBD calls the handler only once, so an operator would have to unblock the writes. If no
+ * writes are blocked, there is no retry.
  */
 async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<CallEnd>> {
   const signal = AbortSignal.timeout(answerMsMax);
@@ -75,8 +76,8 @@ async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<
 }
 
 /**
- * True if this node is DRBD Primary, which means that its writes are blocked while this handler
- * runs. DRBD also calls the handler before a promotion, but then no writes are blocked.
+ * True if DRBD is blocking writes while this handler runs, which is the case if this node is
+ * Primary. (DRBD also calls the handler on a Secondary, before promoting it.)
  */
 async function isWritten(disk: string): Promise<boolean> {
   const argv = ['drbdsetup', 'status', disk, '--verbose'];

@@ -16,7 +16,7 @@ export interface HookFile {
   readonly mode: number;
   /** What the user must do after the file was installed. */
   readonly next: string;
-  /** What to do after the file was removed. Absent if it is the same as `next`. */
+  /** What the user must do after the file was removed. Defaults to `next`. */
   readonly after?: string;
 }
 
@@ -69,9 +69,11 @@ export class InstalledHook {
   }
 
   /**
-   * Compares the file on this host with the one that would be installed now. `current`: they are
-   * the same. `ours`: ha installed the file, but its text differs. `foreign`: somebody else wrote
-   * it.
+   * Compares the file on this host with the one that ha would install now:
+   * - `current`: they are the same
+   * - `ours`: ha installed the file, but with a different text
+   * - `foreign`: somebody else wrote the file
+   * - `absent`: there is no readable file
    */
   standing(): Standing {
     let text: string;

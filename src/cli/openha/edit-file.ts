@@ -57,9 +57,9 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
 }
 
 /**
- * Returns the configuration errors that the change would add. The caller rejects such a change,
- * because the daemon would no longer start. The file `monitor` is exempt: `hb -a` adds one line at
- * a time, so that file is incomplete until every node has its line.
+ * Returns the configuration errors that the change would add, so that the caller can reject a
+ * change after which the daemon would not start. Changes to the file `monitor` are not checked. `hb
+ * -a` builds that file one line at a time, so it is invalid until every node has a line.
  */
 async function errorsBy(
   {paths}: OpenhaLine,
@@ -75,8 +75,8 @@ async function errorsBy(
 interface Content {
   readonly text: string;
   /**
-   * The encoding of the file. Comments in old files may contain Latin-1 characters. If such a file
-   * is read and written as Latin-1, no byte changes.
+   * The encoding in which the file was read, and must be written back. Old files may have Latin-1
+   * characters in their comments, and these bytes must stay unchanged.
    */
   readonly encoding: 'utf8' | 'latin1';
   readonly mode: number;

@@ -18,8 +18,8 @@ import {openhaUsage} from './usage.ts';
 export async function showLinks(line: OpenhaLine): Promise<number> {
   const {world, paths} = line;
   const {files} = await loadConfiguration(paths);
-  // The list must also show a device or interface that this host does not have. So the files are
-  // read without checking them against this host.
+  // Parse the files again, this time without checking that this host has the devices and
+  // interfaces. A link with a missing device must still appear in the list.
   const {config} = parseConfig({...files, facts: unknownHost(files.facts.nodeName)});
   if (config === null) {
     world.stderr.write(
@@ -71,8 +71,9 @@ export async function editLinks(
 }
 
 /**
- * Returns node, type, interface, address, port and timeout as far as they are given, or null if an
- * option is unknown or has no value.
+ * Converts the options of `hb -a` or `hb -r` to the fields of a line in the monitor file: node,
+ * type, interface, address, port and timeout. Fields that were not given are left out. Returns null
+ * if an option is unknown or has no value.
  */
 function fieldsOf(words: readonly string[]): readonly string[] | null {
   const values = new Map<string, string>();

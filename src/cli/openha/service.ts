@@ -95,8 +95,8 @@ export async function act(
  */
 async function actOne(line: OpenhaLine, node: NodeName, command: Command): Promise<number> {
   const {world} = line;
-  // The request names this node. Otherwise the daemon would forward some commands to the other
-  // nodes.
+  // OpenHA's commands act on the local node only. So name this node in the request, or the daemon
+  // would forward some commands to all nodes.
   const question = {op: 'command', node, command, wait: true} as const;
   const answer = await ask(line, question, {silenceMs: null});
   if (!answer.ok) return explainFailure(line, answer.error);

@@ -24,8 +24,8 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
   }
   const paths = pathsOf(world, {});
   if (world.env['HA_SERVICE'] === name) {
-    // `HA_SERVICE` names this service, so the daemon itself has called this command and is waiting
-    // for it. A request to the daemon would deadlock.
+    // The daemon sets `HA_SERVICE` for the scripts of a service. So we were called as a script of
+    // this very service, and the daemon is waiting for us. Sending it a request would deadlock.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
       `${program}: the daemon can not use this command as a service script, because the command ` +
@@ -41,8 +41,9 @@ const managed =
   "use the cluster manager's commands, or add --cluster to bypass it";
 
 /**
- * Returns true, and prints a refusal, if a cluster manager controls the service. Also returns false
- * if the daemon does not answer, because the action that follows will report that error.
+ * Checks whether a cluster manager controls the service. If so, prints a refusal and returns true.
+ * If the daemon does not answer, returns false and leaves it to the caller's next request to report
+ * that error.
  */
 export async function isManaged(
   world: World,

@@ -1,6 +1,6 @@
 /**
- * The names under which a symbolic link may call our program: OpenHA's programs, OpenSVC's
- * `svcmgr`, and the name of a service, as in `p26.opensvc.com print status`.
+ * Handles calls of `ha` under another name, through a symbolic link. The name may be one of
+ * OpenHA's programs, OpenSVC's `svcmgr`, or a service, as in `p26.opensvc.com print status`.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';

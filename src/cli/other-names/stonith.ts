@@ -1,7 +1,7 @@
 /**
- * OpenHA can call `SERVICE.stonith` as its check script before it starts a service. The command
- * fences the silent nodes of the service. Exit code 0 means that none of these silent nodes can
- * still run the service. With any other code the caller must not start the service.
+ * `SERVICE.stonith` fences those nodes of the service that are silent. OpenHA can call it as the
+ * check script that runs before a service starts. Exit code 0 means that no silent node can still
+ * be running the service. With any other code, the caller must not start the service.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -60,8 +60,8 @@ function mayRun(one: InstanceView): boolean {
 }
 
 /**
- * True if the node does not prevent a local start of the service. That holds for the local node,
- * for a node that is off, and for a silent node, which this command will fence.
+ * True if the named node is no obstacle to starting the service here: it is the local node, it is
+ * known to be off, or it is silent and so will be fenced by this command.
  */
 function isSettled({nodes}: EngineView, name: string): boolean {
   const node = nodes.find((one) => one.name === name);
@@ -69,8 +69,8 @@ function isSettled({nodes}: EngineView, name: string): boolean {
 }
 
 /**
- * True if this is another node that is silent, or that was not heard since the daemon started. A
- * node that has shut down cleanly, or is known to be off, needs no fencing.
+ * True for a peer that needs fencing: it has gone silent, or has not been heard since the local
+ * daemon started. False for a peer that shut down cleanly or is known to be off.
  */
 function isSilent({local, state}: NodeView): boolean {
   return !local && (state === 'silent' || state === 'joining');

@@ -4,7 +4,10 @@ import {gluedSyncVerb} from '../../kernel/sync-verbs.ts';
 import type {CommandSpec} from '../command-line/command-spec.ts';
 import {findCommand} from '../command-table/commands.ts';
 
-/** Returns null if the word is not a verb of `ha sync`. */
+/**
+ * Translates a word such as `syncnodes` to the `sync` command and its arguments. Returns null for
+ * any other word.
+ */
 export function syncLine(
   word: string,
   rest: readonly string[],

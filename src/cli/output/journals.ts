@@ -41,8 +41,8 @@ export class Journals {
   }
 
   /**
-   * Reads the journals of all living nodes, but only if there was a new event, and at most once in
-   * 10 s. Never rejects.
+   * Reads the journals of all live nodes again, if `outdate` was called since the last read. Reads
+   * at most once every 10 s. Never rejects.
    */
   async refresh({node: own, nodes}: DaemonView): Promise<void> {
     const nowMs = this.#invocation.world.wallMs();

@@ -118,9 +118,10 @@ function orderLines({service, byOrder = []}: ServiceForecast): readonly Line[] {
 }
 
 /**
- * Selects the faults to show without `--all`. The first is the loss of the node that runs the
- * service. The second is a fault that could make the service run twice, or else one that would
- * leave it down.
+ * Selects at most two faults to show without `--all`:
+ * - the loss of the node that runs the service
+ * - a fault that could make the service run on two nodes or, if there is none, one that would leave
+ *   the service down
  */
 function worst(faults: readonly FaultForecast[]): readonly FaultForecast[] {
   const [death] = faults;

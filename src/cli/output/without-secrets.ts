@@ -1,4 +1,4 @@
-/** Removes secrets from the text of a configuration file, because people may pass it on. */
+/** Removes secrets from the text of a configuration file, so that the text can be shared. */
 
 import {hideSecretWords, isHiddenName, isPath} from '../../kernel/secret-names.ts';
 import {printableLines} from '../../status/text.ts';
@@ -12,8 +12,8 @@ export const leftOut = '(left out)';
 export function withoutSecrets(text: string): string {
   let isHidden = false;
   /**
-   * The indentation of the current key's line, used to detect continuation lines. Null after a
-   * section header or an empty line, where no value can continue.
+   * A secret value may continue on lines that are indented more than its key. `depth` is the
+   * indentation of the current key. It is null after a section header or an empty line.
    */
   let depth: number | null = null;
   const lines = text.split('\n').map((line) => {

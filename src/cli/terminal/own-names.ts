@@ -1,2 +1,2 @@
-/** The names under which our own program runs, in an installation and in a checkout. */
+/** The names of the `ha` executable itself, when installed and in a source checkout. */
 export const ownNames: ReadonlySet<string> = new Set(['ha', 'main.js', 'main.ts']);

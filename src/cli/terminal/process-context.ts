@@ -48,6 +48,9 @@ export interface World {
   actor(): Promise<string>;
   /** Wall clock, ms since 1970. */
   wallMs(): number;
-  /** Stored answers that several commands share. If absent, each command asks the daemon. */
+  /**
+   * A cache of status responses, shared by several commands. If absent, each command asks the
+   * daemon.
+   */
   readonly heard?: ViewMemory;
 }

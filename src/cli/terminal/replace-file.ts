@@ -49,7 +49,7 @@ async function keepOwner(target: string, file: Awaited<ReturnType<typeof open>>)
     const {uid, gid} = await stat(target);
     await file.chown(uid, gid);
   } catch {
-    // There is no old file, or this user may not change the owner. The new file then belongs to
-    // this user.
+    // Ignore the error: either there is no old file, or we may not change owners. The new file then
+    // belongs to the current user.
   }
 }

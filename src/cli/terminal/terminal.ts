@@ -34,7 +34,7 @@ function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    // A user id without an entry in the password file has no name.
+    // `userInfo` throws if the user id is not in the password file. Show the number instead.
     return `uid ${process.getuid?.() ?? 'unknown'}`;
   }
 }

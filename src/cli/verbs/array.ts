@@ -169,8 +169,8 @@ async function factsOf(questions: ArrayQuestions, system: string): Promise<Facts
 }
 
 /**
- * Formats a group's name for the output, with the reason if the group is unreadable. An unreadable
- * group does not make `ha array check` fail, because it may not belong to any service.
+ * Returns a group's name for the output. If the group is unreadable, the reason is appended. This
+ * is only a remark and does not fail `ha array check`, because no service may be using that group.
  */
 function nameOf({name, fault}: CopyGroup): string {
   return fault === null ? name : `${name || 'a group'} (not readable: ${fault})`;

@@ -17,9 +17,9 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {misuse} from '../command-line/usage.ts';
 
-/** Interval in ms between two reads of received packets. The kernel stores them in between. */
+/** How often received packets are read, ms. The kernel buffers them between two reads. */
 const lookMs = 200;
-/** Interval in ms between two calls of `ifconfig`, which starts a process each time. */
+/** How often `ifconfig` is run, ms. This is less often, because each run starts a process. */
 const askMs = 1_000;
 const ifconfigMs = 5_000;
 
@@ -93,7 +93,7 @@ async function follow({world}: Invocation, watch: Watch, forMs: number): Promise
         return exitCodes.failed;
       }
       print(seen);
-      // If the user ends the command, the sleep rejects, and then the loop ends.
+      // Ctrl-C makes the sleep reject. Ignore that: the loop sees the aborted signal and ends.
       await sleep(watch.pauseMs, null, {signal}).catch(() => null);
     }
   } finally {

@@ -30,7 +30,8 @@ interface Target {
 }
 
 async function targetOf(invocation: Invocation): Promise<Target | number> {
-  // The status always comes from the local daemon. `--node` only says which node runs the command.
+  // Drop `--node` for this query, so that the status comes from the local daemon. Here `--node`
+  // only selects where the service is started or stopped.
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
   const seen = needDaemon(invocation, await askView(local, invocation.operands[0]));
   if (typeof seen === 'number') return seen;
@@ -47,8 +48,8 @@ export async function start(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;
   const {view, service} = target;
-  // Without `--node`, `ha start` picks the best node. An OpenSVC command starts the service on the
-  // local node instead.
+  // Choose the node if `--node` is not given. `ha start` picks the best node. When called under an
+  // OpenSVC name such as `svcmgr`, we start the service on the local node, as OpenSVC does.
   const isOurs = ownNames.has(invocation.world.programName);
   const node = target.asked ?? (isOurs ? bestNode(view, service) : view.node);
   const select = selectionOf(invocation);
@@ -82,9 +83,9 @@ export async function start(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Selects the node for `ha start`, which is the first of these that exists:
- * - the node that runs the service
- * - the node that ran the service last, if it may start the service or is at the disaster site
+ * Selects the node for `ha start`. In order of preference:
+ * - the node that runs the service now
+ * - the node that ran it last, if that node may start the service or is at the disaster site
  * - the first node that may start the service
  * - this node
  */
@@ -218,7 +219,10 @@ export async function takeover(invocation: Invocation): Promise<number> {
   ]);
 }
 
-/** Clears the failure on each node that has one, or on this node if none has. */
+/**
+ * Clears the service's failure state on every node where it has failed. If it has failed nowhere,
+ * the request goes to this node.
+ */
 export async function clear(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;

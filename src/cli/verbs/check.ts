@@ -104,8 +104,8 @@ function differenceLines(
 }
 
 /**
- * Warns if the arbiter does not answer. Without the arbiter, the cluster is protected less well
- * than the grade says.
+ * Warns if the arbiter does not answer. The grade that `ha check` gives the configuration assumes a
+ * working arbiter, so it is too good in that case.
  */
 function arbiterLines(id: string | undefined, view: DaemonView | null): readonly Line[] {
   if (id === undefined || view?.arbiter?.state !== 'failed') return [];

@@ -14,8 +14,8 @@ import {printJson} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /**
- * The default for `--keep`: how long the other nodes tolerate the stopped daemon before they raise
- * an alarm. It allows time for an upgrade, but a forgotten restart is still noticed soon.
+ * The default for `--keep`, ms: how long the daemon may stay stopped before the other nodes raise
+ * an alarm. It is long enough for an upgrade, and short enough to catch a forgotten restart.
  */
 const keepMsDefault = 600_000;
 const keepMsMax = 86_400_000;

@@ -36,10 +36,11 @@ export async function events(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Selects the journal records for `ha history`: state changes, decisions, commands and alarms.
- * Records about running start and stop sequences ("plans") are left out, with two exceptions:
- * - a local restart of a resource, because no state change would show it
- * - a sequence that did not succeed
+ * Selects the journal records for `ha history`: state changes, decisions, commands and alarms. The
+ * records of a "plan" (a sequence of start or stop actions) are too detailed, and are shown only in
+ * two cases:
+ * - the plan restarts a resource locally, which causes no state change
+ * - the plan did not succeed
  */
 function isHistory({kind, cause, data}: EventRecord): boolean {
   if (kind === 'plan') return cause.reason === 'restarting-resource';
@@ -84,7 +85,7 @@ async function show(invocation: Invocation, wish: Wish): Promise<number> {
   printer.flush();
   if (answer.ok) {
     const {exit, text} = answer.value;
-    // Even with exit code 0 there may be a text: a warning about damaged journal lines.
+    // Print the daemon's text after a success too, because it may warn of damaged journal lines.
     if (exit !== exitCodes.done || text !== '') invocation.world.stderr.write(`ha: ${text}\n`);
     return exit;
   }

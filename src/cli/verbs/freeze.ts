@@ -62,7 +62,8 @@ function carryOut(
 ): Promise<number> {
   const {what} = reach;
   const steps = reach.nodes.map((node): Step => ({
-    // Each request names its node. Otherwise the daemon would forward it to all nodes.
+    // Address each request to one node. The daemon would forward a request without a node to all
+    // nodes.
     node,
     command,
     title: `${command.verb} ${what} on ${node}`,
@@ -76,8 +77,8 @@ function carryOut(
 }
 
 /**
- * Returns the arguments that name the same freeze target, for a suggested command such as
- * `ha unfreeze`.
+ * Returns the arguments that select the frozen service, node or cluster, such as `web --node
+ * node2`. They are used to suggest the matching `ha unfreeze` or a similar command.
  */
 function wordsFor(invocation: Invocation, {scope}: Reach): string {
   if (scope.kind === 'cluster') return '--all';

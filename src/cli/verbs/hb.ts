@@ -1,6 +1,6 @@
 /**
- * `ha hb` shows the heartbeat links. With -s, -a or -r, it is OpenHA's command `hb`, and this file
- * is not used.
+ * `ha hb` shows the heartbeat links. (`ha hb -s`, `-a` and `-r` are OpenHA's command of the same
+ * name, which is in ../openha/hb.ts.)
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';

@@ -95,8 +95,8 @@ interface Outcome {
 async function carryOut({paths}: Invocation, conf: string, imported: Imported): Promise<Outcome> {
   const written = await writeImported(conf, imported);
   const {findings} = await loadConfiguration({...paths, conf});
-  // Two findings are not reported. A missing secret.key is expected, because `ha init` creates it
-  // afterwards. Missing files for environment variables are already listed in the import's notes.
+  // Hide two findings. secret.key is expected to be missing, because `ha init` creates it after the
+  // import. And missing files for environment variables are already listed in the import's notes.
   const known = ['HA_CONF_SECRET_MISSING', 'HA_CONF_VALUE_MISSING'];
   return {written, findings: findings.filter(({code}) => !known.includes(code))};
 }

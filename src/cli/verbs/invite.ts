@@ -130,9 +130,12 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
       ? `no node has joined: ${joined.why}`
       : `${guestLine({node: joined.node, address})} has joined the cluster`;
   await note(invocation, result);
-  // Reload only after a successful join. Otherwise the nodes would run different configurations,
-  // which disables automatic takeover. But print the copy commands even after a failure: the new
-  // node may already be in the files, and then a retry would not print them.
+  // Reload the daemon only if the join succeeded. After a failed join, a reload would leave the
+  // nodes with different configurations, which disables automatic takeover.
+  //
+  // The commands that copy the changed files to the other nodes are printed in either case. A
+  // failed join may already have added the new node to the files, and a retry would then find
+  // nothing to copy.
   const hasJoined = 'node' in joined;
   if (hasJoined) await tellDaemon(invocation);
   if (added !== null && added.others.length > 0) {
@@ -143,8 +146,8 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
 }
 
 /**
- * The other nodes of the cluster do not know the new node yet. Returns the commands that copy the
- * changed files to them. The operator types these commands after the new node has joined.
+ * Returns the commands that copy the changed files to the other nodes of the cluster, which do not
+ * know the new node yet. The operator runs them after the new node has joined.
  */
 function copies(
   {conf, own, guest}: Place,
@@ -161,7 +164,7 @@ function copies(
 }
 
 async function agree({world, flags}: Invocation, guest: Guest): Promise<boolean> {
-  // With ssh the other side has already logged in as root, so no further confirmation is needed.
+  // With `--ssh`, the joining machine has logged in here as root, which is authorization enough.
   if (flags['yes'] === true || flags['ssh'] === true) return true;
   const answer = await world.ask(`Add ${guestLine(guest)} to the cluster? Type yes: `);
   return answer?.trim().toLowerCase() === 'yes';

@@ -21,8 +21,8 @@ import {ownVersion} from './version.ts';
 /** How long to wait for the operator of the other node: ten minutes. */
 const patienceMs = 600_000;
 /**
- * The largest clock difference between the two machines that causes no warning, ms. A larger one
- * makes logs hard to compare, and can make certificates invalid.
+ * Warn if the clocks of the two machines differ by more than this, ms. Such a difference makes logs
+ * hard to compare, and can make certificates invalid.
  */
 const clockMsMax = 5_000;
 const configFiles = ['cluster.conf', 'secret.key', 'nodes', 'monitor', 'services'];

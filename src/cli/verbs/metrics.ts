@@ -1,7 +1,7 @@
 /**
- * `ha metrics` prints the state as Prometheus text. If the daemon does not answer, this text only
- * contains `ha_up 0`. If the user may not ask the daemon, only an error is printed, because the
- * state is unknown.
+ * `ha metrics` prints the status in the Prometheus text format. If the daemon does not answer, the
+ * only metric is `ha_up 0`. If the user has no permission to ask, the daemon may well be up, so the
+ * command prints an error and no metrics.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';

@@ -100,9 +100,8 @@ async function follow(
   signal.addEventListener('abort', () => pause.wake(), {once: true});
   while (!signal.aborted) {
     await ask(invocation, question, {silenceMs: null, signal, onEvent});
-    // The request for events has ended: the daemon does not run, or has too many clients that
-    // follow events. The request is repeated after a pause. Until then only the timer redraws the
-    // screen.
+    // The event stream has ended, because the daemon is down or has too many subscribers. Subscribe
+    // again after a pause. Until then, the screen is still redrawn by the timer.
     if (!signal.aborted) await pause.sleep(redrawMs);
   }
 }

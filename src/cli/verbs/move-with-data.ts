@@ -1,8 +1,9 @@
 /**
- * `ha dr failover` moves a service with its data to another node. If the node that runs the service
- * answers, its last changes are copied first. Otherwise the service starts with the data of the
- * copy, and the operator must confirm the loss.
- * `ha dr failback` prepares the way back: it copies the data from the node that now runs the
+ * `ha dr failover` moves a service with its data to another node. If the active node answers, its
+ * latest writes are replicated first. Otherwise the service starts from the replica as it is, and
+ * the operator must accept the data loss.
+ *
+ * `ha dr failback` prepares the move back: it replicates the data from the node that now runs the
  * service to the other nodes.
  */
 
@@ -70,8 +71,7 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
     `${name} runs on ${owner}. ` +
       `Its latest writes will be copied to ${node} before the move, so no data is lost\n`,
   );
-  // Most of the data is copied while the service still runs. So only little is left to copy during
-  // the stop.
+  // Copy most of the data now, while the service still runs, to keep the downtime short.
   const copied = await sync(aside(as(invocation, ['update', name], {node: owner})));
   if (copied !== exitCodes.done && copied !== exitCodes.noSuch) return copied;
   return switchOver(as(invocation, [name], {node: owner, to: node}));

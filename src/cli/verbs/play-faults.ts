@@ -16,8 +16,8 @@ import {misuse} from '../command-line/usage.ts';
 import {usableConfig} from '../config/usable-config.ts';
 
 /**
- * How long to watch after the last fault, in ms. With the default settings, a takeover ends within
- * this time.
+ * How long the simulation continues after the last fault, in ms. This is enough for a takeover with
+ * the default settings.
  */
 const lookOnMs = 180_000;
 /** The longest time of the whole simulation. */

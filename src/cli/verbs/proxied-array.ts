@@ -48,8 +48,8 @@ export async function checkProxied(
 }
 
 /**
- * Returns the remote copy groups that the services use on this array. This includes the other
- * nodes' groups, because a start on this node has to stop their replication.
+ * Returns the remote copy groups that the services have on this array. Groups that other nodes use
+ * are included: to start a service here, this node has to stop the replication of these groups too.
  */
 function groupsOn(services: ClusterConfig['services'], array: string): readonly Asked[] {
   return services.flatMap(({name, resources}) =>

@@ -1,6 +1,7 @@
 /**
- * `ha replay` tests the current code with the decisions in a journal. For each decision, the code
- * decides again from the recorded evidence. The command only reads files, and needs no daemon.
+ * `ha replay` checks that this version of ha would make the same takeover decisions as those in a
+ * journal. It repeats each decision from the recorded evidence and compares the results. The
+ * command only reads files, and needs no daemon.
  */
 
 import {stat} from 'node:fs/promises';

@@ -11,8 +11,8 @@ import type {World} from '../terminal/process-context.ts';
 export async function status(invocation: Invocation): Promise<number> {
   if (invocation.flags['check'] === true) return checkStatus(invocation);
   const {flags, operands} = invocation;
-  // The JSON output has the alarms of all services, even if the command names one service. Version
-  // 0.1 did the same.
+  // For compatibility with version 0.1, the JSON output has the alarms of all services, even if the
+  // command names just one.
   const seen = await askView(invocation, operands[0], {allAlarms: flags['json'] === true});
   if (typeof seen === 'number') return seen;
   const exit = await show(invocation, seen);

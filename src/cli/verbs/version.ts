@@ -23,8 +23,8 @@ export async function version(invocation: Invocation): Promise<number> {
   const {world, paths, flags} = invocation;
   const answer = await askPart(invocation, {node: null, about: null});
   const daemon = answer.ok ? (viewOf(answer.value)?.version ?? null) : null;
-  // Says why the version of the daemon is not known. The daemon may run, but refuse the request or
-  // this user.
+  // The message for the case that we got no version from the daemon: either the daemon's own
+  // refusal, or the reason why it could not be reached.
   const why = answer.ok
     ? printable(answer.value.text)
     : unreachable({paths, world, error: answer.error}).text;

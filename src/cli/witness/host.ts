@@ -50,9 +50,10 @@ export interface Settling {
   /** The clusters whose password must be set again in etcd. */
   readonly changed: readonly string[];
   /**
-   * What to do with HAProxy, which accepts the clusters' connections. `restart` makes it reload the
-   * list of revoked certificates, and forces all clusters to reconnect. `renew` also gives it a new
-   * certificate.
+   * What to do with HAProxy, which accepts the clusters' connections:
+   * - `keep`: nothing
+   * - `restart`: restart it, so that it rereads the revoked certificates and all clusters reconnect
+   * - `renew`: give it a new certificate, and restart it
    */
   readonly port: 'keep' | 'restart' | 'renew';
 }
@@ -144,8 +145,8 @@ export async function served(
     const bytes = await store.bytes();
     const rows: Served[] = [];
     for (const {name, sinceMs} of clusters) {
-      // Skip the lease query if etcd has already failed to answer (`bytes` is null). Each query
-      // would take seconds to time out.
+      // If `bytes` is null, etcd did not answer the query above. Then do not ask for the leases,
+      // because the query for each cluster would take seconds to time out.
       const nodes = bytes === null ? null : await store.holders(name);
       rows.push({name, sinceMs, nodes});
     }

@@ -118,8 +118,8 @@ const newMember = (name: string): Member => ({
 });
 
 /**
- * Adds a cluster. If this machine is not a witness yet, it becomes one first. Only the code is
- * printed on stdout, for scripts.
+ * Adds a cluster to the witness, and first sets this machine up as a witness if necessary. Only the
+ * cluster's access code goes to stdout, so that a script can capture it.
  */
 export async function add(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;
@@ -204,8 +204,9 @@ export async function remove(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Restores a witness from a copy of witness.json. The etcd of the new witness is empty. The daemons
- * accept an empty etcd only after a reload.
+ * Rebuilds a witness from a backup of witness.json. The rebuilt witness starts with an empty etcd.
+ * The daemons of its clusters refuse that etcd until they are reloaded, so the operator is told to
+ * reload them.
  */
 export async function restore(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;

@@ -71,8 +71,8 @@ export async function use(invocation: Invocation): Promise<number> {
   const others = loaded.config.nodes.filter((name) => name !== own);
   const file = `${resolve(paths.conf)}/${clusterFile}`;
   const opened = {service: '', file: clusterFile, path: file, text, loaded};
-  // If the code was only renewed, cluster.conf stays the same. Then the daemon only has to read
-  // witness.pem again.
+  // A renewed access code for the same witness changes only witness.pem, not cluster.conf. In that
+  // case a reload is all that is needed.
   const isSame = edited.value === text;
   const exit = isSame
     ? await reload(invocation)
@@ -103,8 +103,8 @@ function withSection(text: string, {name, address}: Grant, path: string): Result
 }
 
 /**
- * Asks the witness with the new certificate and password before they are installed. Returns null,
- * or why the witness refuses them.
+ * Tests the new certificate and password against the witness, before they are installed. Returns
+ * null if they work, otherwise an error message.
  */
 async function tried(grant: Grant, path: string): Promise<string | null> {
   const trial = `${path}.${randomBytes(6).toString('hex')}`;

@@ -18,8 +18,8 @@ export function namesOfHost(hostName: string, hostUuid: string | null): readonly
 /**
  * Returns the settings of a HAST resource for the host that has these `names`.
  * - Returns an error if the resource does not exist, or if hastd would refuse it on this host.
- * - Returns null if no `on` block matches a name, but one block uses a numeric host ID. That ID may
- *   belong to this host, so the result is unknown.
+ * - Returns null for "can not tell": none of the resource's `on` blocks has one of the `names`, but
+ *   one is named by a host ID, which might be the ID of this host.
  */
 export function resourceOn(
   conf: HastConf,

@@ -10,8 +10,8 @@ export interface Token {
   readonly text: string;
   readonly line: number;
   /**
-   * True for a word in a comment on the last line, if the file does not end with a newline. hastd
-   * does not recognize such a comment, and reads its words as settings.
+   * True for a word that looks commented out, but that hastd reads as a setting. hastd misses a
+   * comment on the last line of a file that does not end with a newline.
    */
   readonly inComment?: true;
 }

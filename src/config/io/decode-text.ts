@@ -25,8 +25,8 @@ export function decodeText(bytes: Buffer): DecodedText {
     return {text: new TextDecoder(marked.encoding).decode(bytes), foreignLine: 0};
   }
   if (isUtf8(bytes)) return {text: bytes.toString('utf8'), foreignLine: 0};
-  // Each byte becomes one character, so no line end is lost. Windows-1252 is like Latin-1, but has
-  // quotes and the euro sign where Latin-1 has control characters.
+  // The file is not UTF-8, so fall back to Windows-1252, which can decode any bytes and leaves line
+  // ends intact. It is Latin-1 with typographic quotes and the euro sign added.
   const text = new TextDecoder('windows-1252').decode(bytes);
   const lines = bytes.toString('latin1').split('\n');
   const foreign = lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')));

@@ -29,7 +29,8 @@ export async function secretFact(path: string): Promise<HostFacts['secret']> {
       return {...found, isSample: isSampleKey(text), isMalformed: !isKeyText(text)};
     }
     if (read.failure === 'too-large') return {...found, isMalformed: true};
-    // Normally only root can read the key. So "permission denied" is ignored for other users.
+    // Normally only root can read the cluster key. So "permission denied" is not a fault if we are
+    // running as another user.
     const isForbidden = ['EACCES', 'EPERM'].includes(read.failure) && process.geteuid?.() !== 0;
     return isForbidden ? found : {...found, fault: read.failure};
   } catch {
@@ -47,8 +48,8 @@ export async function interfaceNames(): Promise<readonly string[] | null> {
     const text = await readFile('/proc/self/net/dev', 'utf8');
     return [...text.matchAll(/^\s*([^\s:]+):/gm)].map((match) => match[1]!);
   } catch {
-    // /proc/self/net/dev does not exist on FreeBSD. The interface list of Node.js is no substitute,
-    // because it omits interfaces without an address.
+    // There is no /proc/self/net/dev, as on FreeBSD. Node's `os.networkInterfaces()` can not
+    // replace it, because it omits interfaces without an address.
     return null;
   }
 }
@@ -100,7 +101,7 @@ export async function watchdogFact(path: string, sys = '/sys'): Promise<HostFact
 
 /**
  * Returns a block device's size and block size. They are read from /sys, because opening the device
- * could hang. For a partition, /sys has the block size only in the folder of the whole disk.
+ * could hang. A partition has no block size in /sys, so that of its parent disk is used.
  */
 async function blockDevice(rdev: bigint): Promise<DeviceFact | undefined> {
   const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn);
@@ -128,7 +129,7 @@ async function numberIn(path: string): Promise<number | null> {
     const value = Number((await readFile(path, 'utf8')).trim());
     return Number.isSafeInteger(value) && value >= 0 ? value : null;
   } catch {
-    // This kernel does not report the size, so it is not checked.
+    // The file is missing in /sys, so the device's size stays unknown and is not checked.
     return null;
   }
 }

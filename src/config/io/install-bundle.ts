@@ -1,9 +1,10 @@
 /**
- * Replaces the files of a service with files that another node sent. First all new files are
- * written to a staging folder, with an intent file that lists what will be replaced. Once the
- * intent file is on disk, the installation is always completed, even after a crash
- * (`finishInstalls`). A launcher is replaced by a rename, so a caller always finds either the old
- * or the new launcher.
+ * Replaces the files of a service with files that another node sent, in a way that survives a
+ * crash. First the new files are written to a staging folder. Then an "intent file" is written,
+ * which lists what will be replaced. From that point on the installation is always completed, after
+ * a crash by `finishInstalls`.
+ *
+ * A launcher is replaced by a rename, so whoever runs it meanwhile finds the old or the new one.
  */
 
 import {constants} from 'node:fs';
@@ -174,8 +175,8 @@ async function readIntent(path: string, service: string): Promise<Intent | null>
 }
 
 /**
- * Puts the new files in place. After a crash all steps are repeated, so each step may already have
- * been done.
+ * Moves the new files into place. After a crash this runs again from the start, so every step must
+ * be safe to repeat.
  */
 async function goForth({directory, path: stage, intent}: Stage): Promise<void> {
   for (const path of intent.surplus.toReversed()) await putAside(stage, directory, path);
@@ -192,8 +193,8 @@ async function goForth({directory, path: stage, intent}: Stage): Promise<void> {
       await rename(`${stage}/new/${path}`, target);
     }
   }
-  // Flush the backup in `old` to disk before the configuration directory. In the opposite order, a
-  // crash could lose the old files.
+  // Fsync the backup (`old`) first, and the configuration directory second. Otherwise a crash could
+  // leave the old files replaced while their backup is not on disk.
   await syncTree(`${stage}/old`);
   await syncFolders(directory, intent);
 }
@@ -233,8 +234,8 @@ async function putAside(stage: string, directory: string, path: string): Promise
   const old = `${stage}/old/${path}`;
   await mkdir(dirname(old), {recursive: true});
   if ((await kindOf(old)) === 'folder') {
-    // The folder's files were already moved to the backup one by one. It can still contain files
-    // that are never synced, such as editor backups.
+    // The backup already has this folder, because the files in it were moved there one by one. What
+    // may be left are files that we never copy, such as editor backups. Move those to `.rest`.
     const isEmpty = (await namesIn(`${directory}/${path}`)).length === 0;
     if (isEmpty) await rmdir(`${directory}/${path}`);
     else await rename(`${directory}/${path}`, `${old}/.rest`);
@@ -244,8 +245,8 @@ async function putAside(stage: string, directory: string, path: string): Promise
 }
 
 /**
- * Keeps the old file in the folder `old`, usually as a hard link, so that it survives when the new
- * file is renamed over it.
+ * Backs up a file in the folder `old` before the new file is renamed over it. The backup is usually
+ * a hard link.
  */
 async function keepCopy(stage: string, directory: string, path: string): Promise<void> {
   const old = `${stage}/old/${path}`;

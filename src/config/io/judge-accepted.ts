@@ -1,9 +1,9 @@
 /**
- * Checks the last configuration that the daemon has accepted, from its saved texts. The
- * configuration files on disk are not read, so it does not matter who can change them now.
- * - Scripts, programs and passwords are not checked here, because they are checked before each use.
- * - Devices are checked here, because a slot beyond the end of its device would overwrite other
- * data.
+ * Validates the daemon's saved copy of the last configuration that it accepted. The files in the
+ * configuration directory are not read, so their permissions do not matter here.
+ * - Scripts, programs and passwords are not checked, because they are checked before each use.
+ * - Devices are checked, because a heartbeat slot beyond the end of its device would overwrite
+ *   other data.
  */
 
 import {hostname} from 'node:os';

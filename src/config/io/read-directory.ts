@@ -59,8 +59,8 @@ export interface LoadedConfig extends ConfigOutcome {
 
 const deadlineMsDefault = 5_000;
 /**
- * How many files are requested at the same time. libuv reads them with four threads, and a file
- * that hangs blocks one of these threads.
+ * How many files are read in parallel. libuv has only four threads for this, and each read that
+ * hangs blocks one of them.
  */
 const parallelMax = 8;
 /** How many agents may be queried in parallel. Each query starts a process. */
@@ -73,8 +73,8 @@ export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
   const {files, findings} = await readConfigDirectory(options);
   const outcome = await inSlices(parseSteps(files));
   const refused = findings.some((finding) => finding.severity === 'error');
-  // If cluster.conf can not be read, the parser reports `HA_CONF_EMPTY`. This finding is dropped,
-  // because the directory is not empty.
+  // If a file such as cluster.conf could not be read, the parser got no text and may report
+  // `HA_CONF_EMPTY`. Drop that misleading finding, because the read error is already reported.
   const own = outcome.findings.filter(({code}) => !refused || code !== 'HA_CONF_EMPTY');
   const all = [...findings, ...own];
   return {...outcome, files, config: refused ? null : outcome.config, findings: all};
@@ -201,8 +201,8 @@ async function entriesOf(
   const message = `the directory has ${names.length} entries; the limit is ${directoryEntriesMax}`;
   const hint = `Keep only configuration files in ${directory}.`;
   report('HA_CONF_TOO_MANY', place, message, hint);
-  // Although there are too many entries, the configuration files among them are read, so that they
-  // are not reported as missing.
+  // Still read the configuration files, up to the limit. Otherwise they would also be reported as
+  // missing.
   return names.filter(isConfigFile).slice(0, directoryEntriesMax);
 }
 
@@ -285,7 +285,8 @@ async function readFacts(
 ): Promise<HostFacts> {
   const paths = await inSlices(namedPathSteps(files));
   const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax});
-  // Querying agents runs programs. That is unsafe if another user can change the configuration.
+  // Do not query the agents if another user can change the configuration: that user could make us
+  // run any program.
   const asksAgents = wanted.asksAgents && writers.size === 0;
   const devices = new Map<string, {blockBytes: number; bytes: number} | null>();
   const scripts = new Map<string, string>();

@@ -7,9 +7,9 @@ import type {ForeignWriter} from '../../kernel/foreign-writer.ts';
 import {mapBounded, within} from './bounded.ts';
 
 /**
- * Returns only the files that another user can change. Files on a file system that does not answer
- * are left out. This is safe: the daemon can not read such a file, and it checks each script again
- * before it runs the script.
+ * Returns those of the files that another user can change. A file whose file system hangs is
+ * skipped. That is safe, because the daemon can not read the file either, and it checks a script
+ * again each time before running it.
  */
 export async function writerFacts(
   paths: readonly string[],
