@@ -1,6 +1,7 @@
 /**
  * The tables of docs/configuration.md: keys, values and defaults are made from the code, what a key
- * means is written by hand. A key that another table explains is only named.
+ * means is written by hand. A key that another table explains is only named. Keys with the same
+ * value, default and meaning share a row.
  */
 
 import {describe, expect, test} from 'vitest';
@@ -34,7 +35,7 @@ const same: Readonly<Record<string, {readonly as: string; readonly keys: readonl
   },
   '`[sync#N]` with `type = zfs`': {
     as: '`[sync#N]`',
-    keys: ['bwlimit', 'schedule', 'sync_schedule'],
+    keys: ['bwlimit', 'schedule', 'sync_schedule', 'sync_max_delay'],
   },
   '`[sync#N]` with `type = btrfs`': {
     as: '`type = zfs`',
@@ -50,12 +51,18 @@ const same: Readonly<Record<string, {readonly as: string; readonly keys: readonl
   '`[task#N]` with `type = docker`': {as: '`[container#N]`', keys: Object.keys(runKeys)},
 };
 
-type Fate = 'shown' | 'heading' | 'unused' | 'refused' | 'default' | 'same';
+/** Many types take all of these. One sentence names the types. */
+const reserving = ['scsireserv', 'prkey', 'no_preempt_abort'];
+const reserves = (heading: string): boolean =>
+  heading !== '`[DEFAULT]`' && reserving.every((key) => key in keyTables[heading]!);
+
+type Fate = 'shown' | 'reserving' | 'heading' | 'unused' | 'refused' | 'default' | 'same';
 
 function fateOf(heading: string, key: string, spec: KeySpec): Fate {
   if (spec.fate !== undefined) return spec.fate;
   const isNamed = heading.includes('`type = ') || ('choices' in spec && spec.choices.length === 1);
   if (key === 'type' && 'choices' in spec && isNamed) return 'heading';
+  if (reserves(heading) && reserving.includes(key)) return 'reserving';
   if (same[heading]?.keys.includes(key) === true) return 'same';
   return spec.fallback.includes('`[DEFAULT]`') ? 'default' : 'shown';
 }
@@ -68,13 +75,14 @@ const titleOf = (heading: string): string => `**${heading.split(' with ')[1] ?? 
 /** What the page says of each type and key: `**title**`, or `**title** key`. */
 function meaningsBelow(section: string): ReadonlyMap<string, string> {
   const [, body = ''] = text.split(`\n### ${section}\n`);
-  const [rows = ''] = body.split('\n### ');
+  const [rows = ''] = body.split('\n##');
   const found = new Map<string, string>();
   let title = titleOf(section);
   for (const [, cell = '', meaning = ''] of rows.matchAll(/^\| (.+?) \|.* \| ([^|]+) \|$/gm)) {
     if (cell.startsWith('**')) title = cell;
-    const key = /^`(\w+)`/.exec(cell)?.[1];
-    found.set(key === undefined ? cell : `${title} ${key}`, meaning);
+    const keys = cell.startsWith('`') ? [...cell.matchAll(/`(\w+)`/g)] : [];
+    if (keys.length === 0) found.set(cell, meaning);
+    for (const [, key] of keys) found.set(`${title} ${key}`, meaning);
   }
   return found;
 }
@@ -84,10 +92,15 @@ type Meanings = ReturnType<typeof meaningsBelow>;
 function rowsOf(heading: string, keys: KeyTable, meanings: Meanings): readonly string[] {
   const withFate = (fate: Fate): readonly (readonly [string, KeySpec])[] =>
     Object.entries(keys).filter(([key, spec]) => fateOf(heading, key, spec) === fate);
-  const rows = withFate('shown').map(([key, spec]) => {
-    const name = spec.scoped === true ? `\`${key}\` \`@node\`` : `\`${key}\``;
+  const shown = withFate('shown').map(([key, spec]) => {
     const value = rangeOf(spec) === '-' ? unitOf(spec) : rangeOf(spec);
-    return [name, value, spec.fallback, meanings.get(`${titleOf(heading)} ${key}`) ?? ''];
+    const cells = [value, spec.fallback, meanings.get(`${titleOf(heading)} ${key}`) ?? ''];
+    return {key, scope: spec.scoped === true ? ' `@node`' : '', cells};
+  });
+  const alike = Map.groupBy(shown, ({scope, cells}) => [scope, ...cells].join('|'));
+  const rows = [...alike.values()].map((group) => {
+    const {scope, cells} = group[0]!;
+    return [group.map(({key}) => `\`${key}\``).join(', ') + scope, ...cells];
   });
   const others = [
     ['default', 'as in `[DEFAULT]`'],
@@ -142,6 +155,15 @@ describe('docs/configuration.md', () => {
     expect(between('Conditions of an action')).toEqual(conditionActions);
     expect(between('\nNames:').toSorted()).toEqual([...knownNames].toSorted());
     for (const name of modifierNames) expect(text).toContain(`{${name}:x}`);
+  });
+
+  test('names each type that can reserve its disks', () => {
+    const [, sentence = ''] = text.split('\nReservations:');
+    const named = [...sentence.split('.')[0]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
+    const types = Object.keys(keyTables)
+      .filter((heading) => reserves(heading))
+      .map((heading) => /`(?:type = )?([^`]+)`$/.exec(heading)![1]!.replace('[disk#N]', 'vg'));
+    expect(named.toSorted()).toEqual([...reserving, '[DEFAULT]', ...types].toSorted());
   });
 
   test('has no section that the code does not know', () => {

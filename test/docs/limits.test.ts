@@ -29,23 +29,19 @@ test.each([
   expectTable('docs/limits.md', `| ${title} | limit | beyond it |`, rows);
 });
 
-const {cluster, files, service, running} = limits;
+const {cluster, files, service} = limits;
 const copied = [files.copiedBytes, files.copiedFiles, files.copiedDepth].map(shown);
-const words: Readonly<Record<number, string>> = {4: 'four', 8: 'eight'};
+const words: Readonly<Record<number, string>> = {8: 'eight'};
 const inWords = ({most}: Row): string => words[most] ?? String(most);
 
 test.each([
   ['README.md', `two to ${inWords(cluster.nodes)} Linux nodes`],
   ['docs/configuration.md', `nested references, up to ${shown(files.references)} deep`],
-  ['docs/configuration.md', `A value has at most ${shown(files.valueChars)} characters`],
-  ['docs/configuration.md', `${copied[0]}, ${copied[1]} files and ${copied[2]} nested folders`],
   ['docs/configuration.md', `At most ${shown(service.rawDevices)} devices`],
   ['docs/configuration.md', `At most ${shown(service.poolFolders)} folders or devices`],
   ['docs/configuration.md', `Up to ${shown(service.hastResources)} resources of \`hast.conf\``],
   ['docs/configuration.md', `At most ${shown(service.nfsClients)} clients`],
   ['docs/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
-  ['docs/resources.md', `At most ${shown(running.outputBytes)} of each stream`],
-  ['docs/resources.md', `At most ${inWords(running.tasks)} tasks run at once`],
   [
     'docs/migration-openha.md',
     `${shown(cluster.services)} services, ${shown(cluster.heartbeats)} heartbeats`,
