@@ -9,9 +9,6 @@ import {pages} from './pages.ts';
 
 /** Those of other programs. */
 const foreign = [
-  'Cannot connect to the Docker daemon',
-  "'NAME' not defined in your config",
-  "lxc-start: ... bridge interface doesn't exist",
   'database space exceeded',
   'e2fsck -p ...: exit code 4',
   'has been modified since most recent snapshot',

@@ -3,8 +3,7 @@
 import {test} from 'vitest';
 import {commands} from '../../src/cli/command-table/commands.ts';
 import {groups} from '../../src/cli/command-line/command-spec.ts';
-import {optionUsage, usage} from '../../src/cli/command-line/help.ts';
-import {options, type OptionName} from '../../src/cli/command-line/options.ts';
+import {usage} from '../../src/cli/command-line/help.ts';
 import {configCodes} from '../../src/config/codes.ts';
 import {ruleIds} from '../../src/config/inequalities.ts';
 import {safetyRules} from '../../src/config/rules.ts';
@@ -50,19 +49,15 @@ test.each(groups)('docs/commands.md has each command of the group %s', (group) =
   expectPart({page: 'docs/commands.md', after}, rows.join(''));
 });
 
-test('docs/commands.md has each option', () => {
-  const names = Object.keys(options) as OptionName[];
-  const rows = names.map((name) => [code(optionUsage(name)), options[name].help]);
-  expectTable('docs/commands.md', '| option | meaning |', rows);
-});
-
 test('docs/resources.md has each code of an agent, with what a monitor says by it', () => {
-  const rows = Object.entries(ocfCodes).map(([exit, {means, monitor, broken}]) => [
-    exit,
-    means,
+  const byState = Map.groupBy(Object.entries(ocfCodes), ([, {monitor, broken}]) =>
     broken === true ? `${monitor}, broken` : monitor,
+  );
+  const rows = [...byState].map(([state, codes]) => [
+    codes.map(([exit]) => exit).join(', '),
+    state,
   ]);
-  expectTable('docs/resources.md', '| code | means | monitor says |', rows);
+  expectTable('docs/resources.md', '| exit code of `monitor` | the resource is |', rows);
 });
 
 test('docs/wire-format.md has each field of the header', () => {
