@@ -1,17 +1,15 @@
-/** The picture and the table of docs/states.md are made from the machine of a service. */
+/** The picture of docs/states.md is made from the machine of a service. */
 
 import {describe, expect, test} from 'vitest';
 import {serviceMachine} from '../../src/fsm/service-machine.ts';
-import {expectPart, expectTable} from './made.ts';
+import {expectPart} from './made.ts';
 
 interface Arrow {
   readonly event: string;
-  readonly guard: string | null;
   readonly to: string;
 }
 interface Transition {
   readonly eventType: string;
-  readonly guard?: unknown;
   readonly target?: readonly {readonly key: string}[] | undefined;
 }
 
@@ -21,9 +19,8 @@ const arrows: ReadonlyMap<string, readonly Arrow[]> = new Map(
     const list = [...[...state.transitions.values()].flat(), ...(state.always ?? [])];
     return [
       name,
-      (list as readonly Transition[]).map(({eventType, guard, target}) => ({
+      (list as readonly Transition[]).map(({eventType, target}) => ({
         event: eventType,
-        guard: typeof guard === 'string' ? guard : null,
         to: target?.[0]?.key ?? name,
       })),
     ];
@@ -33,16 +30,11 @@ const arrows: ReadonlyMap<string, readonly Arrow[]> = new Map(
 /** States that are left at once: they only choose the next one. */
 const isPassing = (name: string): boolean => serviceMachine.states[name]?.transitions.size === 0;
 
-/** The states in which a service can rest after an arrow, each with the guards on its way. */
-function endsOf({to, guard}: Arrow): readonly {readonly to: string; readonly guards: string[]}[] {
-  const own = guard === null ? [] : [guard];
-  if (!isPassing(to)) return [{to, guards: own}];
-  return arrows
-    .get(to)!
-    .flatMap((next) => endsOf(next).map((end) => ({to: end.to, guards: [...own, ...end.guards]})));
-}
+/** The states in which a service can rest after an arrow. */
+const endsOf = ({to}: Arrow): readonly string[] =>
+  isPassing(to) ? arrows.get(to)!.flatMap((next) => endsOf(next)) : [to];
 
-/** Events of the picture in plain words. What people order beside it stands in the table alone. */
+/** Events of the picture in plain words. */
 const words: Readonly<Record<string, string>> = {
   'probe.done': 'probe',
   'ready': 'may start here',
@@ -62,7 +54,7 @@ function picture(): string {
   const edges = [...arrows].flatMap(([from, list]) =>
     list
       .filter(({event}) => isShown(from) && !leftOut.has(event))
-      .flatMap((arrow) => endsOf(arrow).map(({to}) => ({from, to, event: arrow.event}))),
+      .flatMap((arrow) => endsOf(arrow).map((to) => ({from, to, event: arrow.event}))),
   );
   for (const {from, to, event} of edges.filter((edge) => edge.to !== edge.from)) {
     if (!isShown(to)) continue;
@@ -73,30 +65,11 @@ function picture(): string {
   return `stateDiagram-v2\n  [*] --> UNKNOWN\n${lines.join('')}`;
 }
 
-const rows = [...arrows]
-  .filter(([from]) => !isPassing(from))
-  .map(([from, list]) => {
-    const ways = list
-      .flatMap(({event, ...arrow}) => endsOf({event, ...arrow}).map((end) => ({event, ...end})))
-      .filter(({to}) => to !== from)
-      // A condition that changes nothing is left out.
-      .filter(({event, to}, at, all) => all[at + 1]?.event !== event || all[at + 1]?.to !== to);
-    const texts = ways.map(({event, guards, to}) => {
-      const condition = guards.length === 0 ? '' : ` (${guards.join(', ')})`;
-      return `${event}${condition} → ${to}`;
-    });
-    return [from, texts.join('; ')];
-  });
-
 describe('docs/states.md', () => {
   test('shows the ordinary life of a service', () => {
     const part = {page: 'docs/states.md', after: '```mermaid\n', before: '```'};
     expectPart(part, picture());
     expect(picture()).not.toContain('?');
     expect(picture()).toContain('  START_READY --> STARTING: acknowledged\n');
-  });
-
-  test('lists each arrow of the machine', () => {
-    expectTable('docs/states.md', '| from | event (conditions) → next state |', rows);
   });
 });
