@@ -3,6 +3,7 @@
  * service needs.
  */
 
+import {proofNeeded, proofRank, type ProofClass} from '../kernel/proof.ts';
 import type {ClusterDraft} from './draft.ts';
 import type {Report} from './findings.ts';
 import {inequalityCodes} from './inequalities.ts';
@@ -10,7 +11,7 @@ import type {Inequality} from './inequalities.ts';
 import {inequalities} from './rules.ts';
 import {mainNodes} from './sites.ts';
 import {takeoverOf} from './takeover.ts';
-import type {ServiceConfig} from './types.ts';
+import type {ServiceClass, ServiceConfig} from './types.ts';
 
 /**
  * Reports broken timing rules, and services whose required proof this configuration can not give.
@@ -55,26 +56,32 @@ function checkFences({config}: ClusterDraft, report: Report): void {
  * There is one warning per class, and it points to the first service of that class.
  */
 function checkProofs({config}: ClusterDraft, report: Report): void {
-  for (const serviceClass of ['none', 'exclusive', 'data'] as const) {
-    const services = config.services.filter(
-      (service) => service.serviceClass === serviceClass && !isMovedByOrder(service),
+  const named = (services: readonly ServiceConfig[]): string =>
+    listNames(services.map(({name}) => name));
+  const ofClass = (serviceClass: ServiceClass): readonly ServiceConfig[] =>
+    config.services.filter((one) => one.serviceClass === serviceClass && !isMovedByOrder(one));
+  const unproven = ofClass('none');
+  if (unproven[0] !== undefined) {
+    const message =
+      `with class none, a node takes over ${named(unproven)} as soon as its peer is silent, ` +
+      `without proof that the peer has stopped its services`;
+    report('HA_CONF_CLASS_NONE', unproven[0].place, message);
+  }
+  if (config.takeover === 'manual') return;
+  // Only the nodes that can run a service need fence devices or watchdogs for its takeover.
+  const proofOf = (service: ServiceConfig): ProofClass =>
+    takeoverOf(config, service.serviceClass, {nodes: mainNodes(service)}).proof;
+  for (const serviceClass of ['exclusive', 'data'] as const) {
+    const needed = proofNeeded[serviceClass];
+    const lacking = ofClass(serviceClass).filter(
+      (service) => proofRank(proofOf(service)) < proofRank(needed),
     );
-    const first = services[0];
+    const [first] = lacking;
     if (first === undefined) continue;
-    const names = listNames(services.map((service) => service.name));
-    if (serviceClass === 'none') {
-      const message =
-        `with class none, a node takes over ${names} as soon as its peer is silent, ` +
-        `without proof that the peer has stopped its services`;
-      report('HA_CONF_CLASS_NONE', first.place, message);
-      continue;
-    }
-    const {proofNeeded, proof, possible} = takeoverOf(config, serviceClass);
-    if (possible || config.takeover === 'manual') continue;
     const expected =
       'needs proof that the failed node has stopped its services, but this configuration has no ' +
-      `proof that is strong enough (it reaches level ${proof}, and ${proofNeeded} is required)`;
-    const message = `a takeover of ${names} (class ${serviceClass}) ${expected}`;
+      `proof that is strong enough (it reaches level ${proofOf(first)}, and ${needed} is required)`;
+    const message = `a takeover of ${named(lacking)} (class ${serviceClass}) ${expected}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }
 }

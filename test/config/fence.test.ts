@@ -124,6 +124,18 @@ describe('an agent whose "off" does not say that a node has no power', () => {
     expect(gradeOf(config!)).toBe('D');
   });
 
+  it('is not missed on a third node that can not run the service', () => {
+    const three = both('fence_ipmilan')
+      .replace('nodes = node1 node2', 'nodes = node1 node2 node3')
+      .replace('10.0.0.2\n', '10.0.0.2\naddress@node3 = 10.0.0.3\n');
+    const isMissing = (nodes: string): boolean => {
+      const web = data['web.conf'].replace('node1 node2', nodes);
+      const {findings} = parse({'cluster.conf': three, 'web.conf': web});
+      return findings.some(({code}) => code === 'HA_CONF_PROOF_MISSING');
+    };
+    expect(['node1 node2', 'node1 node3'].map(isMissing)).toEqual([false, true]);
+  });
+
   it('is found by its own word too, where it was asked', () => {
     const unfit = 'fence_new proves nothing: it leaves it running';
     const facts = {

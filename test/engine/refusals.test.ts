@@ -4,8 +4,9 @@ import {describe, expect, it} from 'vitest';
 import {view} from '../../src/engine/index.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../src/kernel/ids.ts';
 import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {bothFences} from './fenced-pair.ts';
 import {clusterConfig, cross, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
 const replies = (desk: Desk) => desk.take().filter((line) => line.startsWith('reply'));
@@ -188,6 +189,17 @@ describe('a takeover', () => {
   it('is promised only of services whose class has its proof', () => {
     const {services, ...config} = clusterConfig({});
     const db = {...services[0]!, name: serviceName('db'), serviceClass: 'exclusive'} as const;
+    const desk = new Desk({...config, services: [...services, db]});
+    expect(view(desk.engine, 0).takeover).toMatchObject({possible: true, except: ['db']});
+  });
+
+  it('needs no fence device for a node that can not run the service', () => {
+    const node3 = nodeName('node3');
+    const method = {kind: 'command', off: ['/opt/off'], status: null} as const;
+    const fences = bothFences.map((fence) => ({...fence, method}));
+    const change = {nodes: [node1, node2, node3], fences};
+    const {services, ...config} = clusterConfig({serviceClass: 'data', change});
+    const db = {...services[0]!, name: serviceName('db'), nodes: [node1, node3]};
     const desk = new Desk({...config, services: [...services, db]});
     expect(view(desk.engine, 0).takeover).toMatchObject({possible: true, except: ['db']});
   });

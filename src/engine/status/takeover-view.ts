@@ -22,19 +22,12 @@ export function takeoverView(engine: Engine): TakeoverView {
   const {frozen, drained, clusterFrozen} = engine.facts;
   if ((frozen ?? drained ?? clusterFrozen) !== null || engine.leaving !== 'no') return impossible;
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
-  const whole = wanted.filter((service) => !lacksCopy(service));
-  const classes = new Set(whole.map(({config}) => config.serviceClass));
-  const unfenced = new Set(
-    [...engine.peers.values()].filter((peer) => !canBeFenced(engine, peer)).map(({name}) => name),
+  const taken = possibleTakeovers(
+    engine,
+    wanted.filter((service) => !lacksCopy(service)),
   );
-  const takeovers = new Map(
-    [...classes]
-      .map((entry) => [entry, takeoverOf(engine.config, entry, {unfenced})] as const)
-      .filter(([, takeover]) => takeover.possible && isInOrder(engine, takeover)),
-  );
-  const able = [...takeovers.values()];
+  const able = [...taken.values()];
   if (able.length === 0) return impossible;
-  const taken = new Set(whole.filter(({config}) => takeovers.has(config.serviceClass)));
   // If the services have different classes, show the proof for the most demanding one.
   const hardest = able.reduce((left, right) =>
     proofRank(right.proofNeeded) > proofRank(left.proofNeeded) ? right : left,
@@ -43,13 +36,30 @@ export function takeoverView(engine: Engine): TakeoverView {
     possible: true,
     source: hardest.source,
     proof: hardest.proof,
-    worstMs: Math.max(
-      ...[...taken].map((service) =>
-        worstMs(engine, service, takeovers.get(service.config.serviceClass)!),
-      ),
-    ),
+    worstMs: Math.max(...[...taken].map(([service, one]) => worstMs(engine, service, one))),
     except: wanted.filter((service) => !taken.has(service)).map(({config}) => config.name),
   };
+}
+
+/** Returns the takeover of each service that could be taken over now. */
+function possibleTakeovers(
+  engine: Engine,
+  services: readonly ServiceRuntime[],
+): ReadonlyMap<ServiceRuntime, Takeover> {
+  const unfenced = new Set(
+    [...engine.peers.values()].filter((peer) => !canBeFenced(engine, peer)).map(({name}) => name),
+  );
+  // Services with the same class and the same nodes share one result.
+  const known = new Map<string, Takeover>();
+  const possible = new Map<ServiceRuntime, Takeover>();
+  for (const service of services) {
+    const {serviceClass, nodes} = service.config;
+    const key = `${serviceClass} ${nodes.join(' ')}`;
+    const takeover = known.get(key) ?? takeoverOf(engine.config, serviceClass, {nodes, unfenced});
+    known.set(key, takeover);
+    if (takeover.possible && isInOrder(engine, takeover)) possible.set(service, takeover);
+  }
+  return possible;
 }
 
 /**
