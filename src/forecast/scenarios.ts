@@ -116,7 +116,7 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
   const failing = isFenced
     ? 'neither its fencing nor its watchdog resets it'
     : 'its watchdog fails (it is broken, or a virtual machine is paused)';
-  const title = `a node loses its links and ${mainstay(config)}, and ${failing}`;
+  const title = `a node loses its links and ${mainstay(config)}, while ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
   return [{kind: 'split', title, condition: null, remedy}];
 }

@@ -419,6 +419,6 @@ nodes@node1 = node1
         -> Write script = PATH and start = true, or start = COMMAND."
     `,
     );
-    expect(complaints(head)).toContain('it needs a section [app#N] or launchers in /etc/ha/web.d');
+    expect(complaints(head)).toMatch(/a section \[app#N\] or launchers in\s+\/etc\/ha\/web\.d/);
   });
 });

@@ -120,7 +120,7 @@ mnt_opt = noatime
 
   it('names a broadcast address, but takes no netmask for one', async () => {
     const result = await withLine('node1 192.0.2.10/24/192.0.2.77 192.0.2.11/255.255.255.0');
-    expect(notesOf(result, 'missing').match(/^.* broadcast \S+/gm)).toEqual([
+    expect(notesOf(result, 'missing').match(/^.*? broadcast \S+/gm)).toEqual([
       'haresources:2: broadcast 192.0.2.77:',
     ]);
   });

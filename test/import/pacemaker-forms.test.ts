@@ -64,7 +64,9 @@ it('keeps the level of the most frequent check, and names a deeper one', async (
   const checks = 'op monitor interval=1h OCF_CHECK_LEVEL=20 op monitor interval=10s';
   const result = await crm(`primitive way Route ${checks}`);
   expect(textsOf(result)['way.conf']).not.toContain('check_level');
-  expect(notesOf(result, 'missing')).toContain('old:1: way monitor OCF_CHECK_LEVEL=20: only');
+  expect(notesOf(result, 'missing')).toContain(
+    'old:1: way monitor OCF_CHECK_LEVEL=20: ha has one monitor',
+  );
 });
 
 describe('what is not converted', () => {

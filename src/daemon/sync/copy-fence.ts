@@ -138,7 +138,7 @@ export class CopyFence {
     const {log, registry} = this.#ports;
     const {fate, detail} = await registry.outdateCopy(found.resource, contextOf(found));
     const text =
-      `${asker} wants to keep writing to ${disk} and asks this node to mark its own replica as ` +
+      `${asker} wants to keep writing to ${disk} and asks to mark the replica on this node as ` +
       `outdated: ${detail}`;
     log.warn({reason: 'copy-outdated', service: found.service.name}, text);
     end(exchange, fate, detail);

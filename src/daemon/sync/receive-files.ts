@@ -214,6 +214,6 @@ async function runPostsync(service: ServiceConfig, ports: SyncPorts): Promise<En
   const how = kind === 'exited' ? `exited with code ${code}` : `failed (${kind})`;
   return {
     exit: exitCodes.failed,
-    text: `the new files are in use, but the postsync command "${line}" ${how}`,
+    text: `the new files are installed, but the postsync command "${line}" ${how}`,
   };
 }

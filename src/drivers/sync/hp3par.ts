@@ -65,7 +65,7 @@ function describe({here, others}: Hp3parResource, action: 'start' | 'stop'): rea
     );
   });
   return [
-    `# nothing, if the role of ${here.group} on ${here.array} is Primary`,
+    `# no command is run if the role of ${here.group} on ${here.array} is Primary`,
     ...stops,
     line('reverse'),
     '# if the role is not Primary, the arrays are split, and --force was given: ' +

@@ -176,7 +176,7 @@ describe('a hast.conf that hastd refuses', () => {
       return parsed.ok ? null : parsed.fault.hint;
     };
     expect(hint('replicaton memsync')).toBe('Did you mean "replication"?');
-    expect(hint('friends a')).toContain('patch');
+    expect(hint('friends a')).toContain('No released version of hastd knows this key');
   });
 
   it('is never an exception, whatever it holds', () => {
