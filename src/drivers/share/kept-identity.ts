@@ -59,10 +59,19 @@ export async function readKept(order: Order, from?: string): Promise<Kept | null
   return {dataset, value, fault};
 }
 
-/** Stores the identity if there is none yet. */
+/**
+ * Stores the identity if there is none yet. A failure is only logged, because the disk already has
+ * the right identity for its clients.
+ */
 export async function keepIdentity(order: Order, kept: Kept | null): Promise<void> {
   if (kept?.value !== '-') return;
   const context = withRest(order.context, order.sinceMs);
   const argv = ['zfs', 'set', `${propertyOf(order.resource)}=${valueOf(order.resource)}`];
-  await call({...order, context, action: 'start', argv: [...argv, kept.dataset]});
+  const result = await call({...order, context, action: 'start', argv: [...argv, kept.dataset]});
+  if (result.kind === 'exited' && result.code === 0) return;
+  const why = sentence({program: 'zfs set', result, deadlineMs: context.deadlineMs});
+  context.log(
+    `the identity of the disk was not stored in ${kept.dataset}, ` +
+      `and the next start tries again: ${why}`,
+  );
 }

@@ -3,7 +3,7 @@
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
-import {readKept, type Kept} from '../../../src/drivers/share/kept-identity.ts';
+import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/kept-identity.ts';
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 
@@ -64,4 +64,18 @@ test.each([
   expect(kept).toMatchObject({dataset: 'tank/lun0', value: null});
   expect(kept?.fault).toMatch(/^the stored identity of tank\/lun0 can not be read: /);
   expect(kept?.fault).toMatch(why);
+});
+
+test('the log says if the identity could not be stored', async () => {
+  const lastLine = async (script: string): Promise<string | undefined> => {
+    const host = {node: nodeName('node1'), programs: {zfs: await folder.script('zfs', script)}};
+    const context = contextFor(share);
+    const order = {host, resource: share, context, sinceMs: performance.now()};
+    await keepIdentity(order, {dataset: 'tank/lun0', value: '-', fault: null});
+    return context.lines.at(-1);
+  };
+  expect(await lastLine('exit 0')).toMatch(/^zfs set ha:lun.share.1=.* tank\/lun0$/);
+  expect(await lastLine('echo "out of space" >&2; exit 1')).toMatch(
+    /^the identity of the disk was not stored in tank\/lun0, .*: zfs set: .*out of space/,
+  );
 });

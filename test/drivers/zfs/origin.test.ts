@@ -141,6 +141,31 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect(await read(node1)).toBe('one\ntwo\nthree\nfour\n');
   });
 
+  it.each([
+    ['ha:final', 'nofinal'],
+    ['ha:copy', 'nomark'],
+  ])('can start here again if a stop could not set %s, and says so', async (property, name) => {
+    await node1.run('zfs', 'create', '-o', `mountpoint=/run/${name}`, `tank/${name}`);
+    const own = `[sync#1]\ntype = zfs\nsrc = tank/${name}\ntarget = nodes\n`;
+    const step = (epoch: number, action: string) =>
+      node1.drive(own, {epoch, deadlineMs: 120_000}, `${action} sync#1src`);
+    expect(kinds(await step(1, 'start'))).toEqual(['done']);
+    await node1.run('zfs', 'unmount', `tank/${name}`);
+    const full = `case "$1 $2" in "set ${property}="*) echo 'out of space' >&2; exit 1;; esac`;
+    const script = await folder.script(name, `${full}\nexec /run/${name}-zfs "$@"`);
+    const zfs = (await node1.run('sh', '-c', 'realpath "$(command -v zfs)"')).trim();
+    await node1.run('cp', zfs, `/run/${name}-zfs`);
+    await node1.run('mount', '--bind', script, zfs);
+    const [handed] = await step(1, 'stop');
+    await node1.run('umount', '--lazy', zfs);
+    expect(kinds(await step(2, 'start'))).toEqual(['done']);
+    expect(await node1.run('zfs', 'get', '-Ho', 'value', 'readonly', `tank/${name}`)).toBe('off\n');
+    expect(handed!.kind).toBe('done');
+    expect(handed!.detail).toContain(
+      `node2 has all data; tank/${name} could not be made a read-only copy: zfs set: `,
+    );
+  });
+
   it('stops also where nobody can be reached, and goes on from there', async () => {
     await toNode2.close();
     const [stopped, handed] = await stop(node1, 10);

@@ -233,8 +233,12 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
     context.log(detail);
     await keepHere(still);
     // From now on any of the nodes may start the service, so this dataset also becomes a copy.
-    if (isFinal && ends.some(({fault}) => fault === null)) await makeCopy(still);
-    return {kind: 'done', detail};
+    const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
+    const failure = isHandedOver ? await makeCopy(still) : null;
+    if (failure === null) return {kind: 'done', detail};
+    const warning = `${resource.src} could not be made a read-only copy: ${failure}`;
+    context.log(warning);
+    return {kind: 'done', detail: `${detail}; ${warning}`};
   });
 }
 
@@ -256,10 +260,17 @@ async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   return order(job, node, words);
 }
 
-async function makeCopy(job: CopyJob): Promise<void> {
+/**
+ * Turns the original into a copy. Returns null if this succeeded, otherwise an error message.
+ * After a failed step the others must not run. A copy without its epoch counts as incomplete, and a
+ * read-only dataset that is not marked as a copy would stay read-only at the next start.
+ */
+async function makeCopy(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;
   const mark = `${markProperty}=${markOf(copyNameOf(job))}`;
   for (const property of [`${finalProperty}=${job.context.epoch}`, mark, 'readonly=on']) {
-    await order(job, null, ['zfs', 'set', property, src]);
+    const fault = await order(job, null, ['zfs', 'set', property, src]);
+    if (fault !== null) return fault;
   }
+  return null;
 }
