@@ -366,15 +366,7 @@ function clear(
     reply(engine, asked.id, answer(exitCodes.unsafe, `${text}; to stop it: ${again}`));
     return;
   }
-  const why = cause('cleared', `cleared by ${asked.actor}`);
-  service.takenOverAtMs = null;
-  service.restarts.clear();
-  if (confirmStopped) {
-    forgetSilentPeers(engine, service);
-    confirmLooks(engine, service);
-  } else noteLift(engine, service);
-  const changed = sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
-  if (!changed && service.state === 'STOP_FAILED') {
+  if (!confirmStopped && service.state === 'STOP_FAILED') {
     requestProbe(engine, service);
     const command = `ha clear ${name} --confirm-stopped`;
     const hint =
@@ -383,6 +375,14 @@ function clear(
     reply(engine, asked.id, answer(exitCodes.unsafe, hint));
     return;
   }
+  const why = cause('cleared', `cleared by ${asked.actor}`);
+  service.takenOverAtMs = null;
+  service.restarts.clear();
+  if (confirmStopped) {
+    forgetSilentPeers(engine, service);
+    confirmLooks(engine, service);
+  } else noteLift(engine, service);
+  sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
   markDirty(engine, service);
   persistChanged(engine, service);
   reply(engine, asked.id, answer(exitCodes.done, `${name} is ${service.state}`));
