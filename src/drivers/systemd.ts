@@ -28,7 +28,7 @@ interface Order {
   readonly context: DriverContext;
 }
 
-type Verb = 'start' | 'stop' | 'reset-failed' | 'daemon-reload';
+type Verb = 'start' | 'stop' | 'reset-failed';
 /** The name of this daemon's own unit. The unit file sets this variable. */
 const ownUnit = process.env['HA_UNIT'];
 
@@ -92,7 +92,7 @@ const isHeld = (unit: Unit | null): boolean =>
 async function hold(order: Order): Promise<void> {
   if (ownUnit === undefined) return;
   const fault = await holdUnit(order.resource.unit, ownUnit);
-  if (fault === null) await systemctl(order, 'daemon-reload');
+  if (fault === null) await reloadUnits(order, 'start');
   else
     order.context.log(
       `the drop-in file can not be written, so a shutdown may stop the unit too early: ${fault}`,
@@ -119,7 +119,7 @@ async function letGo(order: () => Order): Promise<readonly string[]> {
   await letGoOfUnit(order().resource.unit);
   const isPast = unit?.hasJob === true && unit.before.some((name) => earlierTargets.has(name));
   if (!isHeld(unit)) return isPast ? heedless : [];
-  await systemctl(order(), 'daemon-reload');
+  await reloadUnits(order(), 'stop');
   const after = await show(order());
   return isPast || isHeld(after.unit) ? heedless : [];
 }
@@ -145,9 +145,17 @@ async function act(
 }
 
 function systemctl(order: Order, verb: Verb, options: readonly string[] = []): Promise<RunResult> {
-  const units = verb === 'daemon-reload' ? [] : ['--', order.resource.unit];
-  const argv = [program(order), '--no-ask-password', ...options, verb, ...units];
+  const argv = [program(order), '--no-ask-password', ...options, verb, '--', order.resource.unit];
   return call({...order, action: verb === 'stop' ? 'stop' : 'start', argv, environment});
+}
+
+/**
+ * Lets systemd read the drop-in files again. `action` is the action that needs this. If the state
+ * directory is full, the commands of a start are refused, but those of a stop still run.
+ */
+function reloadUnits(order: Order, action: 'start' | 'stop'): Promise<RunResult> {
+  const argv = [program(order), '--no-ask-password', 'daemon-reload'];
+  return call({...order, action, argv, environment});
 }
 
 type Shown = {readonly unit: Unit} | {readonly unit: null; readonly fault: string};

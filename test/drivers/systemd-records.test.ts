@@ -1,0 +1,50 @@
+/** How the commands of a stop are recorded, if the daemon itself is a unit of systemd. */
+
+import {afterEach, expect, onTestFinished, test, vi} from 'vitest';
+import {baseDefaults} from '../../src/config/resources/base.ts';
+import type {SystemdResource} from '../../src/config/resources/systemd.ts';
+import type {DriverHost} from '../../src/drivers/call.ts';
+import {shownProperties} from '../../src/drivers/systemd-unit.ts';
+import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {contextFor, makeFolder} from './scripts.ts';
+
+afterEach(() => vi.unstubAllEnvs());
+
+const resource: SystemdResource = {
+  ...baseDefaults,
+  rid: resourceId('systemd#1'),
+  type: 'app.systemd',
+  unit: `understudy-test-${process.pid}.service`,
+  startMs: 10_000,
+  stopMs: 10_000,
+  probeMs: 10_000,
+  place: {file: 'web.conf', line: 1},
+};
+
+test('the reload before a stop counts as a stop, so it runs even without a record', async () => {
+  vi.stubEnv('HA_UNIT', 'ha.service');
+  const {createSystemdDriver} = await import('../../src/drivers/systemd.ts');
+  const folder = await makeFolder();
+  onTestFinished(() => folder.remove());
+  const values: Readonly<Record<string, string>> = {
+    LoadState: 'loaded',
+    ActiveState: 'active',
+    SubState: 'running',
+    Before: 'ha.service',
+  };
+  const shown = shownProperties.map((name) => `${name}=${values[name] ?? ''}\n`).join('');
+  const systemctl = await folder.script('systemctl', `[ "$1" != show ] || printf '${shown}'`);
+  const recorded: string[] = [];
+  const actions: DriverHost['actions'] = {
+    // This is the answer if the state directory is full.
+    begin: async ({action, words}) => {
+      recorded.push(`${action}: ${words.find((word) => /^[a-z]/.test(word))}`);
+      return null;
+    },
+  };
+  const context = contextFor(resource);
+  const driver = createSystemdDriver({node: nodeName('node1'), systemctl, actions});
+  expect(await driver.stop(resource, context)).toMatchObject({kind: 'done'});
+  expect(recorded).toEqual(['stop: daemon-reload', 'stop: stop']);
+  expect(context.lines.join('\n')).not.toContain('not run');
+});
