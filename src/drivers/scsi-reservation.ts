@@ -10,6 +10,7 @@
 import type {ScsiReservation} from '../config/resources/scsi-reservation.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
 import {derivedKey, keyOf} from '../kernel/reservation-key.ts';
+import {plural} from '../kernel/plural.ts';
 import type {DriverHost} from './call.ts';
 import {timed, type Untimed} from './outcome.ts';
 import {findDisks, nameOf} from './scsi-disks.ts';
@@ -170,7 +171,8 @@ async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
     notes.push(...(await acquireLun({lun, self, budget, abort: resource.preemptAbort})));
   }
   const key = keyOf(self.scheme, self.node, self.epoch);
-  return {kind: 'done', detail: [`${luns.length} disks reserved with ${key}`, ...notes].join('; ')};
+  const reserved = `${plural(luns.length, 'disk')} reserved with ${key}`;
+  return {kind: 'done', detail: [reserved, ...notes].join('; ')};
 }
 
 async function stop(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
@@ -255,8 +257,9 @@ async function probe(work: Work): Promise<ProbeOutcome> {
     for (const lun of await lunsOf(work)) {
       const read = await readLun(lun, budget);
       const verdict = read.ok ? judgeLun(read.seen, self, lun.registrations) : null;
-      const silent =
-        read.ok && read.silent.length > 0 ? `, ${read.silent.join(', ')} do not answer` : '';
+      const paths = read.ok ? read.silent : [];
+      const verb = paths.length === 1 ? 'does' : 'do';
+      const silent = paths.length > 0 ? `, ${paths.join(', ')} ${verb} not answer` : '';
       const says = `${lun.device}: ${verdict?.says ?? (read.ok ? '' : read.says)}${silent}`;
       const isFree = read.ok && read.seen.holder === null && read.seen.keys.length === 0;
       seen.push({verdict, isFree, says});

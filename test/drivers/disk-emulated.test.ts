@@ -237,7 +237,7 @@ describe.skipIf(!canEmulate)('an array', {timeout: 60_000}, () => {
     expect(seen).toMatchObject({
       state: 'up',
       impaired: true,
-      detail: 'md127 active, 1 members missing',
+      detail: 'md127 active, 1 member missing',
     });
   });
 
@@ -280,7 +280,7 @@ describe.skipIf(!canEmulate)('devices of a program', {timeout: 60_000}, () => {
       'start raw#1',
       'stop raw#1',
     );
-    expect(seen).toMatchObject({state: 'n/a', detail: '1 devices exist'});
+    expect(seen).toMatchObject({state: 'n/a', detail: '1 device exists'});
     expect([start?.kind, stop?.kind]).toEqual(['done', 'done']);
     const found = await stat(own);
     expect([found.uid, (found.mode & 0o777).toString(8)]).toEqual([1, '640']);

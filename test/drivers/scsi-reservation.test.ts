@@ -150,11 +150,12 @@ describe('a multipath disk', () => {
     await folder.file('disk/sda.dead', '');
     const outcome = await on(multipath()).start();
     expect(outcome).toMatchObject({kind: 'done'});
+    expect(outcome.detail).toMatch(/^1 disk reserved with /);
     expect(outcome.detail).toContain('registered on only 1 of 2 paths');
     const seen = await on(multipath()).probe();
     expect(seen).toMatchObject({state: 'up'});
     expect(seen.detail).toContain('only 1 of 2 paths registered');
-    expect(seen.detail).toContain('/dev/sda do not answer');
+    expect(seen.detail).toContain('/dev/sda does not answer');
   });
 
   test('with no living path is not started', async () => {

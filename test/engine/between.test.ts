@@ -105,6 +105,15 @@ describe('an order to start', () => {
     desk.runUntil(600_000);
     expect(replies(desk)).toEqual(['reply 75: stop web is still in progress']);
   });
+
+  it('is answered in plain words if a command for a part takes too long', () => {
+    const desk = running();
+    const select = {rid: 'script', tags: null, subset: null, upto: null, downto: null};
+    desk.command({verb: 'stop', service: web, select});
+    desk.take();
+    desk.runUntil(600_000);
+    expect(replies(desk)).toEqual(['reply 75: the command for a part of web is still in progress']);
+  });
 });
 
 describe('a restart', () => {

@@ -129,6 +129,6 @@ describe('md', () => {
     expect(down?.state).toBe('down');
     const [, seen] = await machine.drive(`${conf}degraded = yes\n`, {}, 'start md#1', 'probe md#1');
     expect(seen?.state).toBe('up');
-    expect(seen?.detail).toMatch(/^md\d+ active, 1 members missing$/);
+    expect(seen?.detail).toMatch(/^md\d+ active, 1 member missing$/);
   });
 });

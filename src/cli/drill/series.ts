@@ -11,6 +11,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
 import type {Rehearsal, Standing} from '../../sim/rehearsal.ts';
 import {headline} from '../../status/headline.ts';
 import {printable} from '../../status/text.ts';
@@ -124,7 +125,7 @@ export async function drillAll(
   });
   const played = trials.filter((_, at) => previews[at]!.entry.result === 'not made');
   const allMs = played.reduce((sum, {plan}) => sum + plan.forMs + afterwardsMs, 0);
-  world.stderr.write(`${played.length} faults, about ${formatDuration(allMs)}.\n`);
+  world.stderr.write(`${plural(played.length, 'fault')}, about ${formatDuration(allMs)}.\n`);
   if (flags['dry-run'] === true) return exitCodes.done;
   const ill = illness(view);
   if (ill !== null) {
@@ -132,8 +133,8 @@ export async function drillAll(
     return exitCodes.unsafe;
   }
   const warning =
-    `This causes ${played.length} real faults on the cluster ${view.cluster}, one by one. ` +
-    'Ctrl-C ends the drill at any time: a fault that has begun ends by itself.';
+    `This causes ${plural(played.length, 'real fault')} on the cluster ${view.cluster}, ` +
+    'one by one. Ctrl-C ends the drill at any time: a fault that has begun ends by itself.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const beganMs = world.wallMs();

@@ -11,6 +11,7 @@ import {basename} from 'node:path';
 import type {MdResource} from '../../config/resources/disk-md.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
+import {plural} from '../../kernel/plural.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
@@ -143,7 +144,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (array === null) return answer('down', `${uuid} is not assembled`);
   const {name, isActive, missing, sync} = array;
   if (!isActive) return answer('unknown', `${name} is assembled but inactive: see mdadm --detail`);
-  const parts = [`${name} active`, missing > 0 ? `${missing} members missing` : '', sync];
+  const parts = [`${name} active`, missing > 0 ? `${plural(missing, 'member')} missing` : '', sync];
   const up = answer('up', parts.filter((part) => part !== '').join(', '));
   return missing > 0 ? {...up, impaired: true} : up;
 }

@@ -7,6 +7,7 @@
 import type {RawResource} from '../../config/resources/disk-raw.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
+import {plural} from '../../kernel/plural.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
@@ -63,10 +64,13 @@ async function faultsOf({devices}: RawResource): Promise<readonly string[]> {
   return faults;
 }
 
+const existText = ({devices}: RawResource): string =>
+  plural(devices.length, 'device exists', 'devices exist');
+
 async function probe(resource: RawResource): Promise<ProbeOutcome> {
   const faults = await faultsOf(resource);
   if (faults.length > 0) return {...neutral(faults.join(', ')), impaired: true};
-  return neutral(`${resource.devices.length} devices exist`);
+  return neutral(existText(resource));
 }
 
 async function start(order: Order): Promise<Untimed> {
@@ -80,5 +84,5 @@ async function start(order: Order): Promise<Untimed> {
     const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
     if (outcome.kind !== 'done') return outcome;
   }
-  return {kind: 'done', detail: `${order.resource.devices.length} devices exist`};
+  return {kind: 'done', detail: existText(order.resource)};
 }

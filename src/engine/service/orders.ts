@@ -103,7 +103,8 @@ export function settleOrders(engine: Engine, service: ServiceRuntime): void {
 
 function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   if (engine.nowMs >= order.deadlineMs) {
-    return answer(exitCodes.running, `${order.verb} ${order.service} is still in progress`);
+    const what = order.verb === 'part' ? 'the command for a part of' : order.verb;
+    return answer(exitCodes.running, `${what} ${order.service} is still in progress`);
   }
   switch (order.verb) {
     case 'start':

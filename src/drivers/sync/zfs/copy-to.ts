@@ -4,6 +4,7 @@
  */
 
 import {formatDuration} from '../../../kernel/duration.ts';
+import {plural} from '../../../kernel/plural.ts';
 import {markOf, markProperty} from '../../../zfs/copy-names.ts';
 import {latestCommon, planCopy, type CopyEnds, type DatasetPlan} from '../../../zfs/plan-copy.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';
@@ -169,7 +170,7 @@ async function settle(settled: Settled): Promise<Outcome> {
     const [first = '', ...rest] = faults.values();
     const more = rest.slice(0, faultsMax - 1);
     const others = rest.length - more.length;
-    const tail = others > 0 ? [`and errors in ${others} more datasets`] : [];
+    const tail = others > 0 ? [`and errors in ${plural(others, 'more dataset')}`] : [];
     return {kind: 'failed', detail: [first, ...more, ...tail].join('; '), asOfMs, datasets};
   }
   const root = ends.target!.datasets[0]!;

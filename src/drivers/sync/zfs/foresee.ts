@@ -4,6 +4,7 @@
  */
 
 import type {KeepRule} from '../../../kernel/retention.ts';
+import {plural} from '../../../kernel/plural.ts';
 import {planCopy, type DatasetPlan, type SendStep} from '../../../zfs/plan-copy.ts';
 import {planRetention, type Verdict} from '../../../zfs/plan-retention.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';
@@ -83,5 +84,6 @@ function retention(
       : `${where}@${point.name} is kept: ${reasons.join(', ')}`;
   const shown = past.slice(-linesMax).map(line);
   const more = past.length - shown.length;
-  return more > 0 ? [`${where}: ${more} older snapshots are not shown`, ...shown] : shown;
+  const older = plural(more, 'older snapshot is', 'older snapshots are');
+  return more > 0 ? [`${where}: ${older} not shown`, ...shown] : shown;
 }
