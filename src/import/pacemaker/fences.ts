@@ -47,10 +47,14 @@ export function fencesOf(
   }
   return nodes.flatMap((node) =>
     inLevels(cib, node, devices).flatMap((device, at) => {
+      if (at >= levelsMax) {
+        const why = `a node can have at most ${levelsMax} fence devices`;
+        notes.missing(device, `${device.id} does not fence ${node}: ${why}`);
+        return [];
+      }
       const name = at === 0 ? `fence#${node}` : `fence#${node}.${at + 1}`;
       const section = {name, ...deviceFor(device, node)};
       const partners = partnersOf(cib, node, device);
-      if (at >= levelsMax) return [];
       const reasons = [
         ...(section.incomplete === undefined ? [] : [section.incomplete]),
         ...(partners.length === 0 ? [] : [togetherText(partners)]),
