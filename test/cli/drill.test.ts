@@ -123,6 +123,20 @@ test('a drill says that a killed daemon may start too late', async () => {
   expect(exit).toBe(0);
 });
 
+test('a series says so if a fault could not be caused', {timeout: 120_000}, async () => {
+  const operator = new Place();
+  await operator.ha(['init', '--nodes', 'node1,node2']);
+  writeFileSync(join(operator.env['HA_CONF']!, 'cluster.conf'), withDisk);
+  await serve(operator, healthy({services: []}), (_request, exchange) =>
+    exchange.reply({kind: 'end', exit: 1, text: 'another drill is running', data: null}),
+  );
+  const report = join(operator.directory, 'report');
+  const {exit, stdout} = await operator.ha(['drill', '--all', '--yes', '--save', report]);
+  expect(stdout).toMatch(/^The drill ended early: The fault "link .*" could not be caused\.$/m);
+  expect(stdout).toMatch(/^ +seen +ha: node1: another drill is running$/m);
+  expect(exit).toBe(1);
+});
+
 test('the cluster is calm once its nodes have each other for alive again', async () => {
   let state: 'alive' | 'degraded' = 'alive';
   const look = () => Promise.resolve(healthy({nodes: [node(), {...peerNode(), state}]}));

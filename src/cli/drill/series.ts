@@ -184,17 +184,19 @@ async function series(
     if (entry.result !== 'not made') continue;
     invocation.world.stderr.write(`\n${printable(trial.title)}\n`);
     done[at] = await play(invocation, {config, view, plan: trial.plan, forecast, entry, signal});
-    if (done[at].result !== 'as forecast') {
-      const isCut = done[at].result === 'interrupted';
-      const stopped = isCut ? interrupted : `"${trial.title}" did not go as forecast.`;
-      return {entries: done, stopped};
-    }
+    if (done[at].result !== 'as forecast') return {entries: done, stopped: whyStopped(done[at])};
   }
   const last = await untilWell(invocation, signal);
   return {entries: done, stopped: typeof last === 'string' ? last : null};
 }
 
 const interrupted = 'An operator ended the drill. A fault that had begun ends by itself.';
+
+function whyStopped({title, result}: Entry): string {
+  if (result === 'interrupted') return interrupted;
+  if (result === 'failed') return `The fault "${title}" could not be caused.`;
+  return `"${title}" did not go as forecast.`;
+}
 
 /**
  * Waits until the cluster is well, and returns its status. If the cluster does not recover in time,
