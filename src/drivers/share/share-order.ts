@@ -56,7 +56,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /failed to open '[^']*\/wwn\/(?:vendor|product)_id'/,
-    'setting vendor and product needs Linux 5.4 or newer',
+    'setting vendor and product needs Linux 5.2 or newer',
   ],
 ];
 

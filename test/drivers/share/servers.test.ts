@@ -259,4 +259,14 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(text).toMatch(/^failed/);
     expect(text).toContain('with this kernel the naa must begin with 6001405');
   });
+
+  test('by a kernel before 5.2: not at all, and the message names the version', async () => {
+    const names = ['modprobe', 'mkdir', 'ln', 'rm', 'rmdir', 'dd'];
+    const make = ({path}: Folder): Lio => new Lio(path, ['product_id']);
+    const {folder, own, port, start} = await hostWith('lio', names, make);
+    const device = await folder.file('lun0', 'x'.repeat(512));
+    expect(await start({...own, portals: [`127.0.0.1:${port}`], device})).toMatch(
+      /^failed: .*: setting vendor and product needs Linux 5\.2 or newer/,
+    );
+  });
 });
