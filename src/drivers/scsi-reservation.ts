@@ -127,7 +127,7 @@ function describe(
   );
 }
 
-/** Runs `work`. If it throws a `Broken` error, returns the result in this error. */
+/** Runs `work`. If it throws `Broken`, returns the outcome that this error contains. */
 async function unbroken(work: () => Promise<Untimed>): Promise<Untimed> {
   try {
     return await work();
@@ -138,8 +138,8 @@ async function unbroken(work: () => Promise<Untimed>): Promise<Untimed> {
 }
 
 /**
- * Returns the disks in the same order on every node. Otherwise two nodes could each get half of
- * them.
+ * Returns the disks in the same order on every node. Otherwise two nodes that start at the same
+ * time could each reserve half of them.
  */
 async function lunsOf({disks, tree}: Work): Promise<readonly Lun[]> {
   const luns: Lun[] = [];
@@ -192,7 +192,7 @@ async function stop(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
   }
   const fault = {detail: faults.join('; '), ...(lingering ? {lingering} : {})};
   if (faults.length > 0) return {kind: 'unknown', ...fault};
-  return {kind: 'done', detail: `this node has no key on ${said.join(', ')} any more`};
+  return {kind: 'done', detail: `this node is no longer registered on ${said.join(', ')}`};
 }
 
 /**
@@ -211,8 +211,8 @@ async function leaveLun(lun: Lun, {self, budget}: Work): Promise<void> {
 }
 
 /**
- * Removes keys that were registered over a path that does not exist any more. Only a registered
- * node can do this, so a temporary key is registered first.
+ * Removes this node's keys that were registered through a path that no longer exists. A disk only
+ * accepts this request from a registered node, so a temporary key is registered first.
  */
 async function sweep(
   lun: Lun,
@@ -237,8 +237,8 @@ async function sweep(
 }
 
 /**
- * Returns a key of this node that is not in `left`. Its epoch is earlier than that of the last
- * start. So if the key stays on the disk, it does not prevent the next start.
+ * Returns a key for this node that is not in `left`. The key contains an old epoch, so that it can
+ * not block the next start if it is left behind on the disk.
  */
 function temporaryKey({scheme, node, epoch}: Self, left: readonly string[]): string {
   let earlier = epoch;
@@ -270,8 +270,8 @@ async function probe(work: Work): Promise<ProbeOutcome> {
   }
   const detail = seen.map(({says}) => says).join('; ');
   const verdicts = seen.map(({verdict}) => verdict);
-  // True if each disk is reserved by this node or has no keys. A disk without keys was added to the
-  // volume group while the service was running. No other node uses it.
+  // A disk that was added to the volume group while the service was running has no keys. No other
+  // node uses it, so the resource still counts as up if this node has reserved all other disks.
   const isGrown = seen.every(({verdict, isFree}) => isFree || verdict?.state === 'up');
   if (work.resource.below.length > 0 && isGrown && !seen.every(({isFree}) => isFree)) {
     const impaired = seen.some(({isFree}) => isFree) ? ({impaired: true} as const) : {};

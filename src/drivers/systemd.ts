@@ -1,8 +1,7 @@
 /**
- * Units of systemd. `systemctl start` and `stop` wait until systemd has completed the start or
- * stop. If this takes longer than our time limit, only `systemctl` is ended, and systemd continues.
- * So the result is unknown. The service is then stopped, which cancels a start that systemd has not
- * completed.
+ * Starts, stops and probes a systemd unit. `systemctl start` and `systemctl stop` wait until
+ * systemd has finished. After a timeout we can only kill `systemctl`, while systemd carries on, so
+ * the result is unknown. The service is then stopped, which also cancels a pending start.
  */
 
 import type {SystemdResource} from '../config/resources/systemd.ts';
@@ -95,7 +94,8 @@ async function hold(order: Order): Promise<void> {
   if (fault === null) await reloadUnits(order, 'start');
   else
     order.context.log(
-      `the drop-in file can not be written, so a shutdown may stop the unit too early: ${fault}`,
+      'the drop-in file can not be written, so at shutdown systemd may stop the unit ' +
+        `while the service still needs it: ${fault}`,
     );
 }
 
@@ -108,11 +108,11 @@ async function stop(order: Order): Promise<StepOutcome> {
 }
 
 /**
- * Removes the drop-in file before the unit is stopped. Returns the options for `systemctl stop`.
- * An operator or a target may also require that systemd stops the unit after the daemon. During a
- * shutdown this ordering would cause a deadlock: the daemon waits until the unit has stopped, and
- * systemd waits until the daemon has ended. In this case the options tell systemd to ignore the
- * ordering.
+ * Removes our drop-in file, which tells systemd to stop the unit after the daemon. Returns the
+ * options for `systemctl stop`.
+ * The same ordering may also come from another unit file or a target. At shutdown it would cause a
+ * deadlock: the daemon waits for the unit to stop, and systemd waits for the daemon to exit. In
+ * that case the options tell systemd to ignore the ordering.
  */
 async function letGo(order: () => Order): Promise<readonly string[]> {
   const {unit} = await show(order());

@@ -23,5 +23,8 @@ export function unicastLinks(
 export const unknownNetwork: PlannedSection = {
   name: 'hb#1',
   keys: [['type', 'multicast']],
-  remarks: ['The networks of the old cluster are unknown. Write iface, and add a second network.'],
+  remarks: [
+    'The networks of the old cluster are unknown. Set iface in this section, and add an [hb#2] ' +
+      'for a second network.',
+  ],
 };

@@ -155,7 +155,9 @@ describe('a fence device without a list of hosts', () => {
     async (device) => {
       const result = await crm(device);
       expect(activeIn(result)).toEqual([]);
-      expect(notesOf(result, 'changed')).toContain('f powers off one machine, but no pcmk_host');
+      expect(notesOf(result, 'changed')).toContain(
+        'f powers off one machine, but it has no pcmk_host',
+      );
     },
   );
 

@@ -229,7 +229,7 @@ ${dummy(
   it('is a device that cuts off disks', async () => {
     const device = '<primitive id="f" class="stonith" type="fence_scsi"/>';
     const result = await read(cibWith(device + dummy('a')));
-    expect(notesOf(result, 'missing')).toContain('f (fence_scsi): write scsireserv = yes');
+    expect(notesOf(result, 'missing')).toContain('f (fence_scsi): instead, set scsireserv = yes');
     expect(result.cluster).not.toContain('fence#');
   });
 });

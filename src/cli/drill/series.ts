@@ -1,7 +1,7 @@
 /**
- * `ha drill --all` causes one fault after the other. First it simulates each fault, and leaves out
- * those that would stop a service for good or run it on two nodes. After each fault it waits until
- * the cluster is well again. If a result differs from its forecast, the series ends.
+ * `ha drill --all` causes one fault after the other. It first simulates each fault, and skips those
+ * after which a service would stay down or run on two nodes. After each fault it waits until the
+ * cluster has recovered. If a result differs from the simulation, the drill ends.
  */
 
 import {performance} from 'node:perf_hooks';
@@ -64,7 +64,7 @@ function trialsOf(config: ClusterConfig, view: DaemonView): readonly Trial[] {
     [`all links are cut for ${span}`, fault('cut', 'all')],
     ...others.flatMap((node) => [
       [`the daemon of ${node} dies`, fault('kill', node)] as const,
-      [`${node} hears no other node for ${span}`, fault('deafen', node)] as const,
+      [`${node} receives no heartbeats for ${span}`, fault('deafen', node)] as const,
       [`the daemon of ${node} hangs for ${span}`, fault('pause', node)] as const,
     ]),
   ];
@@ -75,8 +75,8 @@ function trialsOf(config: ClusterConfig, view: DaemonView): readonly Trial[] {
 }
 
 /**
- * Returns null if a drill may begin. Otherwise returns what is wrong. A freeze also counts as
- * wrong, because a frozen service would not move.
+ * Returns why a drill must not begin, or null if it may. A freeze prevents a drill too, because a
+ * frozen service would not fail over.
  */
 function illness(view: DaemonView): string | null {
   const {level, text} = headline(view, null);
@@ -84,7 +84,9 @@ function illness(view: DaemonView): string | null {
 }
 
 interface Preview {
-  /** The state that the forecast begins with. If it changes, a new forecast is necessary. */
+  /**
+   * The state of the cluster when the forecast was made. If it changes, the forecast is made again.
+   */
   readonly standing: Standing;
   readonly forecast: Rehearsal;
   readonly entry: Entry;
@@ -102,7 +104,7 @@ function preview(config: ClusterConfig, view: DaemonView, {title, plan}: Trial):
     .map((one) => `${one.service}: ${fateOf(one)}`);
   const result = mayBegin ? 'not made' : 'left out';
   const late = isKill ? ' if the daemon does not start again in time' : '';
-  const seen = mayBegin ? [] : [`not made, because a service would stay down or run twice${late}`];
+  const seen = mayBegin ? [] : [`skipped, because a service would stay down or run twice${late}`];
   return {standing: standingOf(view), forecast, entry: {title, expected, seen, result, log: []}};
 }
 
@@ -129,7 +131,7 @@ export async function drillAll(
   if (flags['dry-run'] === true) return exitCodes.done;
   const ill = illness(view);
   if (ill !== null) {
-    world.stderr.write(`ha: refused: the cluster is not well: ${printable(ill)}\n`);
+    world.stderr.write(`ha: refused: the cluster is not healthy: ${printable(ill)}\n`);
     return exitCodes.unsafe;
   }
   const warning =
@@ -199,8 +201,8 @@ function whyStopped({title, result}: Entry): string {
 }
 
 /**
- * Waits until the cluster is well, and returns its status. If the cluster does not recover in time,
- * or the operator ends the wait, returns a message with the reason.
+ * Waits until the cluster is healthy, and returns its status. Returns a message instead if this
+ * takes too long, or if the operator interrupts the drill.
  */
 async function untilWell(
   invocation: Invocation,
@@ -214,7 +216,7 @@ async function untilWell(
     const ill = isFresh ? illness(seen.view) : 'the daemon of this node does not answer';
     if (isFresh && ill === null) return seen.view;
     if (performance.now() > endMs) {
-      return `The cluster was not well within ${formatDuration(recoverMs)}: ${ill}.`;
+      return `The cluster did not recover within ${formatDuration(recoverMs)}: ${ill}.`;
     }
     await sleep(stepMs, undefined, {signal}).catch(() => undefined);
   }

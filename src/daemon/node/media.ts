@@ -32,8 +32,8 @@ interface OpenDisk {
   readonly disk: DiskClient;
   readonly slotBytes: number;
   /**
-   * `handedMs` is when the newest slot was passed to the disk process. `endedMs` is the `handedMs`
-   * of the last slot whose write has finished. If they differ, a write is still running.
+   * `handedMs` is the time when the last write was requested. `endedMs` is the time when the last
+   * finished write was requested. If they differ, a write is still running.
    */
   handedMs: number;
   endedMs: number;
@@ -102,8 +102,8 @@ export class Media {
 
   writeSlot(id: DiskId, bytes: Uint8Array): void {
     const open = this.#disks.get(id);
-    // After a reload, the engine may still send one slot of the previous size. Such a slot is not
-    // written.
+    // If a reload has changed the size of the slots, one slot of the old size may still arrive. It
+    // is dropped.
     if (open === undefined || bytes.length !== open.slotBytes) return;
     const issuedMs = performance.now();
     if (this.#outages.isMute(id)) {

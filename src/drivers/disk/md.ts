@@ -1,9 +1,9 @@
 /**
- * An array of Linux's software RAID, found by its UUID. For each running array, udev creates a link
- * with the UUID in its name. If this link is missing, mdadm is asked for the UUID of each running
- * array.
- * The array must not be assembled at boot. The disks do not say which host uses it, so two nodes
- * could write to it and destroy the data.
+ * A Linux software RAID array, identified by its UUID. A running array is found by the symbolic
+ * link that udev creates for its UUID. If this link is missing, mdadm is asked for the UUID of each
+ * running array.
+ * The array must not be assembled at boot. Nothing on the disks shows which host is using them, so
+ * two nodes could write at the same time and destroy the data.
  */
 
 import {readFile, realpath} from 'node:fs/promises';
@@ -143,7 +143,11 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (typeof array === 'string') return answer('unknown', array);
   if (array === null) return answer('down', `${uuid} is not assembled`);
   const {name, isActive, missing, sync} = array;
-  if (!isActive) return answer('unknown', `${name} is assembled but inactive: see mdadm --detail`);
+  if (!isActive)
+    return answer(
+      'unknown',
+      `${name} is assembled but inactive. For details: mdadm --detail /dev/${name}`,
+    );
   const parts = [`${name} active`, missing > 0 ? `${plural(missing, 'member')} missing` : '', sync];
   const up = answer('up', parts.filter((part) => part !== '').join(', '));
   return missing > 0 ? {...up, impaired: true} : up;
@@ -173,9 +177,9 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Makes a newly assembled array writable if no member is missing. Otherwise stops the array again,
- * because a missing member would not get new data. mdadm starts an incomplete array, too. So the
- * array is read-only until this check.
+ * Makes the array writable if it has all its disks. Otherwise stops it again, because the missing
+ * disks would become outdated. This check is needed because mdadm also starts incomplete arrays.
+ * Until then the array is read-only.
  */
 async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const array = await findArray(order);

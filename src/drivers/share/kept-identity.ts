@@ -27,8 +27,8 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
   [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
 
 /**
- * Reads the stored identity. Returns null if the disk is not on ZFS, or if it is not a ZFS volume
- * and the service replicates no ZFS dataset.
+ * Reads the stored identity. It is only stored for a ZFS volume, or for a file on ZFS if the
+ * service replicates a ZFS dataset. Returns null for any other disk.
  */
 export async function readKept(order: Order, from?: string): Promise<Kept | null> {
   const {resource, context} = order;

@@ -20,7 +20,9 @@ const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code =
 
 export interface CommandFault {
   readonly text: string;
-  /** True if it is unknown what the command has done. */
+  /**
+   * True if the command began but did not exit normally, so it may or may not have taken effect.
+   */
   readonly isUnknown: boolean;
 }
 

@@ -140,8 +140,8 @@ function onServiceCommand(
 }
 
 /**
- * True if a start applies to only a part of the service. Either the command names the part, or the
- * service already runs here and an operator has stopped a part of it.
+ * True if `ha start` only starts some resources: either the command selects them, or the service
+ * runs here and an operator has stopped some of its resources.
  */
 function isOfPart({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
   const runs = state === 'STARTED' || state === 'FROZEN_START';
@@ -183,8 +183,8 @@ function orderStart(
     reply(engine, asked.id, busy(engine, service));
     return;
   }
-  // If the service already runs, the command is not stored, because it would then apply to a later
-  // start.
+  // Do not remember the command if the service is already running. It would otherwise cause an
+  // unexpected start later.
   if (service.state !== 'STARTED') {
     service.ordered = verb;
     service.startForced = isForced;
@@ -211,7 +211,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   if (refused !== null) return refused;
   const passed = passPeers(engine, service, new Reading(engine));
   const unmet = unmetHere(engine, service);
-  // `waiting-for-probe` is no obstacle, because the running probe ends before the stop does.
+  // A pending probe is no reason to refuse the restart, because it finishes before the stop does.
   const passes = passed.ok || passed.cause.reason === 'waiting-for-probe';
   if (passes && unmet === null) return null;
   const {cause: why, exit} = passed.ok ? {cause: unmet!, exit: exitCodes.unsafe} : passed;
@@ -304,13 +304,13 @@ function orderStop(
 
 function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
-  const why = 'stopped by command while no other node could take it';
+  const why = 'stopped by command, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
 }
 
 /**
- * A planned move: the node that runs the service stops it, confirms this with a probe, and then
- * names the next node.
+ * Handles `ha switch`. The node that runs the service stops it, checks with a probe that it is
+ * down, and then tells the target node to start it.
  */
 function orderSwitch(
   engine: Engine,

@@ -1,7 +1,7 @@
 /**
- * Tracks the commands whose clients are waiting: decides when a command has finished, and which
- * response the client gets. If a planned move has failed, this file may also start the service here
- * again.
+ * Tracks the commands for which a client is waiting. Decides when each one has finished, and what
+ * the reply is. If `ha switch` fails on the target node, this file may also restart the service
+ * here.
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
@@ -40,8 +40,8 @@ export function openOrder(
   },
 ): void {
   if (engine.orders.size >= ordersMax) {
-    // If the service is already being stopped for a restart, the restart continues. Any other start
-    // is cancelled.
+    // The command is refused, so cancel the start that it requested. A restart is not cancelled,
+    // because its stop has already begun and the service would stay down.
     if (service.ordered !== 'restart') withdrawStart(service);
     reply(
       engine,
@@ -62,8 +62,8 @@ export function openOrder(
 }
 
 /**
- * Cancels an ordered start, and the freeze that should follow it. Otherwise they could take effect
- * later, when nobody expects it.
+ * Cancels a start that an operator has requested, and the freeze that `ha freeze-start` would add
+ * after it. Otherwise they could happen later, when nobody expects it.
  */
 export function withdrawStart(service: ServiceRuntime): void {
   service.ordered = null;
@@ -76,8 +76,9 @@ export function withdrawStart(service: ServiceRuntime): void {
 const reportMsMax = 10_000;
 
 /**
- * Marks the services of timed-out commands for re-evaluation. Called at each heartbeat, because an
- * unchanged service is not evaluated otherwise.
+ * Makes the engine look at each service that has a command past its deadline, so that the client
+ * gets a reply. Called at each heartbeat, because the engine otherwise only looks at services that
+ * have changed.
  */
 export function wakeOverdue(engine: Engine): void {
   for (const {service: name, deadlineMs} of engine.orders.values()) {
@@ -154,7 +155,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
     service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, reportMs);
     return null;
   }
-  // Any other obstacle refuses the start instead of delaying it.
+  // For any other reason the command fails at once, and does not wait.
   withdrawStart(service);
   const exit = refusalExit(reason);
   const owner = runnerOf(engine, service);
@@ -208,7 +209,8 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   if (isOnItsWay(engine, service)) return null;
   const older = service.state === 'STARTED' ? null : runnerOf(engine, service);
   if (older !== null) {
-    const text = `${name} runs on ${older} again, and not on ${order.target ?? '?'}`;
+    const target = order.target ?? 'another node';
+    const text = `${name} did not move to ${target}: it runs on ${older} again`;
     return answer(exitCodes.failed, text);
   }
   if (service.state === 'STOPPED') return comeBack(engine, service, order);
@@ -235,11 +237,10 @@ function withCompanions(engine: Engine, {service, along}: Order, node: NodeName)
 }
 
 /**
- * The next node has not started the service after a planned move. Usually the normal rules then
- * start it here again.
- * In two cases no rule does this, so it is started as if an operator had ordered it:
+ * Called if the target node of `ha switch` has not started the service. Usually this node then
+ * restarts it automatically. In two cases it would not, so this function requests the start:
  * - The service does not have `orchestrate = ha`.
- * - This node belongs to the disaster site, and no other node has started the service since.
+ * - This node is at the disaster recovery site, and was the last one to run the service.
  */
 function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   const {config, ordered, waiting} = service;
@@ -253,13 +254,15 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
   if (waiting === null || waiting.reason === 'stalled') return null;
   if (waiting.reason === 'waiting-for-probe') return null;
   withdrawStart(service);
-  const text = `${order.service} was started neither on ${order.target ?? 'a peer'} nor here`;
+  const target = order.target ?? 'another node';
+  const text = `${order.service} did not start on ${target}, and can not start here again`;
   return answer(exitCodes.failed, `${text}: ${waiting.detail}`);
 }
 
 /**
- * Returns another living node that reports that it runs the service, or null. The start need not be
- * recent: a node that was silent may have been running the service all along.
+ * Returns another node that is alive and reports that it runs the service, or null. It does not
+ * matter when the service was started there: a node may have kept running it while it was
+ * unreachable.
  */
 export function runnerOf(
   engine: Engine,

@@ -7,19 +7,25 @@ import {attribute, below} from './xml.ts';
 
 const levelsMax = 9;
 
+const useReservations = 'instead, set scsireserv = yes in each service that has shared disks';
+const useWatchdog = 'instead, add a [watchdog] section, and an [hb#N] section with type = disk';
+
 /**
- * Agents that do not switch the power of a node off, so their success proves nothing here. The text
- * says what to write instead.
+ * Fence agents that do not power a node off, and so can not prove that it has stopped. Each text
+ * says what to configure instead.
  */
 const unfit: Readonly<Record<string, string>> = {
-  'fence_scsi': 'write scsireserv = yes into the services with disks',
-  'fence_mpath': 'write scsireserv = yes into the services with disks',
-  'fence_sbd': 'write an [hb#N] with type = disk, and [watchdog]',
-  'external/sbd': 'write an [hb#N] with type = disk, and [watchdog]',
-  'fence_watchdog': 'write [watchdog] with an [hb#N] of type = disk',
+  'fence_scsi': useReservations,
+  'fence_mpath': useReservations,
+  'fence_sbd': useWatchdog,
+  'external/sbd': useWatchdog,
+  'fence_watchdog': useWatchdog,
 };
 
-/** Agents for the controller of a single machine. Its address determines which node goes off. */
+/**
+ * Agents that talk to the management controller (BMC) of one machine. The address of the controller
+ * decides which node is powered off.
+ */
 const controller = /^fence_(?:ipmi|i?drac|ilo(?!_moonshot)|imm|redfish|amt|rsa|rsb|irmc|alom)/;
 
 /** The parameters with which old plugins, such as `external/ipmi`, name their nodes. */
@@ -72,12 +78,16 @@ export function fencesOf(
 function nameOthers({id, parameters, meta, operations, ...place}: Primitive, notes: Notes): void {
   for (const [name, value] of parameters.all) {
     if (!name.startsWith('pcmk_') || /^pcmk_host_(?:map|list)$/.test(name)) continue;
-    notes.missing(place, `${id} ${name}=${value}: see action, delay and timeout of [fence#NODE]`);
+    notes.missing(
+      place,
+      `${id} ${name}=${value}: use the keys action, delay or timeout in [fence#NODE]`,
+    );
   }
   if (/^stopped$/i.test(meta.get('target-role') ?? '')) {
     notes.missing(
       place,
-      `${id} target-role=Stopped: ha uses this device; delete its [fence#NODE] if it is broken`,
+      `${id} target-role=Stopped: the device was disabled, but ha will use it. ` +
+        'If it is broken, delete its [fence#NODE] section',
     );
   }
   for (const word of [...meta.keys(), ...operations.map(({name}) => name)]) {
@@ -92,8 +102,9 @@ const hasAny = ({parameters}: Primitive, ...names: readonly string[]): boolean =
   names.some((name) => parameters.all.has(name));
 
 /**
- * True if the device switches one certain machine, and nothing says which node that is. In the
- * section of another node it would switch the wrong machine off, and that would count as proof.
+ * True if the device always powers off the same machine, but the old configuration does not say
+ * which node that is. If it were used for another node, the wrong machine would be powered off, and
+ * ha would still assume that this node is off.
  */
 function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
   if (hasAny(device, 'pcmk_host_map', 'pcmk_host_list') || hasOwnLevels(cib, node)) return false;
@@ -102,8 +113,8 @@ function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
 }
 
 const unknownNodeText = ({id}: Primitive): string =>
-  `${id} powers off one machine, but no pcmk_host_list says which. Keep this section only ` +
-  'for that node.';
+  `${id} powers off one machine, but it has no pcmk_host_list that says which one. ` +
+  'Keep this section only if it powers off the node that the section names.';
 
 const togetherText = (devices: readonly string[]): string =>
   `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of them are ` +
@@ -165,7 +176,7 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
   const given = [...parameters.all].filter(([name]) => !name.startsWith('pcmk_'));
   const known = given.filter(([, value]) => !/^\*+$/.test(value));
   const hosts = hostsOf(device, node);
-  // Pacemaker tells an agent the name of the node. Here the key `plug` must do that.
+  // Pacemaker passes the name of the node to the agent by itself. ha needs the key `plug` for that.
   const isShared =
     hosts.size > 1 ||
     parameters.all.has('pcmk_host_map') ||
@@ -179,8 +190,8 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
     return {keys: [['agent', type], ...known, ...plugs], comment, remarks};
   }
   const incomplete =
-    `${id} of Pacemaker uses ${type}, a plugin that is not supported. Write an agent of the ` +
-    'package fence-agents.';
+    `${id} of Pacemaker uses ${type}, a plugin that is not supported. Set agent to a program ` +
+    'from the package fence-agents.';
   const keys = given.filter(([name]) => !/pass/i.test(name));
   return {keys: [['agent', 'fence_...'], ...keys, ...plugs], incomplete};
 }

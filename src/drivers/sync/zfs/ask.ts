@@ -60,8 +60,8 @@ function wordOf(
 }
 
 /**
- * Hosts whose ZFS lacks the OpenZFS properties. Remembering them avoids repeating a query that
- * would fail.
+ * Hosts with an older ZFS. They are remembered, so that they are not asked again for properties
+ * that only OpenZFS has.
  */
 const oldPlaces = new Set<Place>();
 
@@ -96,7 +96,7 @@ export async function lookAt(
     }
     return read(result.stdout, question);
   }
-  return 'zfs get: this version of ZFS does not support the standard properties';
+  return 'zfs get: this version of ZFS lacks properties that are needed for replication';
 }
 
 /**

@@ -43,7 +43,7 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
     if (typeof ends === 'string') return refused(ends);
     goal ??= ownOf(job, ends.source.datasets[0]!).at(-1) ?? null;
     if (goal === null)
-      return refused(`${ends.src} has no snapshot to send: this resource has not taken one`);
+      return refused(`${ends.src} has no snapshot to send, because no sync has created one yet`);
     const {intermediary} = job.resource;
     const plans = planCopy(ends, {snapshot: goal.name, intermediary});
     const due = plans.filter(({path, steps}) => steps.length > 0 && !faults.has(path));
@@ -53,7 +53,9 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
     for (const [index, {path, fault}] of odd.entries()) {
       faults.set(
         path,
-        back[index] === null ? fault! : `${fault}; the rollback for --force failed: ${back[index]}`,
+        back[index] === null
+          ? fault!
+          : `${fault}; --force tried to roll the copy back, but that failed: ${back[index]}`,
       );
     }
     if (due.length === 0) return settle({job, place, goal, ends, faults, sentCount});
@@ -157,8 +159,8 @@ interface Settled {
 }
 
 /**
- * Called when nothing is left to send. The result depends on what the receiver has now, and not on
- * what was sent.
+ * Finishes the sync with one node. Success is judged by the snapshots that the receiver has now,
+ * and not by the results of the transfers.
  */
 async function settle(settled: Settled): Promise<Outcome> {
   const {job, place, goal, ends, faults, sentCount} = settled;
@@ -174,7 +176,8 @@ async function settle(settled: Settled): Promise<Outcome> {
     return {kind: 'failed', detail: [first, ...more, ...tail].join('; '), asOfMs, datasets};
   }
   const root = ends.target!.datasets[0]!;
-  // The copy becomes read-only, because after a write to it no further changes could be received.
+  // Make the copy read-only. If somebody wrote to it, ZFS would refuse the next incremental
+  // transfer.
   if (!root.readonly) await order(job, place, ['zfs', 'set', 'readonly=on', ends.dst]);
   const mark = markOf(copyNameOf(job));
   if (root.copyOf !== mark) {

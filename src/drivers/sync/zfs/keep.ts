@@ -13,7 +13,10 @@ import {type Place, nameOf} from '../place.ts';
 import {isOld, lookAt, order, quietly} from './ask.ts';
 import {below, copyNameOf, ownOf, type CopyJob} from './job.ts';
 
-/** Holds the snapshot BEFORE it is sent, because the next transfer needs it on both sides. */
+/**
+ * Protects the snapshot with `zfs hold` BEFORE it is sent. The next incremental transfer starts
+ * from this snapshot, so it must not be deleted.
+ */
 export async function holdGoal(job: CopyJob, place: Place, goal: Point): Promise<void> {
   const {resource, host} = job;
   const tag = holdTag(copyNameOf(job), nameOf(host, place));
@@ -41,7 +44,7 @@ export async function keepCommon(
   const copy = copyNameOf(job);
   const there = holdTag(copy, null);
   const {nodes, drpnodes} = context.service;
-  // If the receiver was the sender before, it has set holds with these tags.
+  // If the service ran on the receiver earlier, the holds from that time have these tags.
   const former = [...new Set([...nodes, ...drpnodes])].map((node) => holdTag(copy, node));
   const held = ['zfs', 'hold', ...below(resource), there, `${resource.dst}@${goal.name}`];
   await quietly(job, place, held);
@@ -102,9 +105,8 @@ interface Held {
 }
 
 /**
- * Removes the holds with these tags from snapshots. Returns the snapshots, each with the number of
- * holds that remain. When a snapshot has no holds left, no further tag is tried, because each try
- * needs a process.
+ * Runs `zfs release` for each tag. Returns the snapshots with their remaining number of holds. A
+ * snapshot without holds is skipped, because each command starts a process.
  */
 async function release(
   job: CopyJob,
@@ -127,8 +129,8 @@ async function release(
 }
 
 /**
- * Deletes old `zfssnap` snapshots on the receiver, where they arrived with the replicated data. For
- * each dataset, the receiver keeps as many of them as this node does.
+ * The snapshots of `zfssnap` resources are replicated together with the data. This deletes the old
+ * ones on the receiver, so that each dataset has as many there as on this node.
  */
 export async function keepSnapshots(job: CopyJob, place: Place, {datasets}: Tree): Promise<void> {
   const {context, resource} = job;

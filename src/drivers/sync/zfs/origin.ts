@@ -1,10 +1,11 @@
 /**
- * Starts and stops the replicated dataset that a service uses.
- * A stop sends the last changes to the other nodes, and marks each complete replica with the
- * service's epoch. If a part of the service may still be running, the replicas count as incomplete.
- * A start on a node with a replica makes that replica the original. An incomplete replica may lack
- * the last writes, so it is used only if an operator forces the start or the configuration allows
- * the loss.
+ * Moves a replicated dataset with its service. The dataset that the service writes to is the
+ * original, and the other nodes have copies. The epoch is a number that grows with each start of
+ * the service.
+ * A stop sends the last changes to the other nodes. Each copy that received everything is marked as
+ * complete, with the current epoch. This is not done if a part of the service may still be running.
+ * A start turns the copy on this node into the original. An incomplete copy may lack the last
+ * writes, so it is only used if an operator forces the start or the configuration allows the loss.
  */
 
 import type {ZfsOriginResource} from '../../../config/resources/sync-zfs.ts';
@@ -42,12 +43,16 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         : [`# the last changes of ${copy.src} are sent to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
-    // The stop that undoes a forced start must not delete newer data of the other nodes.
+    // If a forced start fails and is undone, the stop also gets `forced`. Clear it, or the stop
+    // would overwrite newer data on the other nodes.
     stop: (resource, context) => handOver(jobOf(resource, {...context, forced: false})),
   };
 }
 
-/** Which data a start on this node would lose. Null if this node has the original, or no copy. */
+/**
+ * Describes the data that would be lost if the service started on this node. Null if this node has
+ * the original, or does not have the dataset.
+ */
 export async function lossHere(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;
   const tree = await lookAt(job, null, src);
@@ -62,7 +67,10 @@ export async function lossHere(job: CopyJob): Promise<string | null> {
   return lossText({dataset: src, wasOriginal: false, ...times}, bytes);
 }
 
-/** True if the first transfer was interrupted. Not even `--force` can promote such a replica. */
+/**
+ * True if the first transfer was interrupted. The service can not start with such a copy, not even
+ * with `--force`.
+ */
 const isHalf = ({datasets}: Tree): boolean =>
   datasets[0]!.points.every(({kind}) => kind !== 'snapshot');
 
@@ -144,9 +152,9 @@ async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean
     const theirs = await standingOf(job, node, {dataset: resource.dst, tree});
     if (typeof theirs === 'string') return false;
     if (theirs.last !== null) return theirs.last <= last;
-    // The other node's dataset has no epoch. If the service has run here (`last` is not 0), a
-    // replica on the other node was made from this dataset, so it has no newer data. If `last` is
-    // 0, the replica came from a third node, which may have newer data.
+    // The other node's dataset has no epoch, so the two can not be compared. If the service has run
+    // here (`last` is not 0), a copy there was made from our dataset and can not be newer. If it
+    // has never run here, a copy there was made by a third node, which may have newer data.
     if (last !== 0) return theirs.isCopy;
     // If the other node has snapshots taken by this resource, the service has run on that node.
     // OpenSVC's snapshots do not count, because all nodes have them.
@@ -176,8 +184,8 @@ async function makeWritable(job: CopyJob): Promise<string | null> {
 }
 
 /**
- * Removes the property that marks a replica. This is the LAST step, after the epoch was written. So
- * if an earlier step is interrupted, the dataset is still a replica.
+ * Removes the property that marks the dataset as a copy. This must be the LAST step, so that the
+ * dataset is still a copy if an earlier step is interrupted.
  */
 async function takeMarkOff(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;
@@ -187,8 +195,8 @@ async function takeMarkOff(job: CopyJob): Promise<string | null> {
 }
 
 /**
- * The file systems of the service that are on the copy. A copy has no mount point, so a start must
- * set it.
+ * Returns the `fs` resources of the service that use the replicated dataset or one of its children.
+ * A copy has no mount points, so the start must set them.
  */
 function mountsIn({
   resource,
@@ -213,10 +221,12 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
       tree === null ? null : await standingOf(job, null, {dataset: resource.src, tree});
     if (typeof standing === 'string') return unsent(standing);
     if (standing === null || standing.isCopy) {
-      return {kind: 'done', detail: 'no other node needs the last changes'};
+      const why = standing === null ? 'does not exist on this node' : 'is only a copy on this node';
+      return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
     }
     const isFinal = context.stillRuns !== true;
-    // If the application has stopped, the configured commands around a snapshot are not needed.
+    // The application has stopped, so the commands that are configured to run before and after a
+    // snapshot are skipped. They only run if a part of it may still be running.
     const still = isFinal ? {...job, resource: {...resource, before: null, after: null}} : job;
     const taken = await takeSnapshot(still);
     if (taken.kind !== 'done') return unsent(taken.detail);
@@ -248,9 +258,9 @@ const unsent = (why: string): Untimed => ({
 });
 
 /**
- * Sends the last changes to `node`, and writes the epoch to its replica. Epoch 0 marks a replica
- * that may be incomplete. Returns null if `node` has all data up to the snapshot, otherwise an
- * error message.
+ * Sends the last changes to `node`, and marks its copy as complete by storing the epoch in it. If
+ * the service may still be running, 0 is stored instead. Returns null if this succeeded, otherwise
+ * an error message.
  */
 async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   const {kind, detail} = await copyTo(job, node);

@@ -1,10 +1,10 @@
 /**
- * Finds out whether a dataset is the original of its service or a copy. The property `ha:copy`
- * marks a copy. A copy may lack this property if the transfer was interrupted, or if the receiver
- * has a version of ZFS that can not set it. So a dataset without this property is the original only
- * in two cases:
- * - A start on this host has written its number to the dataset.
- * - Nothing shows that the dataset was received from another host.
+ * Finds out whether a dataset is the original, which the service writes to, or a copy.
+ * A copy normally has the property `ha:copy`. The property may be missing after an interrupted
+ * transfer, or with an older ZFS. So a dataset without it only counts as the original if one of
+ * these is true:
+ * - The service has started with it on this host, and has stored its epoch in it.
+ * - There is no sign that the dataset was received from another host.
  */
 
 import {finalProperty, markOf, runProperty} from '../../../zfs/copy-names.ts';
@@ -17,8 +17,8 @@ import {copyNameOf, type CopyJob} from './job.ts';
 export interface Standing {
   readonly isCopy: boolean;
   /**
-   * For an original, the epoch of the last start that wrote to it. For a replica, the epoch of the
-   * last start whose data is complete in it.
+   * For an original: the epoch in which the service last ran on it. For a copy: the last epoch from
+   * which it has received all data. Null if this is unknown.
    */
   readonly last: number | null;
 }
@@ -39,9 +39,9 @@ export async function standingOf(
     const said = sentence({program: argv.join(' '), result, deadlineMs});
     return `could not read which start of the service last wrote to ${dataset}: ${said}`;
   }
-  // Only an epoch that was set on this host counts. A received value belongs to the original, and
-  // an inherited one to another dataset. 0 means that the service was still running during the
-  // transfer.
+  // Only use the property if its source is `local`. A received value describes the dataset on the
+  // sender, and an inherited value describes a parent. The value 0 means that the copy may be
+  // incomplete, because the service was still running during the transfer.
   const last = source === 'local' && value !== '0' ? Number(value) : null;
   if (isMarked || last !== null) return {isCopy: isMarked, last};
   return {isCopy: source === 'received' || cameByStream(tree), last};

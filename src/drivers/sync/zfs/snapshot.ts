@@ -16,8 +16,8 @@ export async function takeSnapshot(job: CopyJob): Promise<Untimed> {
 }
 
 /**
- * Deletes the new snapshot of datasets that are excluded from the copy. The snapshot is first taken
- * of all datasets at once, so that all of them have the data of the same moment.
+ * Deletes the new snapshot from the excluded datasets. They have it too, because only one recursive
+ * snapshot captures all datasets at the same moment.
  */
 async function dropExcluded(job: CopyJob, name: string): Promise<void> {
   const {src, exclude} = job.resource;

@@ -23,8 +23,7 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   if (root === null) {
     const {rid} = job.resource;
     return refused(
-      `${job.host.node} has no copy of ${rid}: type the command on a node that has one ` +
-        '(--node NODE)',
+      `${job.host.node} has no copy of ${rid}. To use the copy on another node, add --node NODE`,
     );
   }
   if (typeof root !== 'string') return refused(root.fault);
@@ -36,14 +35,14 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   }
   if (step === 'end') {
     if (origin === null && !dryRun) await hideLuns(lunsAt(job, {root, trial}));
-    if (origin === null) return {kind: 'done', detail: `there is no test of ${root}`};
-    if (dryRun) return {kind: 'done', detail: `would delete ${trial}, the test of ${origin}`};
+    if (origin === null) return {kind: 'done', detail: `${root} is not being tested`};
+    if (dryRun) return {kind: 'done', detail: `would delete ${trial}, the test clone of ${origin}`};
     return end(job, {root, trial, origin});
   }
   if (origin !== null && step === 'begin') {
     const detail =
-      `a test of ${origin} is already running: use another snapshot with --move, or end the ` +
-      'test with --end';
+      `a test of ${origin} is already running. To test another snapshot, use --move. ` +
+      'To end the test, use --end';
     return refused(detail);
   }
   const tree = await lookAt(job, null, root);
@@ -68,14 +67,14 @@ interface Trial {
 }
 
 /**
- * Returns the test clone's name. The clone is a sibling of the replica or, if the replica is a
- * whole pool, its child.
+ * Returns the name of the test clone. It is created next to the copy, or inside the copy if that is
+ * a whole pool.
  */
 function trialOf(root: string): string {
   return root.includes('/') ? `${root}.trial` : `${root}/trial`;
 }
 
-/** The data that is needed to serve the disks of the clone. */
+/** Returns what is needed to export the disks of the test clone over iSCSI. */
 function lunsAt(job: CopyJob, {root, trial}: Trial) {
   const {host, resource, sinceMs} = job;
   const place = {source: resource.src, root, trial, folder: trialFolder(job)};
