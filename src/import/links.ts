@@ -1,5 +1,6 @@
 /** Creates heartbeat links from the addresses of the nodes on each network. */
 
+import type {Notes} from './notes.ts';
 import type {Key, PlannedSection} from './plan.ts';
 
 /** The address of each node on one network. */
@@ -10,14 +11,30 @@ const linksMax = 7;
 export function unicastLinks(
   networks: readonly Network[],
   nodes: readonly string[],
+  notes: Notes,
 ): readonly PlannedSection[] {
-  return networks
+  const links = networks
     .filter((network) => nodes.every((node) => network.has(node)))
-    .slice(0, linksMax)
-    .map((network, at) => {
+    .map((network, at): PlannedSection => {
       const addresses = nodes.map((node): Key => [`address@${node}`, network.get(node)!]);
       return {name: `hb#${at + 1}`, keys: [['type', 'unicast'], ...addresses]};
     });
+  return firstLinks(links, notes);
+}
+
+/** Returns the first `linksMax` links, and adds a note for each of the others. */
+export function firstLinks(
+  links: readonly PlannedSection[],
+  notes: Notes,
+): readonly PlannedSection[] {
+  for (const {keys} of links.slice(linksMax)) {
+    const named = keys.filter(([name]) => name !== 'type').map((key) => key.join(' = '));
+    notes.changed(
+      `Only the first ${linksMax} networks became heartbeat links. ` +
+        `This one was left out: ${named.join(', ')}`,
+    );
+  }
+  return links.slice(0, linksMax);
 }
 
 export const unknownNetwork: PlannedSection = {

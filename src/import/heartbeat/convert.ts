@@ -77,7 +77,8 @@ function valuesOf(lines: readonly ResourceLine[], word: string): readonly (reado
   return lines.filter(({words}) => words[0] === word).map(({words}) => words.slice(1));
 }
 
-function linksOf({settings, nodes, nodeOfAddress}: HeartbeatSource): readonly PlannedSection[] {
+function linksOf(source: HeartbeatSource): readonly PlannedSection[] {
+  const {settings, nodes, nodeOfAddress, notes} = source;
   const groups = valuesOf(settings, 'mcast');
   const multicast = [
     ...valuesOf(settings, 'bcast').flatMap((devices) => devices.map((device) => [device])),
@@ -90,7 +91,7 @@ function linksOf({settings, nodes, nodeOfAddress}: HeartbeatSource): readonly Pl
     if (node !== undefined) network.set(node, address);
     networks.set(device, network);
   }
-  const known = unicastLinks([...networks.values()] satisfies readonly Network[], nodes);
+  const known = unicastLinks([...networks.values()] satisfies readonly Network[], nodes, notes);
   const unknown = [...networks].filter(([, network]) => nodes.some((node) => !network.has(node)));
   const remark =
     'The addresses of the nodes are unknown, so this link uses multicast instead of ucast.';

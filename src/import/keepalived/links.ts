@@ -5,6 +5,7 @@
 
 import {isIPv4} from 'node:net';
 import {formatDuration} from '../../kernel/duration.ts';
+import {firstLinks} from '../links.ts';
 import type {Key, PlannedSection} from '../plan.ts';
 import type {Statement} from './blocks.ts';
 import {interfaceOn} from './service.ts';
@@ -20,7 +21,6 @@ import {
   type NodeView,
 } from './view.ts';
 
-const linksMax = 7;
 const shortestDeadMs = 1_000;
 const secondMs = 1_000;
 
@@ -40,11 +40,9 @@ export function heartbeatsOf(
       ...interfaces,
     ];
     const link = JSON.stringify(keys);
-    if (links.size < linksMax && !links.has(link)) {
-      links.set(link, {name: `hb#${links.size + 1}`, keys});
-    }
+    if (!links.has(link)) links.set(link, {name: `hb#${links.size + 1}`, keys});
   }
-  return [...links.values()];
+  return firstLinks([...links.values()], source.notes);
 }
 
 /**

@@ -117,7 +117,7 @@ export function planOf(source: PacemakerSource): Plan {
     name: unit.name,
     sections: [headOf(source, placement, unit, units), ...sections],
   }));
-  const links = unicastLinks(networks, nodes);
+  const links = unicastLinks(networks, nodes, notes);
   const name = properties.get('cluster-name') ?? '';
   const policy = quorum[properties.get('no-quorum-policy') ?? 'stop'];
   const keys: readonly Key[] = [
