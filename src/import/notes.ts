@@ -12,8 +12,8 @@ export class Notes {
   readonly #changed = new Set<string>();
   /** For each message, the places in the old files that it is about. */
   readonly #missing = new Map<string, Place[]>();
-  /** For each reason, the settings that are not needed. */
-  readonly #needless = new Map<string, Set<string>>();
+  /** For each reason, the settings that are not needed, and their places in the old files. */
+  readonly #needless = new Map<string, Map<string, Place[]>>();
 
   changed(text: string): void {
     this.#changed.add(text);
@@ -26,8 +26,11 @@ export class Notes {
     this.#missing.set(text, places);
   }
 
-  needless(word: string, why: string): void {
-    this.#needless.set(why, (this.#needless.get(why) ?? new Set()).add(word));
+  needless(place: Place, word: string, why: string): void {
+    const words = this.#needless.get(why) ?? new Map<string, Place[]>();
+    const places = words.get(word) ?? [];
+    places.push(place);
+    this.#needless.set(why, words.set(word, places));
   }
 
   list(): readonly ImportNote[] {
@@ -35,7 +38,8 @@ export class Notes {
       ...[...this.#changed].map(changed),
       ...[...this.#missing].map(([text, places]) => missing(`${whereOf(places)}: ${text}`)),
       ...[...this.#needless].map(([why, words]) => {
-        const text = `${[...words].join(', ')}: ${why}`;
+        const named = [...words].map(([word, places]) => `${word} (${whereOf(places)})`);
+        const text = `${named.join(', ')}: ${why}`;
         return {kind: 'needless', text} as const;
       }),
     ];

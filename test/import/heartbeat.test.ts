@@ -138,7 +138,9 @@ mnt_opt = noatime
   it('shows a needless word whose name looks like that of a secret', async () => {
     const result = await read('node node1 node2\nuuidfrom nodename\n');
     const report = {imported: result, written: [], findings: [], conf: '/etc/ha', isDry: false};
-    expect(JSON.stringify(importLines(report))).toContain('uuidfrom: settings of the old daemon');
+    expect(JSON.stringify(importLines(report))).toContain(
+      'uuidfrom (ha.cf:2): settings of the old daemon',
+    );
   });
 
   it('needs the nodes', async () => {

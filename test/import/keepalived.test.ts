@@ -59,7 +59,9 @@ netmask = 24
     });
     accepted(result);
     expect(notesOf(result)).not.toContain('hush');
-    expect(notesOf(result, 'needless')).toContain('virtual_router_id, authentication: ');
+    expect(notesOf(result, 'needless')).toContain(
+      'virtual_router_id (keepalived.conf:4), authentication (keepalived.conf:7): ',
+    );
   });
 
   it('prefers the other node if this one is the backup', async () => {
@@ -188,7 +190,9 @@ ${web.replace(
     ]);
     expect(checks.every(({standby}) => standby)).toBe(true);
     expect(notesOf(result, 'missing')).toContain('lost: no script or process of this name');
-    expect(notesOf(result, 'needless')).toContain('rise: in ha, one successful check is enough');
+    expect(notesOf(result, 'needless')).toContain(
+      'rise (keepalived.conf:6): in ha, one successful check is enough',
+    );
   });
 });
 

@@ -139,8 +139,8 @@ describe('what is not converted', () => {
   it('includes other operations, and the place of a fence device', async () => {
     const device = ['primitive f stonith:fence_virsh', 'location l f -inf: node1'];
     const said = notesOf(await crm(`${unit('a')} op reload timeout=9`, ...device), 'needless');
-    expect(said).toContain('reload: ha has only the operations');
-    expect(said).toContain('constraints on f: in ha, fence devices need no placement');
+    expect(said).toContain('reload (old:1): ha has only the operations');
+    expect(said).toContain('constraints on f (old:3): in ha, fence devices need no placement');
   });
 });
 

@@ -66,11 +66,7 @@ function noteLines(
     blank,
     [strong(`${title}:`)],
     ...own.flatMap(({text, command}): readonly Line[] => [
-      // A needless setting has no value. Its note would look like a secret key with one.
-      ...paragraph(
-        kind === 'needless' ? withoutSecrets(`- ${text}`) : `- ${withoutSecrets(text)}`,
-        2,
-      ),
+      ...paragraph(`- ${withoutSecrets(text)}`, 2),
       ...(command === undefined ? [] : [[`    ${command}`]]),
     ]),
   ];

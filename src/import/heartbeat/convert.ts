@@ -51,7 +51,7 @@ export function planOf(source: HeartbeatSource): Plan {
       /^(?:crm|pacemaker)$/.test(word) && /^(?:no|off|false)$/i.test(line.words[1] ?? '');
     const why = needless.get(word);
     if (read.includes(word) || isOff) continue;
-    if (why !== undefined) notes.needless(word, why);
+    if (why !== undefined) notes.needless(line, word, why);
     else notes.missing(line, `${word}: ${ways[word] ?? 'unknown setting'}`);
   }
   const names = new ServiceNames();

@@ -160,7 +160,7 @@ function readWords({notes}: KeepalivedSource, statement: Statement): void {
     const isBad = numbers.includes(word) && !Number.isFinite(Number(one.words[1]));
     if (isBad) notes.missing(one, `${one.words.join(' ')}: expected a number`);
     if (own.includes(word)) return;
-    if (why !== undefined) notes.needless(word, why);
+    if (why !== undefined) notes.needless(one, word, why);
     else if (instead !== undefined) notes.missing(one, `${word}: ${instead}`);
     else notes.missing(one, `${word}: unknown setting`);
   };

@@ -119,7 +119,9 @@ export function alertOf(
     blocks.some((block) => isOn(block.body, 'smtp_alert'));
   if (receivers.length === 0) return [];
   if (!isWanted) {
-    source.notes.needless('notification_email', 'no vrrp_instance had smtp_alert');
+    for (const one of named(body, 'notification_email')) {
+      source.notes.needless(one, 'notification_email', 'no vrrp_instance had smtp_alert');
+    }
     return [];
   }
   const [, host = '127.0.0.1', port = '25'] = named(body, 'smtp_server')[0]?.words ?? [];

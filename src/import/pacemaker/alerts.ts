@@ -38,7 +38,7 @@ function sectionOf(
   const meta = valuesIn('meta_attributes');
   for (const [name, value] of meta) {
     if (name === 'timestamp-format')
-      notes.needless(name, 'ha always passes timestamps in RFC 3339 format');
+      notes.needless(cib.placeOf(alert), name, 'ha always passes timestamps in RFC 3339 format');
     else if (!['timeout', 'enabled'].includes(name)) {
       notes.missing(
         cib.placeOf(alert),

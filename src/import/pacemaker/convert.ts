@@ -95,7 +95,7 @@ export function planOf(source: PacemakerSource): Plan {
   const properties = cib.values('cluster_property_set');
   for (const [name, value] of properties) {
     const why = needless.get(name);
-    if (why !== undefined) notes.needless(name, why);
+    if (why !== undefined) notes.needless(cib.placeOfProperty(name), name, why);
     else if (isDefault(name, value)) continue;
     else if (ways[name] !== undefined) notes.changed(`${name}=${value}: ${ways[name]}`);
     else if (!readProperties.includes(name)) {
@@ -140,10 +140,10 @@ export function planOf(source: PacemakerSource): Plan {
  */
 function pingsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
   const pings = cib.resources.flatMap(({members}) => members).filter(isPing);
-  for (const {parameters, meta, operations} of pings) {
+  for (const {parameters, meta, operations, file, line} of pings) {
     const words = [...parameters.all.keys(), ...meta.keys(), ...operations.map(({name}) => name)];
     for (const word of words.filter((one) => one !== 'host_list')) {
-      notes.needless(word, 'ha itself pings the targets of [ping] from each node');
+      notes.needless({file, line}, word, 'ha itself pings the targets of [ping] from each node');
     }
   }
   const targets = pings.flatMap((one) => {

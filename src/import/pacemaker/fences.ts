@@ -91,7 +91,7 @@ function nameOthers({id, parameters, meta, operations, ...place}: Primitive, not
     );
   }
   for (const word of [...meta.keys(), ...operations.map(({name}) => name)]) {
-    notes.needless(word, 'the daemon itself decides when to check a fence device');
+    notes.needless(place, word, 'the daemon itself decides when to check a fence device');
   }
 }
 

@@ -123,6 +123,7 @@ export class Placement {
       }
       for (const id of ids.filter((own) => has(devices, own))) {
         this.#notes.needless(
+          this.#cib.placeOf(one),
           `constraints on ${id}`,
           'in ha, fence devices need no placement: every node can use them',
         );
@@ -220,7 +221,7 @@ export class Placement {
           [...part.attributes.values()].some((value) => /\bpingd?\b/.test(value)),
         );
         if (node !== null) add(node, scoreOf(attribute(rule, 'score')));
-        else if (isOnPing) this.#nameRuleOnPing();
+        else if (isOnPing) this.#nameRuleOnPing(rule.line);
         else {
           const isTimed = below(rule, 'date_expression').length > 0;
           const way = isTimed
@@ -239,8 +240,10 @@ export class Placement {
       .toSorted((left, right) => scoreFor(right) - scoreFor(left));
   }
 
-  #nameRuleOnPing(): void {
+  #nameRuleOnPing(line: number): void {
+    const place = this.#cib.placeOf({line});
     this.#notes.needless(
+      place,
       'a rule on pingd',
       'ha checks connectivity itself; see the key "track" and the section [ping]',
     );
@@ -258,7 +261,7 @@ export class Placement {
       if (name === unit.name) return;
       const resource = this.#cib.resources.find((one) => has([one], first));
       if (name !== undefined) found.set(key, (found.get(key) ?? new Set()).add(name));
-      else if (resource?.members.every(isPing) === true) this.#nameRuleOnPing();
+      else if (resource?.members.every(isPing) === true) this.#nameRuleOnPing(line);
       else {
         const text = `${unit.name} depends on ${first || 'something'}, which was not imported`;
         this.#notes.missing(this.#cib.placeOf({line}), text);

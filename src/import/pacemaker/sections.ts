@@ -244,7 +244,8 @@ function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly K
     const key = timeouts[name];
     const timeoutMs = durationOf(values.get('timeout'));
     const reaction = values.get('on-fail') ?? 'restart';
-    if (key === undefined) notes.needless(name, 'ha has only the operations start, stop and check');
+    if (key === undefined)
+      notes.needless(operation, name, 'ha has only the operations start, stop and check');
     else nameTimes(id, operation, notes);
     if (key !== undefined && timeoutMs !== null && timeoutMs >= 100) {
       keys.set(key, formatDuration(Math.min(dayMs, timeoutMs)));
@@ -286,7 +287,7 @@ export function nameMeta(
   for (const [name, value] of meta) {
     if (/^(?:allow-migrate|maintenance)$/.test(name) && isFalse(value)) continue;
     const why = needlessMeta.get(name);
-    if (why !== undefined) notes.needless(name, why);
+    if (why !== undefined) notes.needless({file, line}, name, why);
     else if (!effectiveMeta.includes(name)) {
       const way = metaWays.get(name) ?? 'unknown setting';
       notes.missing({file, line}, `${title} ${name}=${value}: ${way}`);
