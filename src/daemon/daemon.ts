@@ -427,7 +427,6 @@ export class Daemon {
   #view(about?: ServiceName): DaemonView {
     const {life, clocks} = this.#setup;
     const shown = view(this.#live(), performance.now(), about);
-    this.#media.learn(shown);
     return daemonView(this.#files.withAlarm(shown), {
       life,
       config: this.#config,

@@ -114,6 +114,7 @@ export class SimShell {
       case 'exit':
         onExit();
         return;
+      case 'learn-address':
       case 'notice':
       case 'progress':
     }
@@ -186,6 +187,7 @@ export class SimShell {
       case 'probe':
       case 'look-for-obstacle':
       case 'drain':
+      case 'learn-address':
       case 'notice':
       case 'progress':
       case 'exit':

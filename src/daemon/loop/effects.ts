@@ -26,6 +26,7 @@ export interface EffectPorts {
   readonly runner: Runner;
   readonly media: {
     send(link: LinkId, bytes: Uint8Array): void;
+    learn(link: LinkId, node: NodeName, address: string): void;
     writeSlot(disk: DiskId, bytes: Uint8Array): void;
   };
   readonly watchdog: {
@@ -80,6 +81,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
   switch (effect.type) {
     case 'send':
       ports.media.send(effect.link, effect.bytes);
+      return;
+    case 'learn-address':
+      ports.media.learn(effect.link, effect.node, effect.address);
       return;
     case 'write-slot':
       ports.media.writeSlot(effect.disk, effect.bytes);
@@ -172,6 +176,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'send':
     case 'write-slot':
       return; // The heartbeat is dropped. The next one has the current state of this node.
+    case 'learn-address':
     case 'abort-plan':
     case 'arm-watchdog':
     case 'feed-watchdog':
@@ -240,6 +245,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       return;
     case 'send':
     case 'write-slot':
+    case 'learn-address':
     case 'feed-watchdog':
     case 'ask-arbiter':
     case 'abort-plan':

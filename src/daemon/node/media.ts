@@ -7,7 +7,6 @@ import {performance} from 'node:perf_hooks';
 import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
 import type {Input} from '../../engine/state/types.ts';
 import {apart, attempt} from '../../drivers/host/faults.ts';
-import type {EngineView} from '../../engine/state/view.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
@@ -50,6 +49,8 @@ export class Media {
   readonly #options: MediaOptions;
   readonly #links = new Map<LinkId, OpenLink>();
   readonly #disks = new Map<DiskId, OpenDisk>();
+  /** The engine reports each address only once, so it is kept for a link that is reopened. */
+  readonly #addresses = new Map<LinkId, Map<NodeName, string>>();
 
   constructor(options: MediaOptions) {
     this.#options = options;
@@ -143,17 +144,11 @@ export class Media {
     return pids;
   }
 
-  /**
-   * Stores the addresses from which other nodes were heard with a valid signature. Heartbeats are
-   * also sent directly to these addresses.
-   */
-  learn(view: EngineView): void {
-    for (const [id, {link}] of this.#links) {
-      for (const {name, addresses} of view.nodes) {
-        const address = addresses[id];
-        if (address !== undefined) link.learnPeer(name, address);
-      }
-    }
+  /** From now on, the link also sends its heartbeats directly to this address of another node. */
+  learn(link: LinkId, node: NodeName, address: string): void {
+    const known = this.#addresses.get(link) ?? new Map<NodeName, string>();
+    this.#addresses.set(link, known.set(node, address));
+    this.#links.get(link)?.link.learnPeer(node, address);
   }
 
   /** Waits until the last heartbeat is on the disks, but at most `lastWriteMsMax`. */
@@ -178,6 +173,9 @@ export class Media {
       },
       onFault: (fault) => give({type: 'link-state', link: config.id, fault}),
     });
+    for (const [peer, address] of this.#addresses.get(config.id) ?? []) {
+      if (config.ends.has(peer)) link.learnPeer(peer, address);
+    }
     return {key: linkKey(config), link};
   }
 

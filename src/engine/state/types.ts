@@ -382,6 +382,13 @@ export type Effect =
   | {readonly type: 'persist-service'; readonly service: ServiceName; readonly facts: ServiceFacts}
   | {readonly type: 'persist-node'; readonly facts: NodeFacts}
   | {readonly type: 'send'; readonly link: LinkId; readonly bytes: Uint8Array}
+  /** A valid heartbeat of `node` has come from a new address. Unicast copies are sent there. */
+  | {
+      readonly type: 'learn-address';
+      readonly link: LinkId;
+      readonly node: NodeName;
+      readonly address: string;
+    }
   /**
    * Writes the slot of this node on a shared disk. If a slot with a higher `sequence` was already
    * written to this disk, this slot is outdated and is not written.

@@ -37,7 +37,11 @@ export function onPacket(
   if (got.kind !== 'accepted') return;
   const peer = engine.peers.get(got.node);
   if (peer === undefined) return;
-  peer.addresses.set(packet.link, packet.from);
+  if (peer.addresses.get(packet.link) !== packet.from) {
+    const {link, from: address} = packet;
+    peer.addresses.set(link, address);
+    engine.out.push({type: 'learn-address', link, node: peer.name, address});
+  }
   if (got.firstOfLife) beginLife(engine, peer, got.frame.incarnation);
   const {delayMs, stallMs} = engine.config.timing;
   if (got.fresh) noteLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});

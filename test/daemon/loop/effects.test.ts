@@ -56,6 +56,7 @@ beforeEach(() => {
     },
     media: {
       send: (link) => void done.push(`send ${link}`),
+      learn: (link, node, address) => void done.push(`learn ${link} ${node} ${address}`),
       writeSlot: (disk) => void done.push(`slot ${disk}`),
     },
     arbiter: {ask: (id) => void done.push(`ask ${id}`)},
@@ -80,6 +81,10 @@ beforeEach(() => {
 describe('an effect', () => {
   test.each<[OutwardEffect, readonly string[]]>([
     [{type: 'send', link: linkId('hb#1'), bytes: new Uint8Array()}, ['send hb#1']],
+    [
+      {type: 'learn-address', link: linkId('hb#1'), node: nodeName('node2'), address: '127.0.0.2'},
+      ['learn hb#1 node2 127.0.0.2'],
+    ],
     [plan('start'), ['run web/1/start/1']],
     [{type: 'abort-plan', plan: 'p', service: web}, ['abort p']],
     [{type: 'drain'}, ['drain']],
@@ -160,6 +165,12 @@ describe('without its record, an effect', () => {
   test('that speaks to the peers is left to the next beat', () => {
     dropEffect({type: 'send', link: linkId('hb#1'), bytes: new Uint8Array()}, full, ports);
     expect(done).toEqual([]);
+  });
+
+  test('that tells an address is carried out, because it does not come again', () => {
+    const where = {link: linkId('hb#1'), node: nodeName('node2'), address: '127.0.0.2'};
+    dropEffect({type: 'learn-address', ...where}, full, ports);
+    expect(done).toEqual(['learn hb#1 node2 127.0.0.2']);
   });
 });
 
