@@ -154,7 +154,9 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is not begun on an empty subvolume if the section came while the service ran', async () => {
     await pair.at('node2', 'mkdir srv && btrfs subvolume create srv/web');
     // This stop knows of no start with this subvolume.
-    expect((await drive('node1', 5, stop)).detail).toBe('no other node needs the last changes');
+    expect((await drive('node1', 5, stop)).detail).toBe(
+      'nothing to send, because this node only has a replica',
+    );
     const refused = await drive('node2', 6, start);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toContain('start web where it ran last, then ha switch web');

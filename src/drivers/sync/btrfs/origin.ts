@@ -171,7 +171,7 @@ function handOver(job: BtrfsJob): Promise<StepOutcome> {
     const store = await lookAt(job, null, resource.src);
     if (typeof store === 'string') return unsent(store);
     if (store.run !== context.epoch) {
-      return {kind: 'done', detail: 'no other node needs the last changes'};
+      return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
     }
     // This stop is the rollback of a start with `--force`, so the local data may be outdated. No
     // snapshot is sent if another node may have newer data, because the snapshot would replace that
