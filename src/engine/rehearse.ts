@@ -54,7 +54,7 @@ export interface RehearsedOrder {
   readonly handedBy: NodeName | null;
 }
 
-/** Ids that no real command uses. */
+/** The id of the simulated command. It is negative, so it can not collide with a real command. */
 const id = -1;
 const others = -2;
 const actor = 'a dry run';
@@ -64,7 +64,8 @@ const roundsMax = 3_000;
 export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   const copy = copyEngine(engine);
   const seen = new Map(copy.services.map((service) => [service.config.name, lastSeen(service)]));
-  // Probes that are already running are completed first, because the command did not cause them.
+  // First finish the probes that were running before the dry run. Their effects must not be
+  // reported as effects of the command.
   for (const {probing, config} of copy.services) {
     if (probing) goWell(copy, {type: 'probe', service: config.name}, seen);
   }
@@ -144,8 +145,8 @@ function unseen({rid, neutral}: ResourceConfig): ResourceProbe {
 }
 
 /**
- * Sets the state of a resource in a probe result. A resource that has no state, or that can not be
- * probed, is not changed.
+ * Returns the probe result of a resource with the state replaced by `state`. The result is returned
+ * unchanged if the resource has no up or down state, or can not be probed.
  */
 function nowIn(probe: ResourceProbe, state: 'up' | 'down'): ResourceProbe {
   const isAsked = probe.verifiable && probe.neutral !== true && probe.state !== 'n/a';
@@ -167,7 +168,10 @@ function play(copy: Engine, seen: Map<ServiceName, readonly ResourceProbe[]>): r
   return effects;
 }
 
-/** Handles all services that have changed, and then those that change because of this. */
+/**
+ * Runs the decision logic for every service that is marked dirty. A decision can mark further
+ * services, so this repeats until none is left.
+ */
 function settle(copy: Engine): void {
   for (let turn = 0; turn < servicesMax && copy.dirty.length > 0; turn += 1) {
     const reading = new Reading(copy);

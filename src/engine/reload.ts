@@ -125,12 +125,14 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
 }
 
 /**
- * Called at a reload. Marks the peers that are unsafe to take over from while they may still use
- * the old configuration. The silence of such a peer proves nothing. There are two cases:
- * - With the old configuration, the peer keeps a service running after its lease has expired. This
- *   is so if it was the service's only node at its site, or if the service's class needed no proof.
- * - The peer now belongs to the other site. With the old configuration, it may still start a
- *   service automatically.
+ * Called at a reload. Prevents a takeover from peers that may still use the old configuration, if
+ * that configuration makes the takeover unsafe. Such peers get `isSkewed`, so that their silence
+ * proves nothing. There are two cases:
+ * - Under the old configuration, the peer does not stop a service when its lease expires. This is
+ *   so if the peer was the service's only node at its site, or if the service's class needed no
+ *   proof.
+ * - The new configuration moves the peer to the other site. Under the old configuration, the peer
+ *   may still start the service automatically.
  */
 function doubtOldFiles({peers, config, node}: Engine, before: ClusterConfig): void {
   const wanted = config.services.filter((one) => one.nodes.includes(node) && needsProof(one));
@@ -162,8 +164,9 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
-      // A changed configuration may fix a failed start. Other services are not compared with their
-      // old configuration, because that would block the event loop if there are a thousand of them.
+      // If the service failed to start, a changed configuration may fix it. The state is tested
+      // first, because comparing the configurations of a thousand services would block the event
+      // loop.
       if (service.state === 'START_FAILED' && isOther(before, service.config)) {
         reconsider(engine, service, before);
       }
@@ -198,8 +201,8 @@ function isOther(before: ServiceConfig, now: ServiceConfig): boolean {
 }
 
 /**
- * Records a newly added service as STOPPED on the peers that have shut down. They can not be
- * running it, because their configuration did not have it yet.
+ * Records a newly added service as STOPPED on each peer that has shut down. Such a peer can not be
+ * running the service, because the service did not exist when the peer shut down.
  */
 function noteNewToLeft(engine: Engine, service: ServiceRuntime): void {
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};

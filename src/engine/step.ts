@@ -77,7 +77,8 @@ function handle(engine: Engine, input: Input): void {
     case 'plan-progress':
       return onPlanProgress(engine, input.progress);
     case 'plan-result':
-      // Each running action gives at most one result, so this list stays short.
+      // During the recovery from a stall, the result is queued. The queue needs no limit here,
+      // because each running action has only one result.
       if (isReviewing(engine)) engine.deferred.push(input);
       else onPlanResult(engine, input);
       return;
@@ -165,9 +166,9 @@ function act(engine: Engine): void {
 }
 
 /**
- * Queues the services whose timers have expired for evaluation. A service's `dueMs` may be
- * outdated, so it is recomputed first. With `all`, which is set at each heartbeat, every service's
- * `dueMs` is recomputed.
+ * Marks the services whose timer (`dueMs`) has expired as dirty, so that they are evaluated. A
+ * timer that seems to have expired is recomputed first, because it may be outdated. With `all`,
+ * which is set at each heartbeat, the timers of all services are recomputed.
  */
 function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: boolean}): void {
   let laterMs = Infinity;
@@ -176,8 +177,8 @@ function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: b
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
-  // `laterMs` only covers the services that are not due yet. `lookAtDirty` adds the timers of the
-  // others after it has evaluated them.
+  // This is the earliest timer of the services that were not marked. `lookAtDirty` takes the marked
+  // services into account after it has evaluated them.
   engine.serviceDueMs = laterMs;
 }
 
@@ -186,15 +187,15 @@ function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: b
  * which follows at once.
  */
 function lookAtDirty(engine: Engine, reading: Reading): void {
-  // Services that must be checked after a stall are at the beginning of the list, and must stay
-  // there.
+  // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
+  // that still have to be checked, and they must stay in front.
   if (engine.reviewLeft === 0) engine.dirty.sort(byPriority);
   const looked = engine.dirty.splice(0, servicesPerTurnMax);
   engine.reviewLeft = Math.max(0, engine.reviewLeft - looked.length);
   for (const service of looked) service.dirty = false;
   for (const service of looked) lookUntilCalm(engine, service, reading);
-  // `engine.serviceDueMs` only moves earlier here, so it may end up too early. That is harmless,
-  // because `markDueServices` recomputes it.
+  // Bring the next wake-up forward if a service needs it. The wake-up is never postponed here, so
+  // it may come too early. That is harmless: `markDueServices` then recomputes it.
   for (const service of looked) {
     service.dueMs = serviceDueMs(service, reading.rights);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
@@ -230,8 +231,8 @@ function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'
   const medium = engine.media.find((entry) => entry.id === input.link);
   if (medium === undefined || medium.fault === input.fault) return;
   medium.fault = input.fault;
-  // While this node's end of the link was down, no heartbeat could arrive. So the silence of the
-  // other nodes only counts from now on.
+  // If the link works again, measure the silence of the peers from now on. No heartbeat could
+  // arrive while our end of the link was down.
   if (input.fault === null) medium.watchedSinceMs = engine.nowMs;
   const why = cause('isolated', `${input.link}: ${input.fault ?? 'working again'}`);
   record(engine, {
@@ -248,7 +249,8 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
   const medium = engine.media.find((entry) => entry.id === input.disk);
   if (medium === undefined) return;
   if (input.fault === null) {
-    // The lease counts from the beginning of the disk access, not from its end.
+    // Store when the disk access began, not when it ended, because a lease counts from the
+    // beginning.
     if (input.action === 'write') medium.writeMs = Math.max(medium.writeMs ?? 0, input.issuedMs);
     else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
     if (input.action === 'write') medium.sentMs = input.issuedMs;

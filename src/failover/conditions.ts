@@ -6,7 +6,7 @@
 import type {ServiceProbe} from './types.ts';
 
 export interface StateCondition {
-  /** The id of the resource. Null stands for `impossible`, a condition that never holds. */
+  /** The id of the resource. Null for the special condition `impossible`, which is never met. */
   readonly rid: string | null;
   readonly states: readonly string[];
 }

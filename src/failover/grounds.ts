@@ -14,8 +14,8 @@ export interface Grounds {
    */
   readonly proof?: ProofClass;
   /**
-   * For a start: the nodes that count as stopped because they are silent or were shut down. `proof`
-   * says how certain this is. All other nodes have reported that they do not run the service.
+   * For a start: the nodes that have not themselves reported the service as stopped, because they
+   * are silent or have shut down. `proof` says how certain it is that they do not run the service.
    */
   readonly gone?: readonly NodeName[];
   /** For a start: true if an operator has accepted a loss of data with `--force`. */

@@ -12,11 +12,11 @@ import type {ResourceProbe, ServiceProbe} from './types.ts';
 
 /**
  * Combines the probe results of a service's enabled resources into the service's state.
- * - The service can be up while optional resources, or those that an operator has stopped (`held`),
- *   are down.
+ * - The service counts as up even if optional resources are down, or resources that an operator has
+ *   stopped (`held`).
  * - Standby resources are ignored, because they also run on passive nodes.
- * - The service can be down while a SCSI reservation remains. The next start takes the reservation
- *   over, on whichever node.
+ * - The service counts as down even if a SCSI reservation is still held, because the next node that
+ *   starts the service takes the reservation over.
  */
 export function mergeProbes(
   probes: readonly ResourceProbe[],
@@ -44,8 +44,8 @@ export function mergeProbes(
 const none: ReadonlySet<ResourceId> = new Set();
 
 /**
- * Returns the ids of the resources that satisfy `isMeant`. Usually there are none, and a shared
- * empty set is returned to save an allocation per probe.
+ * Returns the ids of the resources for which `isMeant` is true. Usually there are none. A shared
+ * empty set is returned then, which saves an allocation in every probe.
  */
 function rids(
   resources: readonly ResourceConfig[],

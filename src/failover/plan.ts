@@ -119,9 +119,10 @@ function chosenOf(
 }
 
 /**
- * Returns the extra time for the service's own commands, such as `pre_start` in `[DEFAULT]`, ms.
- * Commands before a start get the first step's timeout, and commands after it get the last step's.
- * A stop gets no extra time, because its commands must fit into the timeouts of its steps.
+ * Returns how much time the service's triggers, such as `pre_start` in `[DEFAULT]`, add to a plan,
+ * ms. In a start, the triggers before it may take as long as the first step, and the triggers after
+ * it as long as the last step. In a stop they add nothing, because they share the timeouts of the
+ * steps.
  */
 function triggersMs({triggers = []}: ServiceConfig, steps: readonly PlanStep[]): number {
   const [first, last] = [steps[0], steps.at(-1)];
@@ -188,8 +189,9 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
 }
 
 /**
- * Returns the conditions for a resource's start. A condition that names a missing resource is never
- * met. The configuration check normally refuses such a condition.
+ * Returns the conditions that must be met before the resource starts. If a condition refers to a
+ * resource that does not exist, it is never met. Normally the configuration check has already
+ * rejected such a condition.
  */
 function conditionsOf(resource: ResourceConfig, service: ServiceConfig): PlanStep['requires'] {
   return resource.requires.map(({rid, states}) => {

@@ -25,9 +25,9 @@ export class ProbesAtRest {
   readonly #seen = new Map<ServiceName, Seen>();
 
   /**
-   * Call this when a probe begins. The result of the last probe is then not valid any more. Pass
-   * the new result to the returned function. If `forget` was called in the meantime, the new result
-   * is ignored.
+   * Call this when a probe of the service begins. It discards the stored result, and returns a
+   * callback that stores the new one. The callback has no effect if `forget` is called while the
+   * probe runs.
    */
   begin(service: ServiceConfig, nowMs: number): (probe: ServiceProbe) => void {
     const seen: Seen = {service, sinceMs: nowMs, probe: null};

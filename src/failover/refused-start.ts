@@ -11,7 +11,10 @@ interface End {
   readonly outcome: StepOutcome | null;
 }
 
-/** Adds `refusedBy` if it applies. `ends` has the results of the step group that failed. */
+/**
+ * Adds `refusedBy` to the result if the start was rolled back cleanly, and none of the failed steps
+ * changed anything. `ends` holds the step results of the stage in which the start failed.
+ */
 export function withRefusal<Ended extends Omit<PlanOutcome, 'durationMs'>>(
   ended: Ended,
   ends: readonly End[],

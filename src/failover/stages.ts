@@ -1,8 +1,8 @@
 /**
- * Forms groups of resources that start at the same time. The resources of a group follow each other
- * in the start order, and belong to one subset with `parallel = yes`. A resource that needs another
- * one is put into a later group. For example, a file system starts after the file system that
- * contains its mount point, and a disk starts after its reservation.
+ * Divides the resources of a service into stages: groups that start in parallel. Resources share a
+ * stage if they are adjacent in the start order, and are in the same subset with `parallel = yes`.
+ * A resource that depends on another one goes into a later stage. For example, a file system starts
+ * after the file system that contains its mount point, and a disk starts after its reservation.
  */
 
 import type {ResourceConfig} from '../config/types.ts';
@@ -53,7 +53,7 @@ export interface Placed {
   readonly index: number;
 }
 
-/** Combines steps that follow each other and belong to the same group. */
+/** Splits the steps of a plan into stages. The steps of one stage run in parallel. */
 export function byStage(steps: readonly PlanStep[]): readonly (readonly Placed[])[] {
   const stages: Placed[][] = [];
   for (const [index, step] of steps.entries()) {

@@ -51,7 +51,10 @@ export interface ActionPlan extends Grounds {
   readonly epoch: number;
   /** The steps in their order. If a start is undone, the resources are stopped in reverse order. */
   readonly steps: readonly PlanStep[];
-  /** The service's resources that this start leaves out. A rollback of the start stops them too. */
+  /**
+   * Steps for the resources that this start does not include. They are only used for a rollback,
+   * which stops all resources of the service.
+   */
   readonly others: readonly PlanStep[];
   /**
    * False if the action only restarts the failed resources of a running service. Otherwise true.
@@ -77,8 +80,8 @@ export interface FenceReport {
   /** True only if it was verified that the node is off. False proves nothing. */
   readonly off: boolean;
   /**
-   * The level of the fence device that has switched the node off. The devices are tried in the
-   * order of their levels. Null if no device has switched the node off.
+   * Which of the node's fence devices has switched it off, given as the device's level. The devices
+   * are tried in the order of their levels. Null if none has succeeded.
    */
   readonly level: number | null;
   /** One message per attempt: agent, exit code, last line of output. It contains no secrets. */
@@ -147,8 +150,8 @@ export interface ProbeOutcome {
   /** False if the resource can not be probed. The state is then `unknown`. */
   readonly verifiable: boolean;
   /**
-   * True if the resource itself reports that it has failed. The state is `unknown` and not `down`,
-   * because parts of the resource may still run. So the resource is stopped before it is started
+   * True if the resource reports that it has failed. Its state is then `unknown` instead of `down`,
+   * because parts of it may still be running. Such a resource must be stopped before it is started
    * again.
    */
   readonly broken?: true;
@@ -166,15 +169,14 @@ export interface ProbeOutcome {
   /** True if the resource is up, but an operator should check it. `detail` says why. */
   readonly impaired?: true;
   /**
-   * True if the resource is down, but not ready for its role on a passive node. For example, its
-   * copy of the data receives no changes from the active node. The stop action makes the resource
-   * ready for this role.
+   * True if the resource is down, but is not set up for the passive role. For example, a replica is
+   * not receiving the changes from the active node. Running the stop action sets up that role.
    */
   readonly adrift?: true;
   /**
-   * True if the resource is down, and its copy of the data is not connected to any other node. If
-   * another node writes, the stop action marks this copy as outdated, so that nobody starts the
-   * service on it.
+   * True if the resource is down, and its replica is not connected to any other node. If the
+   * service is running elsewhere, the replica misses writes. The stop action then marks the replica
+   * as outdated, so that the service is not started on old data.
    */
   readonly severed?: true;
   /**
@@ -252,9 +254,9 @@ export interface TriggerCall {
 export interface Driver<Config extends ResourceConfig = ResourceConfig> {
   readonly type: Config['type'];
   /**
-   * True if starting the resource twice is harmless. A start may then rely on the last regular
-   * probe and skip a new one. This is worth setting if a probe is expensive because it runs a
-   * process.
+   * True if it is harmless to start the resource when it is already up. The probe before a start
+   * may then be skipped if the last regular probe found the resource down. Set this in drivers
+   * whose probe is expensive, for example because it runs a program.
    */
   readonly startsAgain?: boolean;
   /** Returns one line for the status tree, as in OpenSVC. */
@@ -274,14 +276,14 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
     context: DriverContext,
   ): Promise<readonly string[]>;
   /**
-   * Called shortly before a start, to check the start program in advance and so save time later. It
-   * changes nothing.
+   * An optimization, called shortly before a start. The driver can check its start program now, so
+   * that the start itself is faster. Must not change anything.
    */
   prepare?(resource: Config): void;
   probe(resource: Config, context: DriverContext): Promise<ProbeOutcome>;
   /**
-   * Returns true if an event of the operating system, such as a lost connection, may concern the
-   * resource. The resource is then probed again. Must return immediately.
+   * Called for an event of the operating system (`hint`), such as a lost connection. Returns true
+   * if the event may affect this resource, which is then probed again. Must not block.
    */
   heed?(resource: Config, hint: Hint): boolean;
   /**

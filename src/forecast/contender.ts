@@ -1,7 +1,8 @@
 /**
- * Forecasts what the takeover node decides after a fault, and when. The takeover node ("contender")
- * is the one that would start the service next. The forecast calls the daemon's real decision code
- * (the "judge" in src/arbitration) at every moment at which the verdict can change.
+ * Forecasts when, after a fault, another node decides to take over, and what it decides. That node
+ * is called the "contender": it is the one that would start the service next. The forecast runs the
+ * daemon's real decision function (`judge` in src/arbitration) for each point in time at which the
+ * verdict can change.
  */
 
 import {judge} from '../arbitration/judge.ts';
@@ -13,7 +14,7 @@ import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {mainNodes} from '../config/sites.ts';
 
-/** A change of the takeover verdict, and its time. */
+/** A takeover verdict, and the time after the fault at which it is reached. */
 interface Look {
   readonly atMs: number;
   readonly verdict: Verdict;
@@ -57,8 +58,9 @@ function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {unti
 }
 
 /**
- * When the node begins to start the service. After the verdict, it must still write a record to
- * disk, and wait for the answers of the other living nodes.
+ * Returns the earliest and the latest time at which the contender begins to start the service, or
+ * null if it does not take over. The latest time allows for two delays after the verdict: writing
+ * the journal record, and waiting for the acknowledgements of the other living nodes.
  */
 function startOf(ground: Ground, early: Look, late: Look): Span | null {
   if (late.verdict.decision !== 'take') return null;
@@ -105,8 +107,8 @@ function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confir
 }
 
 /**
- * Returns the end of each time limit for which the judge waits. The verdict can only change at
- * these times.
+ * Returns the times after the fault at which a timeout expires that matters for the verdict, such
+ * as a dead time or a lease. The verdict can only change at these times.
  */
 function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number[] {
   const {config} = ground;
@@ -123,8 +125,8 @@ function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number
     const {waitMs, deadMs, stopMs} = peer.disks[index]!;
     const changeMs = seenMs(disk, phase);
     const ends = [changeMs + deadMs, changeMs + waitMs, ...silent.map((ms) => ms + stopMs)];
-    // The node only sees the state of a shared disk when it reads it. So the time of the next read
-    // is included too.
+    // The contender only notices that a disk timeout has expired when it next reads the disk. So
+    // for each timeout, also return the time of that read.
     return ends.flatMap((ms) => [ms, ms + againMs(disk, phase)]);
   });
   return [...silent, ...changed];

@@ -38,21 +38,21 @@ export function seenMs({renewMs, ioMs}: DiskConfig, phase: Phase): number {
 }
 
 /**
- * Returns the delay from the expiry of a timeout until the disk has been read again, ms. It is 0 in
- * the `early` case.
+ * Returns how long after a disk timeout has expired the takeover node has read the disk again, and
+ * so notices the expiry, ms. In the `early` case there is no such delay.
  */
 export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
 }
 
 /**
- * Returns the lease and watchdog timeouts that the failed node announced in its heartbeats. The
- * watchdog timeout is 0 unless the watchdog is armed. A service of class `data` always arms it.
+ * Returns the lease time and the watchdog timeout that the failed node announced in its heartbeats.
+ * A node only announces a watchdog that is armed, and otherwise 0.
  */
 export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
-  // Another service may have armed the watchdog. The `late` case assumes so, because it lengthens
-  // the wait.
+  // A service of class `data` always arms the watchdog. For other classes, a different service may
+  // have armed it. The `late` case assumes this, because the takeover then waits longer.
   const isArmed = service.serviceClass === 'data' || phase === 'late';
   return {
     leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
@@ -173,7 +173,7 @@ export function questionAt(
     own: {
       stalled: false,
       isolated: false,
-      // No simulated fault cuts the next node off from its ping targets.
+      // In all simulated faults, the takeover node still reaches its ping targets, if it has any.
       pingReachable: config.pings.has(contender) ? true : null,
       quorum: config.quorum === null ? null : signs.links || signs.others === true,
       carrier: config.links.length > 0,

@@ -7,8 +7,8 @@ import type {Signs} from './types.ts';
 export interface FaultSpec {
   readonly id: string;
   /**
-   * `owner` is the name of the node that runs the service, or `a node` if no specific node is
-   * meant.
+   * Returns the fault's title. `owner` is the text to use for the node that runs the service: its
+   * name, or the words `a node`.
    */
   readonly title: (owner: string) => string;
   readonly signs: Signs;
@@ -25,7 +25,10 @@ const needsArbiter = ({arbiter}: ClusterConfig): string | null =>
 const needsLease = (config: ClusterConfig): string | null =>
   config.arbiter === null ? needsDisk(config) : null;
 const nothingLeft = {links: false, disk: false, arbiter: false} as const;
-/** Only the node that runs the service has failed. The other nodes still hear each other. */
+/**
+ * The signs of life when only the active node has failed: nothing is heard from that node, but the
+ * other nodes still hear each other.
+ */
 const ownerGone = {...nothingLeft, others: true} as const;
 
 export const faultSpecs: readonly FaultSpec[] = [

@@ -17,8 +17,8 @@ export interface Shot {
 }
 
 /**
- * The times that the next node needs to fence the node that runs the service. Null if it can not
- * fence that node.
+ * Returns how long the takeover node needs to fence the active node: the fencing delay, and the run
+ * time of the fence agent. Null if the active node has no fence device.
  */
 export function shotOf(
   {config, owner, contender}: Ground,
@@ -33,9 +33,11 @@ export function shotOf(
 }
 
 /**
- * True if the active node fences the passive one first. It wins the race because it runs more
- * services. This only happens without a shared disk or an arbiter. With one of those, the active
- * node either sees that its peer is alive, or has itself lost access and must not fence.
+ * True if the fault makes the active node fence the passive one. When the two nodes lose contact,
+ * both try to fence, and the active node is first because it runs more services.
+ *
+ * This does not happen with a shared disk or an arbiter. Either the active node then sees there
+ * that its peer is alive, or it has lost access to the disk or arbiter and must not fence.
  */
 export function ownerFires({config, contender, service}: Ground, spec: FaultSpec): boolean {
   const {fences, disks, arbiter, takeover} = config;

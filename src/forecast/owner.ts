@@ -30,8 +30,9 @@ export interface OwnerForecast {
   /** How long before the end of the lease the node begins to stop the service, ms. */
   readonly reserveMs: number;
   /**
-   * The stop timeout, ms, if a slow stop could overlap with the takeover. 0 if there is no such
-   * risk, because the stop always ends within `reserveMs` or a watchdog resets the node.
+   * Shows the risk that a slow stop is still running when the other node takes over. If that can
+   * happen, this is the service's stop timeout, ms. It is 0 if the stop always ends within
+   * `reserveMs`, or if a watchdog resets the node in time.
    */
   readonly overdueMs: number;
 }
@@ -72,8 +73,9 @@ function watchdogOf({config, owner, service}: Ground): number | null {
 }
 
 /**
- * The watchdog's feeding interval, as a fraction of its timeout. So when the daemon dies, the reset
- * is at least three quarters of the timeout away, or a little less after a stall.
+ * The watchdog is fed at intervals of this fraction of its timeout. So if the daemon dies, the
+ * reset comes three quarters of the timeout later at the earliest. If a stall had delayed the last
+ * feed, the reset comes a little sooner.
  */
 const feedShare = 0.25;
 
@@ -147,8 +149,9 @@ function rightsOf(
   const {beatMs, delayMs} = config.timing;
   const promisedMs = promiseMs(config);
   const reserveMs = stopReserveMs(service, leasesOf(config));
-  // The last acknowledged heartbeat may have been sent up to two heartbeat intervals and three
-  // network delays before the fault.
+  // A peer that acknowledges a heartbeat does not take over for `promisedMs` after that heartbeat
+  // was sent. Compute when this period ends, relative to the fault. At worst, the last acknowledged
+  // heartbeat was sent two heartbeat intervals and three network delays before the fault.
   const promise: Range = [promisedMs - 2 * beatMs - 3 * delayMs, promisedMs];
   const {quorum} = config;
   const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [

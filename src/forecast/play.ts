@@ -66,8 +66,8 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
 }
 
 /**
- * Forecasts what happens on the active node. If it is fenced before the takeover, the forecast ends
- * there, with all its services down.
+ * Forecasts what happens on the active node. If the takeover node fences it, the later events are
+ * dropped, and the forecast ends with the node being switched off.
  */
 function ownerOf(ground: Ground, spec: FaultSpec, contender: ContenderForecast): OwnerForecast {
   const owner = forecastOwner(ground, spec.signs, spec.owner);
@@ -146,8 +146,9 @@ function summaryOf(ground: Ground, played: Played): string {
 }
 
 /**
- * Says how to prevent the service from running on both nodes. With class exclusive, fencing is not
- * enough: the takeover also accepts an expired lease, and the lease may expire first.
+ * Returns advice on how to keep the service from running on both nodes. The advice asks for class
+ * data because fencing alone does not help with class exclusive: that class also takes over when
+ * the lease has expired, which may be before the fencing has succeeded.
  */
 export function closedBy({condition}: Pick<FaultForecast, 'condition'>): string {
   return condition === null
@@ -170,9 +171,8 @@ function staysText({owner}: Ground, {spec}: Played): string {
 function splitText({owner, service}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
-  // `condition` is set if the active node's daemon stops the service itself. The other node leaves
-  // time for this stop before it takes over. So the service only runs twice if the stop takes
-  // longer than that.
+  // With a `condition`, the active node's daemon is working and stops the service. The other node
+  // waits a fixed time for this stop, so the service only runs twice if the stop is slower.
   if (condition !== null) {
     return `also runs on ${owner} if ${condition}. Its stop_timeout allows ${time(overdueMs)}`;
   }

@@ -69,8 +69,9 @@ function isSplit({kind}: Scenario): boolean {
 }
 
 /**
- * If several services behave the same in every fault, only the first one is simulated, because
- * there may be a thousand services.
+ * Groups the services that have the same class, nodes and stop time, and so behave alike in every
+ * fault. Only the first service of each group is simulated, which saves time if there are a
+ * thousand. Returns a map from that service to the names of all services in its group.
  */
 function alikeIn({services}: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
   const groups = Map.groupBy(services, (service) =>
@@ -100,8 +101,8 @@ function daysOf(question: Question): readonly Day[] {
 }
 
 /**
- * Returns the cases in which fencing or a watchdog fails. `ha timeline` does not simulate them,
- * because it assumes that both work.
+ * Returns the worst cases in which a safeguard also fails: the fencing or the watchdog. These cases
+ * are listed by hand, because the simulation of `ha timeline` assumes that both work.
  */
 function guardDays({config, service, weak}: Question): readonly Day[] {
   const {serviceClass} = service;
@@ -122,8 +123,8 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
 }
 
 /**
- * Names where a node keeps its lease: `its disk`, `etcd`, or both. A node without network links
- * keeps its services running as long as it can renew a lease there.
+ * Returns the words for what a node must lose, besides its network links, before it has to stop its
+ * services: `its disk`, `etcd`, or both. These are the places where it renews its lease.
  */
 function mainstay({disks, arbiter}: ClusterConfig): string {
   const names = [disks.length > 0 ? 'its disk' : '', arbiter === null ? '' : 'etcd'];

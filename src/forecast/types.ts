@@ -28,8 +28,8 @@ export interface Signs {
   /** True if the next node still hears enough other nodes for a majority. */
   readonly others?: true;
   /**
-   * True if the fault may be a power loss on the active node. If that node's fence device can
-   * report this, the takeover node skips its fencing delay.
+   * True if the failed node may have lost its power in this fault. If its fence device can report
+   * the power state, the takeover node then sees "off" and skips the fencing delay.
    */
   readonly powerless?: true;
   /** True if the node that runs the service still renews its lease in the arbiter. */

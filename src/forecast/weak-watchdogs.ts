@@ -19,8 +19,9 @@ export interface WeakWatchdog {
 }
 
 /**
- * The placeholder for a watchdog whose name is unknown. Some drivers only give the name once the
- * device is opened, and opening would arm it. Such a watchdog is assumed to be a hardware one.
+ * Used in place of the watchdog's name if the name is unknown. Some drivers only report the name
+ * when the device is opened, and this check must not open it, because that arms the watchdog. A
+ * watchdog with an unknown name is assumed to be a hardware watchdog.
  */
 const nameNotAsked = 'its watchdog';
 

@@ -23,8 +23,10 @@ export interface ServiceInput {
 
 interface ServiceContext extends ServiceInput {
   /**
-   * What follows when the current start or stop has ended: nothing (`rest`), a stop (`stop`), or
-   * the state START_FAILED (`fail`). Until then, a command can change this.
+   * What to do when the running start or stop has finished. A command may still change this.
+   * - `rest`: nothing more.
+   * - `stop`: stop the service.
+   * - `fail`: go to the state START_FAILED.
    */
   readonly next: 'rest' | 'stop' | 'fail';
 }
@@ -80,19 +82,20 @@ export const serviceMachine = setup({
         'probe.done': [
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
-          // A failed stop is checked before the freeze. Otherwise FROZEN_START would hide the
-          // failure.
+          // The probe gave no clear result, so fall back on the saved state. A saved stop failure
+          // is tested first, because the state FROZEN_START would hide that failure.
           {guard: 'stopFailed', target: 'STOP_FAILED'},
-          // A service that was frozen while stopped deliberately stays UNKNOWN. FROZEN_STOP would
-          // tell the other nodes that it is not running, and the probe has not shown that.
+          // There is deliberately no such rule for a service that was frozen while stopped. It
+          // stays UNKNOWN, because FROZEN_STOP would tell the peers that it is certainly not
+          // running.
           {guard: 'frozenStart', target: 'FROZEN_START'},
         ],
         'stop': [
           {guard: 'stopAsFailed', target: 'STOPPING', actions: ['thenFail', 'stop']},
           {target: 'STOPPING', actions: 'stop'},
         ],
-        // The freeze is stored, but the state stays UNKNOWN until the next probe. The service may
-        // be running, and FROZEN_STOP would tell the other nodes that it is not.
+        // Remember the freeze, but stay in UNKNOWN until the next probe. Going to FROZEN_STOP would
+        // tell the peers that the service is down, although it may be running.
         'freeze': {actions: 'thenFreezeStarted'},
         'unfreeze': {actions: 'thaw'},
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
@@ -175,8 +178,8 @@ export const serviceMachine = setup({
         'plan.unknown': {target: 'STOP_FAILED', actions: 'thenFail'},
         'freeze': {target: 'FROZEN_START', actions: 'frozenAsStarted'},
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
-        // A running service only gets this event if somebody has stopped it by hand during a
-        // freeze, or has moved it to another node by hand.
+        // The engine only sends this event in STARTED if somebody has stopped the service by hand
+        // during a freeze, or has moved it to another node by hand.
         'probe.done': {guard: 'probedDown', target: 'STOPPED'},
         'declare': [{guard: 'declaredUp'}, {target: 'STOPPED'}],
       },

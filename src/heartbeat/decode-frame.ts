@@ -45,9 +45,9 @@ export interface FrameHeader {
 }
 
 /**
- * Reads the header and checks its sizes, its first bytes and its version. `padded` is for disk
- * records, which end with zeros. In a network packet, any additional byte makes the heartbeat
- * invalid.
+ * Reads the header of a heartbeat, and checks the sizes, the magic number and the version. Set
+ * `padded` for a record from a disk, where zeros may follow the heartbeat. In a network packet, any
+ * byte after the heartbeat makes the packet invalid.
  */
 export function peekHeader(bytes: Uint8Array, padded = false): FrameHeader | DropReason {
   if (bytes.length < layout.frameBytesMin) return 'truncated';
@@ -199,8 +199,8 @@ function readHeard(
 }
 
 /**
- * Positions in the extensions: where the values of `unable` and `reach` begin, and where each row
- * of `looks` begins. Null or empty if the heartbeat does not have the extension.
+ * The byte offsets of the extensions' data in a heartbeat. `unableAt` and `reachAt` are null if
+ * that extension is absent. `looksAt` has one offset per row of the extension `looks`.
  */
 interface Extensions {
   readonly unableAt: number | null;

@@ -44,10 +44,11 @@ const stateNumber = Object.fromEntries(
 ) as Readonly<Record<ServiceState, number>>;
 
 /**
- * Writes and signs a heartbeat. If there is no room for all services, the last ones in the list are
- * left out. So the caller must put the most urgent ones first. If there is no room for the whole
- * list of heard nodes, each heartbeat contains another part of it. A value out of range is an error
- * in this program and ends the process.
+ * Encodes and signs a heartbeat. Not everything may fit:
+ * - Services are left out from the end of the list, so the caller must put the most urgent first.
+ * - If the list of heard nodes is too long, successive heartbeats carry different parts of it.
+ *
+ * A value that is out of range for its field is a bug, and crashes the process.
  */
 export function encodeFrame(frame: Frame, options: EncodeOptions): EncodedFrame {
   const {frameBytes, claimsWritten} = writeFrame(frame, options);
@@ -162,8 +163,8 @@ function bytesOfClaims(
 const nobody: readonly number[] = [];
 
 /**
- * The nodes that need an entry in the extension `looks`. Usually there are none, except shortly
- * after a freeze.
+ * Returns the nodes that have an open probe request for any of these services. Each such node gets
+ * a row in the extension `looks`. Usually there are none, except shortly after a freeze.
  */
 function namedInLooks(claims: readonly ServiceClaim[]): readonly number[] {
   if (claims.every(({looks}) => looks.length === 0)) return nobody;

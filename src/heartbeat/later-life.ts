@@ -51,17 +51,18 @@ export class LaterLife {
     if (incarnation > this.#incarnation) this.#heard.clear();
     this.#incarnation = incarnation;
     this.#namedMs = nowMs;
-    // If the peer reports the same sequence number as before, it has heard nothing new from the
-    // other daemon. The number 0 is different: a peer reports it while two machines may be using
-    // our name. So 0 counts as a sign that the other daemon is alive.
+    // Does this report show that the daemon with the higher incarnation is still alive? Not if the
+    // peer reports the same sequence number as last time, because it has then heard nothing new.
+    // The exception is 0, which a peer reports while it suspects that two machines use our name. So
+    // 0 always counts as a sign of life.
     if (sequence !== 0 && this.#heard.get(sender) === sequence) return;
     this.#heard.set(sender, sequence);
     this.#aliveMs = nowMs;
   }
 
   /**
-   * Call this if the daemon with the higher incarnation may still run: it was heard here, or this
-   * daemon was blocked and could not read the reports about it.
+   * Restarts the wait for the daemon with the higher incarnation to fall silent. Call this when a
+   * heartbeat of that daemon arrives, and after a stall, during which we may have missed one.
    */
   noteAlive(nowMs: number): void {
     this.#aliveMs = nowMs;

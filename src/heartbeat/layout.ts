@@ -21,8 +21,8 @@ export const tagBytes = 16;
 /** The size of a record on a shared disk. A disk writes this many bytes in one step. */
 export const recordBytes = 512;
 /**
- * The size of a group in the list of heard nodes: the node, its incarnation, and how many links or
- * disks follow.
+ * In the list of heard nodes, the entries for one node form a group. This is the size of a group's
+ * header: the node, its incarnation, and the number of entries that follow.
  */
 export const heardGroupBytes = 11;
 /**
@@ -30,7 +30,7 @@ export const heardGroupBytes = 11;
  * heartbeat that was received there.
  */
 export const heardEntryBytes = 10;
-/** The size of the data about one service: its name, state and owner, hand-over, epoch. */
+/** The size of one service's entry: name hash, state with owner bit, handover target, and epoch. */
 export const claimBytes = 10;
 /** The size of the type and the length, which come before the value of an extension. */
 export const extensionHeadBytes = 4;
@@ -49,10 +49,12 @@ export const extensionLoad = 0x8002;
  */
 export const loadBytes = 3;
 /**
- * Extension `looks`: after a freeze, a node asks the other nodes to probe a service again. Each
- * request has a number, which they echo as their answer.
- * There is one row per requesting node, with one number per service in the heartbeat. The sender's
- * own row holds its requests. The other rows hold the requests that the sender has answered.
+ * Extension `looks`: probe requests and responses. After a freeze, a node asks the others to probe
+ * a service again. The request has a number, and a node responds by echoing that number.
+ *
+ * The extension is a table with one row per requesting node, and one column per service in the
+ * heartbeat. The row for the sender holds the sender's requests. The row for any other node holds
+ * the sender's responses to that node.
  */
 export const extensionLooks = 0x8003;
 /** The size of the node name's hash, with which each row in `looks` begins. */

@@ -1,12 +1,11 @@
 /**
  * Tracks one peer on one link or disk. There are no timers: the state is computed from three
- * timestamps on our own monotonic clock. Each one expires after the link's dead time, and is
- * `never` until it is first set.
- * - `lastMs`: when the last valid heartbeat arrived on this link.
- * - `provenMs`: the send time of our newest heartbeat whose acknowledgement arrived on this link.
- *   It shows that what we receive here is not a replay.
- * - `ackMs`: the send time of our newest heartbeat that the peer received on this link. It shows
- *   that the link works from us to the peer.
+ * timestamps on our monotonic clock. Each is `never` at first, and expires after the dead time.
+ * - `lastMs`: when the peer's last valid heartbeat arrived on this link.
+ * - `provenMs` shows that what we receive on this link is current, and not a replay. The peer's
+ *   heartbeats on this link acknowledge ours. This is when we sent the newest acknowledged one.
+ * - `ackMs` shows that this link works from us to the peer. This is when we sent the newest
+ *   heartbeat that the peer says it has received on this link.
  */
 
 import type {DiskId, LinkId} from '../kernel/ids.ts';
@@ -35,7 +34,7 @@ export interface LinkHealth {
   readonly deadMs: number;
   readonly rx: Direction;
   readonly tx: Direction;
-  /** True if a heartbeat that came on this link confirms a recent one of ours. */
+  /** True if a heartbeat received on this link has acknowledged a recent heartbeat of ours. */
   readonly proven: boolean;
   /**
    * `held-down`: the node is alive, but this link has recently failed. It must work for some time
@@ -48,8 +47,9 @@ export interface LinkHealth {
    */
   readonly authFailing: boolean;
   /**
-   * When the link went down, on our clock. Null if it is up, held down or not known yet. A later
-   * heartbeat on another link shows that only this link has failed, and not the peer.
+   * When the link went down, on our clock. Null if its state is `up`, `held-down` or `unknown`.
+   * Used to tell a failed link from a failed peer: if a heartbeat has arrived on another link since
+   * this time, only the link has failed.
    */
   readonly lostMs: number | null;
   /** What is wrong with the link or disk, as text. Null if there is no fault. */
@@ -69,13 +69,13 @@ const beatsToRise = 3;
  */
 const gapBeatsMax = {link: 2, disk: 3} as const;
 /**
- * If this many heartbeats within the dead time could not be verified or read, the node does not
- * count as silent. It still sends, perhaps with another key.
+ * A peer does not count as silent if this many of its heartbeats within the dead time had a bad
+ * signature or could not be decoded. The peer is evidently alive, and may just have another key.
  */
 const unreadableMax = 3;
 /**
- * The cap on a link's failure count. The hold-down time doubles with each failure, but reaches its
- * own maximum long before this cap.
+ * Upper limit for the count of a link's failures. Each failure doubles the hold-down time. The
+ * limit does not affect that time, which has its own maximum and reaches it much earlier.
  */
 const flapsMax = 32;
 
@@ -93,8 +93,8 @@ export class LinkTrack {
   sequence = 0;
   #window = 0;
   /**
-   * The peer's silence is measured from this time at the earliest. It is set when this daemon
-   * starts, when the peer's daemon restarts, and when a silence ends.
+   * The peer's silence is measured from its last heartbeat or from this time, whichever is later.
+   * Set when this daemon starts, when the peer's daemon restarts, and when a silence ends.
    */
   #baseMs: number;
   #lastMs = never;
@@ -168,8 +168,8 @@ export class LinkTrack {
   }
 
   /**
-   * Call this when an acknowledgement arrives on this link. `sentMs` is when we sent the
-   * acknowledged heartbeat, on whichever link.
+   * Call this when a heartbeat received on this link acknowledges one of ours. `sentMs` is when we
+   * sent the acknowledged heartbeat. It does not matter on which link we sent it.
    */
   prove(sentMs: number): void {
     this.#provenMs = Math.max(this.#provenMs, sentMs);
@@ -224,9 +224,9 @@ export class LinkTrack {
   }
 
   /**
-   * Returns the time when the last heartbeat will be `beats` intervals old. If no new one has
-   * arrived by then, the sender has probably exited. Returns `never` for a disk, because polling
-   * can miss heartbeats.
+   * Returns the time by which the peer will have missed `beats` heartbeats on this link, unless a
+   * new one arrives. Its daemon has then probably exited. For a disk the result is `never`, because
+   * we only poll the disk and may not see every heartbeat.
    */
   freshUntilMs(beats: number): number {
     return this.medium.kind === 'link' ? this.#lastMs + beats * this.medium.beatMs : never;
@@ -243,9 +243,10 @@ export class LinkTrack {
   }
 
   /**
-   * Call this after this daemon was blocked from `sinceMs` to `nowMs`. In this time it could hear
-   * nobody. So a link that was up at `sinceMs` counts as up again, and one that was down stays
-   * down.
+   * Call this after this daemon was stalled from `sinceMs` to `nowMs`. It could not receive
+   * heartbeats during the stall, so that time must not count as silence. Each timestamp that had
+   * not expired at `sinceMs` is set to now. So a link that was up stays up, and one that was down
+   * stays down.
    */
   restart(sinceMs: number, nowMs: number): void {
     const deadMs = this.medium.deadMs;
@@ -259,9 +260,9 @@ export class LinkTrack {
   }
 
   /**
-   * Returns the state of the other node on this link or disk. `peerFresh`: true if the other node
-   * was recently heard on any link. If such a node does not confirm our heartbeats on this link,
-   * the link does not work towards that node.
+   * Returns the state of the peer on this link or disk. `peerFresh` says whether the peer was
+   * recently heard on any link. It is needed to judge the sending direction: if a living peer does
+   * not acknowledge our heartbeats on this link, they are not reaching the peer.
    */
   health(nowMs: number, peerFresh: boolean): LinkHealth {
     const heard = this.#lastMs !== never;
@@ -306,8 +307,8 @@ export class LinkTrack {
     const deadMs = this.medium.deadMs;
     const silentSinceMs = Math.max(this.#lastMs, this.#baseMs);
     if (this.medium.kind === 'link') return nowMs - silentSinceMs < deadMs ? 'unknown' : 'down';
-    // A slot only counts as silent if it was read and has not changed. If the disk can not be read,
-    // nothing is known.
+    // For a disk, the peer only counts as down if a recent read has shown that its slot has not
+    // changed for a dead time. If we can not read the disk, the peer's state is unknown.
     const looked = nowMs - this.#readMs < deadMs && this.#readMs - silentSinceMs >= deadMs;
     return looked ? 'down' : 'unknown';
   }
@@ -344,9 +345,9 @@ export class LinkTrack {
   }
 
   /**
-   * Computes `LinkHealth.lostMs`. For a faulty slot or bad signatures, the result is `never` (minus
-   * infinity). Any heartbeat on another link is later than that, so the failure is attributed to
-   * this link and not to the peer.
+   * Returns when the link went down (`LinkHealth.lostMs`). A faulty slot or bad signatures are
+   * never caused by a crash of the peer. For those the result is `never` (minus infinity), so that
+   * any heartbeat on another link counts as later, and the link gets the blame.
    */
   #lostMs(state: LinkState): number | null {
     const {deadMs} = this.medium;

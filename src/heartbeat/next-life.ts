@@ -6,10 +6,14 @@ import {assert} from '../kernel/assert.ts';
 const stepMax = 1_000_003;
 
 /**
- * Returns the next incarnation: the current time in seconds, but at least `stored` + 1. With a
- * correct clock, it therefore grows even if the saved number was lost. If the clock is behind
- * `stored`, the state directory may have been restored from a backup, and `stored` + 1 may have
- * been used already. So a pseudo-random step is added, taken from the clock's milliseconds.
+ * Returns the incarnation for a new daemon. `stored` is that of the previous daemon.
+ *
+ * Normally the result is the current time in seconds, but at least `stored` + 1. So with a correct
+ * clock, the incarnation grows even if the saved number was lost.
+ *
+ * If the clock is behind `stored`, it gives no such protection. The state directory may have been
+ * restored from a backup, so that `stored` + 1 was already used. To make a collision unlikely, a
+ * pseudo-random number is added to `stored`, derived from the clock's milliseconds.
  */
 export function nextIncarnation(stored: number, wallMs: number): number {
   const date = Math.floor(wallMs / 1_000);

@@ -17,18 +17,15 @@ interface OwnHeard extends Heard {
   sequence: number;
 }
 
-/**
- * The number of a daemon start (`incarnation`), and the number of a heartbeat from this daemon
- * (`sequence`).
- */
+/** Identifies one heartbeat of a peer, by the sender's incarnation and the sequence number. */
 export interface KnownLife {
   readonly incarnation: number;
   readonly sequence: number;
 }
 
 /**
- * When a peer seems to have restarted, its previous daemon may still run on another machine. That
- * daemon counts as ended once it has been silent for this many beats.
+ * When a new daemon appears under a peer's name, the previous daemon may still be running on
+ * another machine. It is assumed to have exited once it has missed this many heartbeats.
  */
 const beatsToFallSilent = 2;
 
@@ -41,18 +38,18 @@ export class PeerTrack {
   readonly tracks: readonly LinkTrack[];
   readonly heard: readonly OwnHeard[];
   /**
-   * For a disk: a copy of the last valid record from the beginning of the slot. A comparison with
-   * it quickly shows whether the slot has changed.
+   * For each disk: a copy of the first record of the peer's slot, as last read and found valid.
+   * Comparing a new read with this copy is a fast way to see whether the slot has changed.
    */
   readonly images: (Uint8Array | null)[];
   /**
-   * For each disk: the sequence number of the last record with a bad signature. It keeps repeated
-   * reads of that record from being counted as further errors.
+   * For each disk: the sequence number of the last record that had a bad signature. The same record
+   * is read again and again, and this number makes sure that it counts as only one error.
    */
   readonly garbled: number[];
   /**
-   * Identifies the peer's latest heartbeat that we have saved in the state directory. An older
-   * record on a shared disk is outdated and proves nothing.
+   * The oldest heartbeat of the peer that we still accept from a shared disk. An older record is
+   * outdated and proves nothing. The value comes from our state directory.
    */
   floor: KnownLife;
   /**
@@ -64,8 +61,8 @@ export class PeerTrack {
   /** When the other daemon was first heard after its last start. */
   lifeSinceMs = never;
   /**
-   * Until this time, we do not confirm heartbeats of the restarted daemon on the node, because the
-   * previous one may still run.
+   * After the peer's daemon has restarted, we do not acknowledge its heartbeats until this time,
+   * because the previous daemon may still be running.
    */
   youngUntilMs = never;
   /** When the last valid heartbeat of the other daemon came, on any link or disk. */
@@ -75,8 +72,8 @@ export class PeerTrack {
   /** How many starts of the other daemon were heard since our own start. */
   lifeCount = 0;
   /**
-   * When we sent the newest heartbeat that the node has confirmed. It is kept when the other daemon
-   * restarts.
+   * When we sent the newest of our heartbeats that the peer has acknowledged. The value is kept
+   * when the peer's daemon restarts.
    */
   echoSentMs = never;
   /** True if the node has confirmed one of our heartbeats since our start. */
@@ -123,11 +120,11 @@ export class PeerTrack {
    */
   beginLife(life: {incarnation: number; nonce: number}, nowMs: number): void {
     const restMs = this.tracks.map((track) => track.freshUntilMs(beatsToFallSilent) - nowMs);
-    // If the previous daemon has announced its end, it sends nothing more. So it can not run at the
-    // same time as the new one.
+    // If the previous daemon has announced its exit, the new one can be acknowledged at once.
+    // Otherwise wait until the previous daemon has been silent for long enough.
     this.youngUntilMs = this.hasLeft ? never : nowMs + Math.max(0, ...restMs);
-    // If the nonce matches, the suspected second machine was this same daemon before it raised its
-    // incarnation. So the suspicion is dropped.
+    // A daemon keeps its nonce when it raises its incarnation. So if the nonces match, the
+    // "stranger" was only this daemon with its earlier incarnation, and not a second machine.
     if (life.nonce === this.#strangerNonce) this.strangerMs = never;
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;
@@ -163,8 +160,8 @@ export class PeerTrack {
   }
 
   /**
-   * Updates the list of heartbeats that our next heartbeat confirms. `isDoubtful`: two machines may
-   * use the name of the node, so none of its heartbeats is confirmed.
+   * Updates the acknowledgements for this peer that go into our next heartbeat. With `isDoubtful`,
+   * nothing is acknowledged, because two machines may be using the peer's name.
    */
   echo(isDoubtful: boolean): void {
     for (let index = 0; index < this.heard.length; index += 1) {

@@ -187,8 +187,8 @@ export class PeerView {
     }
     const firstOfLife = this.#commit(seat, frame);
     peer.keepImage(mediumIndex, record);
-    // The first record that we read may be years old. So it only counts as a sign of life if it
-    // acknowledges a recent heartbeat of ours. After the first read, every change counts.
+    // Is the record a sign of life? On the first read it may be years old, so it only counts if it
+    // acknowledges a recent heartbeat of ours. On later reads, any change of the record counts.
     const fresh = !options.draining && (track.isWatched || track.isProven(nowMs));
     track.noteRead(nowMs, {valid: true});
     track.clearFault(nowMs);
@@ -213,9 +213,9 @@ export class PeerView {
    */
   heardList(nowMs: number): readonly Heard[] {
     for (const peer of this.#peers) {
-      // Do not acknowledge a peer's heartbeats while two machines may be using its name. Once the
-      // peer has been silent for the dead time, acknowledging its last heartbeat is harmless,
-      // because that heartbeat is too old to prove anything.
+      // Withhold our acknowledgements while two machines may be using the peer's name. Resume them
+      // once the peer has been silent for the dead time: its last heartbeat is then so old that an
+      // acknowledgement gives neither machine the right to run a service.
       const isHeard = nowMs - peer.committedMs < this.#silenceMs;
       peer.echo(nowMs < peer.youngUntilMs || (isHeard && this.hasStranger(peer.node, nowMs)));
     }
@@ -236,9 +236,9 @@ export class PeerView {
   }
 
   /**
-   * When we sent the newest heartbeat that `node` has confirmed. Null if there is none. With each
-   * confirmation, the node promises not to take over for a dead time. This promise is still valid
-   * after a restart of its daemon.
+   * When we sent the newest of our heartbeats that `node` has acknowledged. Null if there is none.
+   * An acknowledgement is a promise not to take over for one dead time. The promise stays valid
+   * even if the daemon on `node` restarts.
    */
   echoSentMs(node: NodeName): number | null {
     const {echoSentMs} = this.#peerOf(node);
@@ -294,9 +294,9 @@ export class PeerView {
   }
 
   /**
-   * After a restart of the daemon on `node`, its previous daemon may still run on another machine.
-   * Returns for how long this is still possible, ms. 0 if it is certain that the previous daemon
-   * has ended.
+   * Returns how much longer the previous daemon of `node` may still be running, ms, or 0. A new
+   * daemon under that name does not prove that the previous one has exited, because the two may be
+   * on different machines.
    */
   youngMs(node: NodeName, nowMs: number): number {
     return Math.max(0, this.#peerOf(node).youngUntilMs - nowMs);
@@ -348,9 +348,9 @@ export class PeerView {
     if (echoedMs === never) return firstOfLife;
     const track = peer.tracks[mediumIndex]!;
     track.prove(echoedMs);
-    // The peer has acknowledged our heartbeat, so this is its current daemon. If its incarnation is
-    // below the one we saved, the peer has lost its state directory. Our saved value is then
-    // discarded.
+    // This heartbeat acknowledges one of ours, so it comes from the peer's current daemon. If its
+    // incarnation is lower than the one we have saved (`floor`), the peer must have lost its state
+    // directory. Our saved value then no longer applies.
     if (frame.incarnation < peer.floor.incarnation) peer.floor = noLife;
     peer.echoSentMs = Math.max(peer.echoSentMs, echoedMs);
     peer.heardProven = true;
@@ -359,8 +359,8 @@ export class PeerView {
   }
 
   /**
-   * Returns when we sent the newest heartbeat that `frame` confirms, or `never`. If `peer` is
-   * given, also records on which links that node has heard us.
+   * Reads the acknowledgements in `frame`. Returns when we sent the newest acknowledged heartbeat,
+   * or `never`. If `peer` is given, also records on which links our heartbeats have reached it.
    */
   #readEchoes(frame: Frame, peer: PeerTrack | null): number {
     let newestMs = never;
@@ -390,15 +390,15 @@ export class PeerView {
     const frame = verified === 'ok' ? readFrame(header) : verified;
     if (typeof frame === 'string') return this.#drop(frame, self);
     if (header.incarnation > incarnation) this.#later.noteAlive(nowMs);
-    // A heartbeat with a lower incarnation may just be a replay from our own previous daemon. It
-    // only shows a second machine if it was demonstrably sent after this daemon started.
+    // Does a second machine use our name? If the incarnation is lower than ours, this may just be a
+    // replay from our previous daemon. It then only counts if it was sent after our start.
     if (header.incarnation >= incarnation || this.#isOfOurTime(frame)) this.#duplicateMs = nowMs;
     return this.#drop('own-name', self);
   }
 
   /**
-   * True if `frame` confirms a heartbeat that another node has sent after our start. So the sender
-   * of `frame` is running now.
+   * True if `frame` was certainly sent after this daemon started. That is so if it acknowledges a
+   * peer's heartbeat which we know to be from after our start.
    */
   #isOfOurTime(frame: Frame): boolean {
     return frame.heard.some((entry) => {
@@ -422,8 +422,8 @@ export class PeerView {
       if (sameLife) track.noteUnreadable(nowMs);
       return this.#drop(sameLife ? frame : 'older-life', peer.node);
     }
-    // This may be a delayed heartbeat from the peer's old daemon. The old daemon only counts as
-    // alive if it acknowledges a heartbeat that we sent after the new daemon appeared.
+    // The heartbeat may just be a delayed one from the peer's old daemon. That daemon is only known
+    // to be alive if it acknowledges a heartbeat that we sent after the new daemon appeared.
     const echoedMs = this.#readEchoes(frame, null);
     const alive = echoedMs > peer.lifeSinceMs && nowMs - echoedMs < track.medium.deadMs;
     if (alive || sameLife) {

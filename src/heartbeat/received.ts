@@ -30,9 +30,9 @@ interface Accepted {
    */
   readonly firstOfLife: boolean;
   /**
-   * True if the heartbeat shows that its sender is alive now. False if it had to wait while this
-   * daemon was blocked. Also false if it comes from the first read of a slot, and confirms none of
-   * our heartbeats.
+   * True if the heartbeat shows that its sender is alive now. It does not in two cases:
+   * - The heartbeat was queued during a stall of this daemon, so it may be old.
+   * - It comes from our first read of a slot, and acknowledges no recent heartbeat of ours.
    */
   readonly fresh: boolean;
 }
@@ -49,8 +49,8 @@ export type Received = AcceptedFrame | Dropped | Unchanged;
 export type ReceivedSlot = AcceptedSlot | Dropped | Unchanged;
 
 /**
- * `draining`: the data had to wait while this daemon was blocked. Its content counts, but it is no
- * sign of life.
+ * `draining` is true for data that was queued during a stall of this daemon. Such a heartbeat is
+ * processed, but does not prove that its sender is still alive.
  */
 export interface ReceiveOptions {
   readonly draining: boolean;

@@ -9,7 +9,7 @@ import {assert} from '../kernel/assert.ts';
 /** Means that something has not happened. It is earlier than any other time. */
 export const never = -Infinity;
 
-/** The size of the ring buffer. Half of it is enough to cover `spanMs`. */
+/** The size of the ring buffer. Entries are spaced so that half of them cover the time `spanMs`. */
 const entriesMax = 1_024;
 
 export class SentRing {

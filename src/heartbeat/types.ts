@@ -83,8 +83,9 @@ export interface ServiceClaim {
 }
 
 /**
- * A probe request after a freeze, or the answer to one. If `node` is the heartbeat's sender, the
- * sender makes request `number`. Otherwise it answers request `number` of `node`.
+ * A probe request after a freeze, or the response to one. `node` is the node that makes the
+ * request, and `number` identifies the request. If `node` is the sender of the heartbeat, the entry
+ * is a request. Otherwise it is the sender's response to `node`.
  */
 export interface LookNumber {
   /** hashName of the node. */
@@ -119,8 +120,8 @@ export interface Frame {
   /** A checksum of the configuration: 16 hexadecimal digits. */
   readonly configDigest: string;
   /**
-   * A checksum over the states of all services of the sender. The receiver compares it with its own
-   * checksum over the states that it has received.
+   * A checksum of the states of all the sender's services. The receiver computes the same checksum
+   * from the states that it has received, and so finds out whether any are missing or outdated.
    */
   readonly claimsDigest: number;
   /** The number of services that the sender has. */

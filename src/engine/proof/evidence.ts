@@ -48,8 +48,8 @@ export class Reading {
   }
 
   /**
-   * Returns the verdict on whether services of this class may be taken over from `peer`. The result
-   * includes the verdict's input, because the journal stores both.
+   * Decides whether services of this class may be taken over from `peer`. Returns the verdict
+   * together with the evidence on which it is based, because the journal records both.
    */
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
@@ -70,8 +70,8 @@ export class Reading {
   }
 
   /**
-   * Returns the `takeover` setting that applies to this service. If an operator has requested the
-   * start, `manual` does not apply, and the result is `proven`.
+   * Returns the value of the option `takeover` for this service. `takeover = manual` only prevents
+   * automatic takeovers. So for a start that an operator has requested, the value is `proven`.
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;
@@ -115,8 +115,9 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
 }
 
 /**
- * The result of fencing a node. It still counts after the section `[fence#NODE]` was removed from
- * the configuration.
+ * Returns the fencing state of the peer: `damped` during the cooldown after an automatic fencing,
+ * and null if the peer has no fence device. A result of fencing stays valid even if the section
+ * `[fence#NODE]` is removed from the configuration afterwards.
  */
 function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence'] {
   const {name, fence} = peer;
@@ -133,15 +134,16 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const {clockErrorRatio} = config.timing;
   const watchdogMs = Math.max(peer.watchdogMs, member?.watchdogMs ?? 0);
   const owner = {leaseMs: member?.ttlMs ?? 0, watchdogMs, clockErrorRatio};
-  // A node announces its watchdog both in the arbiter and in its heartbeats. Both must show it,
-  // because the watchdog may have failed after the older of the two announcements. If we have never
-  // received a heartbeat from the node, the arbiter's record is enough.
+  // Can we rely on the peer's watchdog? The peer announces its watchdog in two places: in its
+  // record in the arbiter, and in its heartbeats. We require both, because the watchdog may have
+  // failed since the older announcement. If we have never received a heartbeat from the peer, the
+  // record in the arbiter is enough.
   const isAttested =
     (member?.watchdogMs ?? 0) > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   return {
     medium: config.arbiter.id,
-    // Once this node has marked the peer as dead in the arbiter, later arbiter faults do not
-    // matter. The mark stays valid as long as our own lease.
+    // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
+    // mark is valid until this node's own arbiter lease expires.
     fault: mark === null ? arbiterFault(engine) : null,
     member: member === null ? null : {keeping: member.keeping},
     present: (row?.present ?? null) !== null,

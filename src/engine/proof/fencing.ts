@@ -101,8 +101,8 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   }
   peer.fence.asked.push(asked.id);
   if (peer.fence.state === 'pending') return;
-  // By requesting the fencing, the operator confirms that the fence device works. So the device is
-  // trusted again.
+  // A fence device that once reported a false "off" is trusted again from here on. The operator's
+  // request counts as confirmation that the device works.
   peer.fence.lied = false;
   rememberFences(engine);
   peer.fence.automatic = false;
@@ -171,8 +171,10 @@ export function forgetFence({fence}: PeerRuntime): void {
 }
 
 /**
- * Distrusts the fence device if a node is still heard more than `pathMs` after it was reported as
- * off. Heartbeats within `pathMs` may have been sent before the power was cut.
+ * Detects a fence device that has reported a false "off". Called when a heartbeat of the peer
+ * arrives. If the fenced daemon is still sending, the device is no longer trusted and an alarm is
+ * raised. Heartbeats in the first `pathMs` after the fencing are ignored, because they may have
+ * been sent before the power was cut.
  */
 export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
   const {fence} = peer;

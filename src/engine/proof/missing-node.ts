@@ -25,13 +25,14 @@ function hasMajority({config, peers}: Engine): boolean {
 }
 
 /**
- * After a power failure, the machines may get power again one after the other within this time, ms.
+ * When power returns after an outage, the machines may not all switch on at once. The last one is
+ * assumed to switch on within this time, ms.
  */
 const powerOnMs = 60_000;
 
 /**
- * Returns the earliest time for automatic fencing of a node that this daemon has never heard. It
- * applies even if the fence device reports that the node has no power.
+ * Returns the earliest time at which a node that this daemon has never heard may be fenced
+ * automatically. Even a node without power is not fenced earlier, because it may be about to boot.
  */
 export function offFromMs({startedMs}: Engine): number {
   return startedMs + powerOnMs;

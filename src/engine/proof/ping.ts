@@ -1,6 +1,7 @@
 /**
- * Evaluates the answers of the ping targets. Each answer is stored with the time of its request. So
- * a late or missing answer needs no special handling.
+ * Decides whether this node reaches enough of its ping targets. A target counts as reachable if it
+ * has replied to a recent ping. The age of a reply is measured from when the ping was sent, so late
+ * or lost replies need no special handling.
  */
 
 import {pingIntervalsKept} from '../../config/ping.ts';

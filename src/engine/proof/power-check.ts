@@ -19,8 +19,8 @@ import type {Engine} from '../state/state.ts';
 /** How often the power state of a silent node is polled, ms. */
 const waitingMs = 3_000;
 /**
- * The initial polling interval for a fence device that has not reported "on" yet although its node
- * is alive, ms. It doubles after each response.
+ * While a node is alive, its fence device is polled until the device reports "on". This is the
+ * first polling interval, ms. The interval doubles after each response.
  */
 const livingMs = 60_000;
 const livingMsMax = 3_600_000;
@@ -46,8 +46,8 @@ export function createPowerLook(known: string | null): PowerLook {
 }
 
 /**
- * Resets the power polling at the start of a fencing delay. Even if the node has no power, the
- * delay lasts until `freeMs`.
+ * Restarts the polling of a node's power state when a fencing delay begins. `freeMs` is the
+ * earliest time at which the delay may end, even if the node turns out to have no power.
  */
 export function beginWait(look: PowerLook, nowMs: number, freeMs: number): void {
   look.attempt += 1;
@@ -78,8 +78,9 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
 function isDue(engine: Engine, peer: PeerRuntime): boolean {
   const {look} = peer.fence;
   if (isMissing(engine, peer)) return isWaiting(peer);
-  // A device that has never reported "on" is polled until it does, without a limit. Until then its
-  // "off" proves nothing, so the node can not be fenced.
+  // A trusted device is only polled during the fencing delay, a limited number of times. A device
+  // becomes trusted by reporting "on", and is polled without a limit until then, because the node
+  // can not be fenced with an untrusted device.
   return look.trusted ? look.vain < vainMax && isWaiting(peer) : isNext(engine, peer);
 }
 

@@ -34,7 +34,10 @@ export function hasQuorum({config, peers}: Engine): boolean | null {
   return answering.length + 1 >= config.quorum.needed;
 }
 
-/** The time until which a majority allows this node to run services. -Infinity if it does not. */
+/**
+ * Returns until when this node may run services as a member of the majority: one lease period after
+ * the last heartbeat that a majority has acknowledged. -Infinity if the majority gives no lease.
+ */
 export function quorumRightMs(
   {config, peers, peerView, startedMs}: Engine,
   basis: 'presumed' | 'proven' = 'presumed',

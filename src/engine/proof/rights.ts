@@ -29,9 +29,10 @@ import {quorumRightMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * Selects which leases and acknowledgements count. `proven`: only those obtained since this daemon
- * started. `presumed`: in addition, a daemon that has just started is treated as if it had obtained
- * them at its start.
+ * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat
+ * yet.
+ * - `presumed`: assume that the daemon obtained both at the moment of its start.
+ * - `proven`: count only what the daemon has really obtained.
  */
 export type RightBasis = 'presumed' | 'proven';
 /**
@@ -65,9 +66,9 @@ export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if other nodes may assume that a watchdog resets this node after its lease has expired
- * (proof P3). A configured watchdog counts even before this daemon has armed it, because the
- * previous daemon may have announced it.
+ * True if other nodes may rely on our watchdog to reset this node after our lease has expired
+ * (proof P3). This is already so when a watchdog is configured but not armed yet, because the
+ * previous daemon on this node may have announced the watchdog.
  */
 function mayAttestP3({config, node, watchdog}: Engine): boolean {
   return watchdog.proof !== 'P2' && (watchdog.proof !== null || config.watchdogs.has(node));
@@ -85,8 +86,8 @@ export class Rights {
   readonly #mayAttest: boolean;
   readonly #byMajority: boolean;
   /**
-   * The configured leases, plus those from before a reload that may still be running. The shortest
-   * one limits how much time is reserved for stopping a service.
+   * The leases in the current configuration, plus leases from before a reload that may not have
+   * expired yet. At most half of the shortest lease is reserved for stopping a service.
    */
   readonly #leases: Leases;
   readonly #linkDeadMs: number;
@@ -138,8 +139,8 @@ export class Rights {
   }
 
   /**
-   * True if the service may only run with a lease. The function `isLeased` gives the same result,
-   * but is slower for many services.
+   * True if the service may only run with a lease. Same result as `isLeased`, but faster for many
+   * services, because the cluster-wide values are computed only once.
    */
   bind(service: ServiceRuntime): boolean {
     const {serviceClass} = service.config;
@@ -161,9 +162,9 @@ export class Rights {
 }
 
 /**
- * Returns the nodes that may take the service over when a lease expires. These are the nodes of
- * this site, including this node. A node of the other site is added if its configuration differs
- * from ours, because that configuration may place it in this site.
+ * Returns the nodes that compete for the service when a lease expires: the service's nodes at our
+ * site, including this node. A node at the other site is included only if it may have a different
+ * configuration, in which it could belong to our site.
  */
 function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   if (config.drpnodes.length === 0) return config.nodes;
@@ -174,9 +175,10 @@ function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly N
 const noTimes = {promisedMs: Infinity, leases: []} as const;
 
 /**
- * Returns the leases from before the last reload, until they have expired. They are needed because
- * a longer lease reserves more time for stopping a service. Right after a reload, that time could
- * exceed what is left of the old lease, and this node would stop its services at once.
+ * Returns the lease durations from before the last reload, as long as those leases may be running.
+ * This prevents a needless stop after a reload that makes a lease longer. A longer lease reserves
+ * more time for stopping a service. If that reserve exceeded the rest of the old lease, this node
+ * would stop its services at once.
  */
 function formerTimes({
   rightsLeft: before,
@@ -210,9 +212,9 @@ function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'pr
 }
 
 /**
- * Returns, for each peer, the time until which it will not take over because it has acknowledged
- * our heartbeat. Peers that have shut down or were off are included. They may have started again
- * without being able to hear this node.
+ * A peer that acknowledges our heartbeat promises not to take over for one dead time. Returns when
+ * this promise expires, for each peer. Peers that have shut down or were off are included, because
+ * they may have restarted and be unable to hear this node.
  */
 function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);

@@ -94,7 +94,7 @@ function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change
   known.leftOut = 0;
 }
 
-/** Allows a few records at once, then one per interval. */
+/** Rate limit for the records (a token bucket). Returns true and uses up a token if one is left. */
 function isAllowed({nowMs}: Engine, known: JudgedRuntime): boolean {
   const earned = Math.floor((nowMs - known.sinceMs) / judgedEveryMs);
   known.allowance = Math.min(judgedBurst, known.allowance + earned);

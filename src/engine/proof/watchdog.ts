@@ -94,8 +94,7 @@ export function tendWatchdog(
   if (config === null && watchdog.state === 'off' && !mayForfeit) return;
   const isWanted = watchdog.isLeft || isNeeded(engine);
   if (watchdog.state === 'off' || (watchdog.state === 'failed' && nowMs >= watchdog.retryMs)) {
-    // While the daemon shuts down, the watchdog is not armed again, because nobody would feed it
-    // after that.
+    // Do not arm the watchdog during a shutdown: nothing would feed it after the daemon has exited.
     const mayArm = isWanted && engine.leaving === 'no' && mayProlong(engine);
     if (config !== null && mayArm) arm(engine, config);
     else watchdog.state = 'off';
@@ -110,10 +109,10 @@ export function tendWatchdog(
 }
 
 /**
- * True if the watchdog device may be opened. The previous daemon may have been killed with the
- * watchdog armed, so that a reset is pending. Opening the device would postpone the reset, although
- * other nodes rely on it. So this daemon must first obtain a lease or acknowledgements of its own
- * for the services that run here.
+ * True if this daemon may open the watchdog device. Opening it restarts the timer. If the previous
+ * daemon was killed with the watchdog armed, that would postpone a reset on which other nodes rely.
+ * So the device is only opened once this daemon has itself obtained a lease, or acknowledged
+ * heartbeats, for the services that run here.
  */
 function mayProlong(engine: Engine): boolean {
   const proven = new Rights(engine, 'proven');
@@ -127,8 +126,9 @@ function mayProlong(engine: Engine): boolean {
 }
 
 /**
- * True if the watchdog may be disarmed. If services that need it still run here, the other nodes
- * rely on it. They must then first acknowledge a heartbeat that no longer announces the watchdog.
+ * True if no other node relies on our watchdog any more, so that it may be disarmed. While services
+ * that need the watchdog still run here, the other nodes must first acknowledge a heartbeat that no
+ * longer announces the watchdog.
  */
 function isWithdrawn(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
@@ -155,16 +155,17 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       watchdog.isLeft = watchdog.state === 'off';
       return;
     case 'released':
-      // An unusable watchdog is closed too. In that case the state stays `failed`.
+      // `released` is also reported after an unusable device was closed. Keep the state `failed`
+      // then.
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
       tell(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
-      // If the watchdog was only opened because the previous daemon may have left it armed, the
-      // failure means that another program now feeds it. That is harmless unless a service here
-      // needs the watchdog.
+      // Is this failure a problem? With `isLeft`, we only tried to open the device because the
+      // previous daemon may have left it armed. A failure then means that another program now feeds
+      // the watchdog. That is harmless unless a service here needs the watchdog.
       const isMissed = !watchdog.isLeft || isNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
@@ -309,8 +310,8 @@ function isNeeded(engine: Engine): boolean {
 }
 
 /**
- * True if the shutdown must wait, because the watchdog would otherwise stay armed. This wait has a
- * limit.
+ * True if the daemon must delay its exit because the watchdog can not be disarmed yet. The caller
+ * limits the delay with a timeout.
  */
 export function holdsLeave(engine: Engine): boolean {
   const {state, mayRelease} = engine.watchdog;
@@ -378,8 +379,8 @@ export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if the other nodes know that the service is frozen while running. Then they never take it
- * over.
+ * True if the other nodes know that the service runs here and is frozen. They never take over such
+ * a service.
  */
 function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
   return isKnown(engine, service, service.readySequence);
@@ -392,8 +393,8 @@ function isKnown(engine: Engine, service: ServiceRuntime, sequence: number): boo
 }
 
 /**
- * True if all other nodes know that the services here continue to run. Then none of them takes
- * these services over.
+ * For `ha daemon stop --keep`: true if every peer has shut down, or has acknowledged that our
+ * services keep running without a daemon. The peers then do not take these services over.
  */
 export function isKeepKnown(engine: Engine): boolean {
   const sequence = engine.keepSequence;

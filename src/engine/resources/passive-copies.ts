@@ -28,7 +28,10 @@ interface Debt {
   readonly why: Cause;
 }
 
-/** Handles the replicas of a service that does not run here and is not frozen. */
+/**
+ * Reconnects a local replica, or marks it as outdated, if the last probe shows that this is needed.
+ * Called for a service that does not run here and is not frozen. Retries with growing pauses.
+ */
 export function keepRest(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, side, probing, rest} = service;
   if (probe === null || probing || plan !== null || side !== null) return;
@@ -68,10 +71,10 @@ function adriftDebt(service: ServiceRuntime): Debt | null {
 }
 
 /**
- * Finds local replicas that are outdated because they are disconnected while the active node keeps
- * writing. A replica also disconnects when the active node crashes, but then it misses no writes.
- * To tell the two cases apart, the active node must still be sending heartbeats one dead time after
- * the disconnect.
+ * Finds local replicas that are outdated: they are disconnected while the active node keeps
+ * writing. A disconnect alone does not show this, because the active node may have crashed, and
+ * then no writes are missed. So a replica only counts as outdated if the active node still sends
+ * heartbeats one dead time after the disconnect.
  */
 function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
   const rids = those(service, ({severed}) => severed === true);

@@ -44,8 +44,8 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
 }
 
 /**
- * The probe interval while the restart of a failed resource is on hold because another node may run
- * the service, ms.
+ * A failed resource is not restarted while another node may be running the service. During that
+ * wait, the service is probed at this interval, ms.
  */
 const otherMs = 5_000;
 /** A standby resource may be restarted at least this many times, whatever is configured. */
@@ -213,8 +213,9 @@ function restart(
 }
 
 /**
- * Runs the monitor action for resources that have no restarts left. If any resource has `monitor =
- * yes`, only such resources trigger the action.
+ * Runs the `monitor_action` of the service, because the resources in `given` have no restarts left.
+ * Exception: if the service has resources with `monitor = yes` and none of those is in `given`, no
+ * action is taken.
  */
 function giveUpOn(
   engine: Engine,
@@ -302,8 +303,9 @@ function endOwnNode(
 }
 
 /**
- * Runs the second action in `monitor_action` if it is `reboot` or `crash`. Called when the first
- * action has failed to stop the service.
+ * Resets this node after a failed stop, if the configuration asks for it. `monitor_action` can list
+ * two actions. If the first one fails to stop the service, the second one is run here, provided
+ * that it is `reboot` or `crash`.
  */
 export function fallBack(engine: Engine, service: ServiceRuntime): void {
   const {fallback} = service;

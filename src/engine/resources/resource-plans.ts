@@ -26,8 +26,9 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
 }
 
 /**
- * Begins a start or stop of individual resources. Returns an error if it can not be planned. If the
- * service already has such an action running, that action's result will be ignored.
+ * Begins to start or stop some resources of a service. Returns an error if no plan can be built.
+ * The new action replaces any such action that is still running for the service: the result of the
+ * older action will be ignored.
  */
 export function beginSide(
   engine: Engine,
@@ -56,7 +57,9 @@ export function beginSide(
   return null;
 }
 
-/** Replies to the command that requested the action, unless it has already got its response. */
+/**
+ * Sends the final response to the command that requested the action, unless one was already sent.
+ */
 export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answer): void {
   if (order === null || !engine.orders.delete(order.id)) return;
   reply(engine, order.id, final);

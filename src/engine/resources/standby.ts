@@ -62,7 +62,7 @@ function followActive(
 ): void {
   const name = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   const last = service.activePeer === null ? undefined : engine.peers.get(service.activePeer);
-  // If the node that last ran the service is silent, the service may still run there.
+  // Keep `activePeer` while that node is silent, because it may still be running the service.
   if (name === null && last !== undefined && !isAlive(last)) return;
   if (name !== null && name !== service.activePeer)
     for (const rid of standby) service.restarts.delete(rid);
@@ -99,9 +99,10 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Called before the standby resources are stopped, if an action on individual resources is still
- * running. Replies to the command that waits for that action. A running start is cancelled. A
- * running stop is left to finish, because it may be marking a replica as outdated.
+ * Deals with a start or stop of individual resources that is still running when the standby
+ * resources must be stopped. A start is cancelled. A stop is left to finish, because it may be
+ * marking a replica as outdated. In both cases, the command that waits for the action gets its
+ * response now.
  */
 function leaveRunning(
   engine: Engine,

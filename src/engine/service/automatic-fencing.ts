@@ -145,9 +145,9 @@ function whyMissing(
 }
 
 /**
- * Returns why a living node must be fenced: the node reports that it could not stop a service, and
- * this node waits to start that service. Null if there is no such reason. With `stop_failed =
- * latch`, an operator must decide.
+ * Returns the reason to fence a peer that is still alive, or null. The only such reason is that the
+ * peer has failed to stop a service which this node is waiting to start. With `stop_failed =
+ * latch`, the peer is not fenced for this, and an operator must decide.
  */
 function whyAlive(engine: Engine, {service, peer, reading}: Asked): string | null {
   const {name, serviceClass} = service.config;
@@ -214,15 +214,17 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
 }
 
 /**
- * Returns this node's fencing delay, ms. The delay keeps two nodes from fencing each other. The
- * node whose running services have the higher total weight has no delay. In a tie, the node that
- * comes first in `nodes` has none.
+ * Returns how long this node waits before it fences `peer`, ms. The delay keeps two nodes from
+ * fencing each other. The node whose running services have the higher total weight fences at once.
+ * In a tie, the node that comes first in `nodes` fences at once.
  *
- * The nodes may disagree about the weights if the last heartbeats were lost. So each node counts
- * its own services only if the peer has acknowledged their state. As a result, both nodes may
- * delay, but they never both fence at once. In case both delay, the node that comes later in
- * `nodes` uses about twice the delay. It does not if the peer knows that it runs no service,
- * because the peer then fences at once.
+ * If the last heartbeats were lost, the two nodes may compute different weights. To be safe, a node
+ * counts one of its own services only if the peer has acknowledged that service's state. So the
+ * nodes never both fence at once, but both may wait.
+ *
+ * If both wait, their delays must differ. So the node that comes later in `nodes` waits about twice
+ * as long. Exception: if the peer knows that this node runs no service, the peer does not wait, and
+ * the normal delay is enough.
  */
 function turnMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node} = engine;
@@ -238,8 +240,8 @@ function turnMs(engine: Engine, peer: PeerRuntime): number {
 }
 
 /**
- * True if a service shared with `peer` has failed to stop here. The peer may then fence this node
- * in order to start the service, even though it still receives our heartbeats.
+ * True if this node has failed to stop a service that `peer` can also run. The peer may then fence
+ * this node in order to start the service, even though the peer still receives our heartbeats.
  */
 function isStuckHere(engine: Engine, peer: PeerRuntime): boolean {
   return engine.services.some(

@@ -66,8 +66,8 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
 }
 
 /**
- * True if a service blocks the move of its group, because it is neither waiting to be stopped nor
- * already being moved.
+ * True if the state of the service `one` blocks the move of its group. The main service (`first`)
+ * must still be STARTED. Any other service must be STARTED, STOPPING, or already being handed over.
  */
 function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   const {state, handTo} = one;
@@ -75,7 +75,10 @@ function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   return handTo === 0 && state !== 'STARTED' && state !== 'STOPPING';
 }
 
-/** Continues a move. Stops each service that no other service here needs any more. */
+/**
+ * Takes the next step of a group move: stops and hands over each service of the group on which no
+ * other service on this node still depends.
+ */
 function advance(engine: Engine, move: GroupMove): void {
   const members = membersOf(engine, move);
   const budgetMs = members.reduce((sum, one) => sum + orderBudgetMs(one), 0);
@@ -83,9 +86,9 @@ function advance(engine: Engine, move: GroupMove): void {
     const {state, handTo, config, takenOverAtMs} = service;
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
     handOver(engine, service, config.nodes.indexOf(move.to));
-    // `handOver` has cleared the time of the last takeover, which limits how often takeovers may
-    // happen. That is meant for moves by an operator. This move is automatic, so the time is
-    // restored.
+    // Automatic takeovers are rate-limited by the time of the last takeover. `handOver` has just
+    // cleared that time, as is right for a move by an operator. A move towards the clients is
+    // automatic, so restore the time and keep the limit in force.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
     else service.handUntilMs = engine.nowMs + budgetMs;
@@ -117,10 +120,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 }
 
 /**
- * Changes the target of a service's move to `runner`, the node that now runs the group's main
- * service. This is needed if the planned target could not start the main service. The service would
- * not follow by itself if `runner` is at the other site. Returns false if the target can not be
- * changed.
+ * Redirects a service of a group to `runner`, the node on which the group's main service has
+ * started. This is needed if the planned target could not start the main service, and another node
+ * did. If `runner` is at the other site, it would not start the service without a handover. Returns
+ * false if the service can not be redirected.
  */
 function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);
@@ -136,8 +139,8 @@ function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): bool
 function comeBack(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
-  // Some services never start here automatically, for example at a disaster site. They are
-  // restarted as if an operator had requested it.
+  // Bring the service back to this node. If it starts here automatically, ending the handover is
+  // enough. Otherwise, for example at a disaster site, `withdrawHandOver` orders the start.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
   else withdrawHandOver(engine, service);

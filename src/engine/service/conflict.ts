@@ -21,8 +21,8 @@ import type {Engine} from '../state/state.ts';
  */
 export function resolveConflict(engine: Engine, service: ServiceRuntime): boolean {
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
-  // Somebody may have moved the service by hand. The running probes will show on which node it
-  // runs.
+  // After a freeze, the reported states may be outdated, because somebody may have moved the
+  // service by hand. Wait a limited time for our own probe before deciding on a conflict.
   if (service.look.isOwed && patienceMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
@@ -30,7 +30,8 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
     return false;
   }
   const {peer, claim} = rival;
-  // The daemon does not interfere if an operator has started the service by hand during a freeze.
+  // While a freeze is in force, do not resolve a conflict in which one of the two instances was
+  // started by hand.
   const isByHand = service.byHand || !claim.owner;
   if (isByHand && isHandsOff(engine, service)) return false;
   // A service of class `data` that runs twice is frozen here. This also applies if the peer reports
@@ -105,8 +106,8 @@ function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean
 }
 
 /**
- * Returns the epoch with which the other node started the service. It is 0 for a start by hand, so
- * that a start by a daemon wins the conflict.
+ * Returns the epoch of the other node's instance of the service. An instance that was started by
+ * hand gets epoch 0, so it loses the conflict against an instance that a daemon has started.
  */
 function epochMade({claim}: Rival): number {
   return claim.owner ? claim.epoch : 0;

@@ -18,8 +18,8 @@ import type {Engine} from '../state/state.ts';
 import type {ServiceFacts} from '../state/types.ts';
 
 /**
- * The reasons with which the daemon itself, and not an operator, ends START_FAILED in order to
- * retry the start.
+ * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,
+ * an operator or a probe has cleared the failure.
  */
 const byItself: readonly ReasonCode[] = ['failure-forgotten', 'start-again', 'possible-again'];
 
@@ -33,8 +33,8 @@ export function countOff(engine: Engine, {config}: ServiceRuntime): number {
 }
 
 /**
- * Updates the retry data after a change of state. Called before the data about the old state is
- * removed.
+ * Updates `service.retry` when the service changes its state. Must be called before the rest of the
+ * transition resets fields that are read here, such as `ordered`.
  */
 export function noteRetry(
   engine: Engine,
@@ -75,16 +75,17 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
   retry.obstacle = null;
   if (from === 'UNKNOWN') retry.failures = afterRestart(failures, nowMs, config);
   else {
-    // Normally a failed start may be retried here at once. There are two exceptions. If an operator
-    // requested the start, the operator sees the failure and decides. If the service was being
-    // moved here, the previous node may take it back.
+    // `mayStay` allows an immediate retry on this node. There is no immediate retry in two cases:
+    // - An operator requested the start. The operator sees the failure and decides what to do.
+    // - The service was being moved here. The previous node may take the service back.
     const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
-    // In two cases, the start is not retried until an operator acts:
-    // - The service had failed to stop before. The same fault may also prevent the next start.
-    // - Somebody has taken the service's disks without using the daemon. A start would take them
-    //   back.
+    // In two cases there is no automatic retry, and an operator must act:
+    // - The service was in STOP_FAILED. The fault that broke the stop may also break the next
+    //   start.
+    // - Somebody outside the cluster's control has taken the reservation of the service's disks. A
+    //   start would take the disks away again.
     const isLatched = from === 'STOP_FAILED' || retry.isLost;
     retry.failures = isLatched ? {...counted, nextMs: null} : counted;
   }

@@ -36,10 +36,11 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const next = service.config.nodes[target]!;
-  // The delay before the move only counts from when clients could reach the target node.
+  // The wait before the move begins at the latest of three times. The first is the time since which
+  // clients can reach the target node.
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // The delay also counts from the service's start at the earliest. Somebody may have started it
-  // here on purpose, knowing that clients can not reach this node.
+  // The other two are when clients lost this node, and when the service started here. The start
+  // counts because an operator may have started the service here on purpose, despite the outage.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -55,8 +56,9 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * How long the conditions for a move must hold. This is at least one dead time, so that both nodes
- * have time to notice a fault that affects them both.
+ * Returns how long to wait before moving the service towards its clients, ms. The wait doubles with
+ * each recent move. It is at least one dead time, so that a fault that affects both nodes is
+ * noticed on both before the service moves.
  */
 function patienceMs({nowMs, config}: Engine, {reach, config: {track}}: ServiceRuntime): number {
   const leastMs = Math.max(track?.delayMs ?? 0, config.timing.deadMs);

@@ -14,7 +14,10 @@ import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
 
-/** Updates the nodes of a service. Called each time before the service is handled. */
+/**
+ * Recomputes `config.nodes` of a service: the configured nodes, followed by removed nodes that may
+ * still run the service. Called before each decision about the service.
+ */
 export function keepHolders(engine: Engine, service: ServiceRuntime): void {
   const {config, listed} = service;
   const {nodes} = engine.config;
@@ -33,12 +36,12 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   if (peer === undefined) return false;
   if (service.config.nodes.includes(node) && mayStartByOldFiles(engine, peer)) return true;
   const claim = claimOf(service, peer);
-  // The removed node has not reported on this service to the current daemon. If the saved data says
-  // that it ran the service, it stays in the list until all its reports have arrived, or until
-  // another node runs the service.
+  // This daemon has no report about the service from the removed node. If our saved state says that
+  // the service ran there (`holder`), keep the node in the list. Drop it once it is alive and has
+  // reported all its services, or once another node runs the service.
   if (claim === undefined) return service.holder === node && !(isAlive(peer) && peer.complete);
-  // The removed node is handing the service over. It stays in the list, because the target node is
-  // only known from its report.
+  // Keep a removed node in the list while it hands the service over, because only that node's
+  // heartbeats say which node is the target.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
   return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
 }
@@ -53,8 +56,8 @@ function mayStartByOldFiles({config}: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * Stores which other node reports that the service runs or may run there. Returns true if this has
- * changed and must be saved.
+ * Updates `service.holder` from a peer's report. The holder is the peer on which the service runs
+ * or may be running. Returns true if the holder has changed and must be saved.
  */
 export function noteHolder(
   service: ServiceRuntime,

@@ -33,7 +33,7 @@ import type {ServiceRuntime} from '../state/service.ts';
  */
 export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
-  // The limit on repeated automatic takeovers starts afresh after a planned move.
+  // A planned move resets the rate limit on automatic takeovers.
   service.takenOverAtMs = null;
   service.handTo = target + 1;
   service.handUntilMs = engine.nowMs + budgetMs;
@@ -135,9 +135,9 @@ function firstObstacle(
 }
 
 /**
- * Returns why a move to `target` would leave the service down: the living nodes have different
- * configurations, and do not start services until this is corrected. Null if the configurations are
- * the same.
+ * Checks that `target` has the same configuration as the other living nodes of the service. If not,
+ * `target` would refuse to start the service, and a move would leave the service down. Returns the
+ * message for that case, or null.
  */
 function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const digests = new Map([[engine.node, engine.config.digest]]);

@@ -41,7 +41,6 @@ export function onLeftover(engine: Engine, input: Input & {readonly type: 'lefto
     return;
   }
   service.leftover = null;
-  // The action has ended, so the engine does not wait for its time limit any more.
   const {kind} = known;
   // A task does not change the state of its service.
   if (service.interrupted !== null && kind !== 'run') {
@@ -60,9 +59,9 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
   service.leftover = now;
   if (!isNews) return;
   const why = tell(engine, service, {level: 'alarm', what: lingeringText(service, now)});
-  // If the previous daemon failed to stop the service, the state must become STOP_FAILED. Normally
-  // the first probe triggers that transition. Probing is not possible now, so a probe result of
-  // `unknown` is simulated.
+  // If the previous daemon recorded a failed stop, the service must go to STOP_FAILED. Normally the
+  // result of the first probe causes that transition. But no probe runs while the previous daemon's
+  // script is still there, so send the state machine the probe result `unknown` instead.
   if (service.state === 'UNKNOWN' && service.failed === 'stop') {
     sendEvent(engine, service, {type: 'probe.done', probed: 'unknown', cause: why});
   }

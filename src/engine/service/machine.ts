@@ -56,14 +56,14 @@ function enter(
   const {from, to} = change;
   service.state = to;
   service.sinceMs = engine.nowMs;
-  // The reason for the failed start is kept, because it explains why the service is not started
-  // again.
+  // When a failed start has been rolled back (STOPPING to START_FAILED), keep the earlier cause.
+  // That cause tells the operator why the start failed.
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
-  // A script of the previous daemon blocks all probes. So if the service leaves UNKNOWN or
-  // STOP_FAILED despite such a script, an operator has declared its state. The script is ignored
-  // from then on.
+  // `leftover` is a script of the previous daemon that may still run. It blocks all probes, so only
+  // an operator can take the service out of UNKNOWN or STOP_FAILED, by declaring its state. Once
+  // that has happened, stop waiting for the script.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
   if (to === 'STARTED') noteFound(engine, service, from);
@@ -89,8 +89,8 @@ function enter(
   }
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
-    // After a takeover, no further automatic takeover is allowed for some time. That time counts
-    // from now, when the service is up.
+    // Automatic takeovers are rate-limited. Restart that period now that the service is up, unless
+    // the start was based on proof P4.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
   if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = nextProbe(engine, service);
@@ -143,10 +143,11 @@ function rememberOutcome(
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
   const rests = isResting(to);
-  // If the service runs here, no other node has newer data (`ahead`) or runs it (`holder`).
+  // If the service runs here, forget that another node had newer data (`ahead`) or ran the service
+  // (`holder`).
   //
-  // `lastAction` is not changed if the service goes from UNKNOWN to stopped. In that case a probe
-  // found it stopped, and no action ran.
+  // A change from UNKNOWN to a stopped state does not update `lastAction`, because no stop has run:
+  // a probe only found the service down.
   if (runs) service.ahead = service.holder = null;
   if (!runs && (!rests || from === 'UNKNOWN')) return;
   service.lastAction = runs ? 'started' : 'stopped';

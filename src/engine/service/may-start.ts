@@ -38,8 +38,8 @@ export function mayStart(engine: Engine, service: ServiceRuntime, reading: Readi
     over.map(({peer}) => peer),
   );
   if (stale !== null) return ours({ok: false, cause: stale, waitMs: null, exit: exitCodes.unsafe});
-  // The placement order is checked last, after all local obstacles. The other nodes wait for the
-  // preferred node, so that node must first find out whether it can start the service at all.
+  // Check this node's own obstacles before `ranking`. The other nodes wait for the preferred node,
+  // so a preferred node that can not start the service must find that out and report it.
   const unable = withoutRight(engine, service, reading) ?? damping(engine, service, over);
   if (unable !== null) return ours(unable);
   const rank = ranking(engine, service);
@@ -99,8 +99,8 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const detail =
     'the start is delayed, because this node recently lost its lease or its contact with the ' +
     'other nodes; waiting until the lease or contact is stable';
-  // Check again before the lease or the acknowledgements would expire, so that no gap goes
-  // unnoticed.
+  // Check again when our lease or the peers' acknowledgements are due to expire, at the latest.
+  // Otherwise a short loss of both could go unnoticed during the wait.
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};
 }
 

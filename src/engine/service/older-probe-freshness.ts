@@ -68,17 +68,19 @@ export function hasLookedUnasked(
 }
 
 /**
- * True if this change in a node's reported state can only result from a probe. That holds for every
- * change except two: a change to UNKNOWN, and the freezing of a stopped service.
+ * True if a change of the peer's reported state from `from` to `to` shows that the peer has probed
+ * the service. Only two changes can happen without a probe: a change to UNKNOWN, and the freezing
+ * of a stopped service.
  */
 function tellsOfLook(from: Kind, to: Kind): boolean {
   return from !== to && to !== 'unknown' && !(from === 'down' && to === 'frozen');
 }
 
 /**
- * True if we can rely on a STOPPED from a peer that runs the previous version. The peer must
- * receive our heartbeats. Also, no other node may report the service as running, because the
- * previous version then hides its own probe results.
+ * True if a peer with the previous version would tell us if its probe found the service running.
+ * Only then can we trust its STOPPED. Two conditions must hold. The peer receives our heartbeats.
+ * And no other node reports the service as running, because the previous version does not report
+ * its probe results in that case.
  */
 function wouldTell(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.hearsQuestions || !peer.proven) return false;
@@ -111,7 +113,10 @@ function lookedAfterMs({config}: Engine, service: ServiceRuntime): number {
   return restingProbeFactor * monitorMs + 2 * lookMs + hearingMs;
 }
 
-/** True if the peer ignores probe requests, so that this node waits out `lookedAfterMs` instead. */
+/**
+ * True if this node is waiting for the peer's next regular probe (see `lookedAfterMs`), because the
+ * peer reports STOPPED and its version ignores probe requests.
+ */
 export function isAwaitedByTime(
   engine: Engine,
   service: ServiceRuntime,

@@ -44,10 +44,10 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
 }
 
 /**
- * True if a silent node of the disaster site can safely be assumed not to run the service. Its last
- * heartbeat must have reported the service as down. It can not have started the service since,
- * because that needs either our acknowledgement or proof that the service is down here. `starter`
- * is the node that wants to start the service now.
+ * True if `starter`, a node of the main site, may start the service without proof about `peer`, a
+ * silent node of the disaster site. This is safe if the peer's last heartbeat reported the service
+ * as down. The peer can not have started the service since then: it would have needed our
+ * acknowledgement, or proof that the service is down at the main site.
  */
 export function isDownByWord(
   engine: Engine,
@@ -104,16 +104,16 @@ export function tooWeakAcross(
 const startsUnheardMax = 1_000;
 
 /**
- * Returns how many epochs the next start must skip. While the sites were disconnected, the other
- * site may have started the service several times, and each start used up an epoch.
+ * Returns how much to add to the epoch when the service is taken over from the other site. The new
+ * epoch must be higher than any that the other site has used. While the sites were disconnected,
+ * the other site may have started the service several times, raising the epoch each time.
  */
 export function epochsUnheard(
   engine: Engine,
   service: ServiceRuntime,
   over: readonly {readonly peer: PeerRuntime}[],
 ): number {
-  // A node that has shut down in an orderly way has reported its last start, so no numbers are
-  // skipped.
+  // If the peer shut down cleanly, we know its last epoch and need not skip any.
   const {config} = service;
   const isUnheard = over.some(({peer}) => !peer.left && isAcross(config, engine.node, peer.name));
   return isUnheard ? startsUnheardMax : 0;

@@ -45,9 +45,9 @@ export function passPeers(
 }
 
 /**
- * True if a silent node would block a start here after a planned move. That is the case if there is
- * no proof that the silent node has stopped the service, and waiting will not produce one. This
- * node reports that, so that the service is not moved here.
+ * True if this node could not start the service after a planned move, because there is no proof
+ * that a silent node has stopped the service, and waiting will not produce one. This node announces
+ * the result, so that it is not chosen as the target of a move.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -89,8 +89,8 @@ export function unprovenPeers(
 }
 
 /**
- * True if the proof is only a matter of time. All nodes wait for it equally, so this node keeps its
- * place in the start order.
+ * True if waiting is enough to get the proof, for example because the peer's lease is running out.
+ * All nodes must wait for the same proof, so this node keeps its place in the start order.
  */
 function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
   return decision === 'wait' && !renewsLease(engine, peer.name);
@@ -110,8 +110,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // The saved state (`peerLatch`) overrides the peer's last report, which may be an outdated record
-  // on a shared disk. A recent report would have updated `peerLatch`.
+  // Get the service's last known state on the silent peer. The state that we saved (`peerLatch`)
+  // has priority over the peer's last report. If the two differ, the report is an old record from a
+  // shared disk, because a fresh report would have updated `peerLatch`.
   const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
@@ -124,8 +125,8 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // This daemon is recovering from a stall. The refusal says when the recovery ends, so that the
-  // start is checked again then. A silent peer would trigger no new check.
+  // No takeover while this daemon recovers from a stall. `stalled` includes the time for the next
+  // check, because no heartbeat of the silent peer will trigger one.
   if (reading.own.stalled) return stalled(engine);
   if (verdict.decision !== 'take') {
     const {cause: why} = verdict;

@@ -142,9 +142,9 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Requests a fresh probe after an action, or after an operator has declared the service's state. A
- * probe that is already running may report the old state. So its result is discarded, and a new
- * probe follows it.
+ * Probes the service after an action, or after an operator has declared the service's state. If a
+ * probe is already running, its result may show the old state. That result is discarded, and a new
+ * probe follows.
  */
 export function lookAnew(engine: Engine, service: ServiceRuntime): void {
   if (service.probing) service.looksAnew = true;
@@ -152,8 +152,8 @@ export function lookAnew(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Starts a probe after a change. If a probe is already running, another one follows, because the
- * running one may have begun too early.
+ * Probes the service after a change. If a probe is already running, it may have begun before the
+ * change, so a second probe follows. Unlike with `lookAnew`, the first result is still used.
  */
 export function lookAgain(engine: Engine, service: ServiceRuntime): void {
   if (service.probing) service.looksAgain = true;

@@ -26,12 +26,14 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * The maximum of the two one-byte counters that form a probe request's number. `lifts` counts the
- * ended freezes, and `asks` counts the requests. Both start at 1.
+ * The number of a probe request consists of two one-byte counters: `lifts` counts the freezes that
+ * have ended, and `asks` counts the requests. Each counter runs from 1 to this value.
  */
 const countMax = 0xfe;
 const liftStep = 0x100;
-/** The response to a probe request that has been received, but whose probe has not finished yet. */
+/**
+ * Sent in place of a request's number. It means: request received, but our probe has not finished.
+ */
 const notYet = 0xffff;
 
 /** The time between two probes without a clear result, ms. */
@@ -95,8 +97,8 @@ export function ask(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Notes that a new probe is needed. A probe that is already running does not count, because it may
- * have begun too early.
+ * Marks that this node must probe the service again. The result of a probe that is already running
+ * is discarded, because that probe may have begun too early.
  */
 function oweLook(engine: Engine, service: ServiceRuntime): void {
   const {look} = service;
@@ -107,8 +109,8 @@ function oweLook(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Starts a probe if one is owed after a freeze and can run now. Called each time the service is
- * evaluated.
+ * Starts the probe that `oweLook` has asked for, as soon as no other probe or action is running.
+ * Called before each decision about the service.
  */
 export function tendLook(engine: Engine, service: ServiceRuntime): void {
   const {look, probing, plan, leftover} = service;
@@ -134,8 +136,9 @@ export function noteLooked(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Reads the questions and answers about one service in a heartbeat. `heard` is the number of our
- * last heartbeat that the sender had received.
+ * Handles the probe requests and the responses to our own request that a peer's heartbeat contains
+ * for one service. `heard` is the sequence number of the last heartbeat that the peer has received
+ * from us.
  */
 export function hearLooks(
   engine: Engine,
@@ -231,8 +234,8 @@ export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): num
 }
 
 /**
- * Says that a start must wait for a probe. If the probe result does not arrive within `waitMs`, the
- * start is refused.
+ * A refusal to start the service because a probe result is missing. `waitMs` says how much longer
+ * the start may wait for that result.
  */
 interface Unseen {
   readonly ok: false;
@@ -282,8 +285,8 @@ export function awaitedLook(
 const ours = {isOurs: true} as const;
 
 /**
- * True if all other peers have probed the service, and only `peer` has not. In that case `peer` is
- * not waiting for any other node, so it may be able to start the service although this node is not.
+ * True if `peer` is the only peer that has not probed the service yet. Then `peer` blocks a start
+ * on this node, but no peer blocks a start on `peer`. So `peer` may be able to start the service.
  */
 function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

@@ -42,12 +42,12 @@ export function afterFailure(
 }
 
 /**
- * Called after a restart of the daemon for a service whose start had failed before. The last pause
- * begins again. If the service waited for an operator, it still does.
+ * Restores the retry schedule after a restart of the daemon, for a service whose start had failed.
+ * The pause that was running starts over. A service that was waiting for an operator keeps waiting.
  */
 export function afterRestart(known: Failures | null, nowMs: number, pace: Pace): Failures {
   if (known?.nextMs === null) return known;
-  // An older daemon did not count the tries, so one is assumed.
+  // Older versions did not save the number of failures. Assume one failure then.
   const {count, pauses} = known ?? {count: 1, pauses: 1};
   return {count, pauses, nextMs: nextAfter(Math.max(0, pauses - 1), nowMs, pace)};
 }
@@ -69,8 +69,8 @@ export function pauseAfter(
 }
 
 /**
- * True if the earlier failures should be forgotten, because the service then ran for at least the
- * maximum retry delay.
+ * True if a failure at `sinceMs` counts as the first of a new series. That is so if the last retry
+ * was due at least the maximum retry delay earlier, so the service has run well for that long.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
   const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;

@@ -74,9 +74,9 @@ function tendObstacle(
   const {refusals, isSeen, sinceMs, isAsked, isGone, detail} = obstacle;
   const waits = cause('not-possible-now', detail);
   if (isGone) {
-    // The obstacle seems to be gone. The start is retried at once only if the check has shown that
-    // it can detect this obstacle, and the start was refused just once. Otherwise the check may be
-    // wrong, so the retry comes after a delay.
+    // The last check found no obstacle. But a check can miss an obstacle, so normally the retry
+    // comes after a pause. Retry at once only if an earlier check did see this obstacle (`isSeen`),
+    // and the start has been refused only once.
     const isCertain = isSeen && refusals === 1;
     const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
     if (hasNews || nowMs >= sinceMs + pauseMs) {
@@ -90,7 +90,7 @@ function tendObstacle(
   }
   const isDue = hasNews || nowMs >= obstacle.nextLookMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
-    // While a check is running, no second one is started. Every check returns a result eventually.
+    // If a check is still running (`isAsked`), keep waiting for its result, which always arrives.
     return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
   }
   const nextLookMs = nowMs + lookMs;
@@ -126,9 +126,9 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 }
 
 /**
- * True if the daemon may leave START_FAILED by itself, and false if only an operator may start the
- * service. With the older key `failure_memory` the result is always true, because that key alone
- * decides how long START_FAILED lasts.
+ * True if the daemon may clear START_FAILED automatically. False for a service that only an
+ * operator may start. If the configuration uses the older option `failure_memory` (then `retry` is
+ * undefined), the failure is always cleared automatically after that time.
  */
 function movesByItself({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;

@@ -23,8 +23,8 @@ const stateNumber = new Map<ServiceState, number>(
 );
 
 /**
- * Returns what one report adds to the checksum. A sum is used because the other nodes may receive
- * the reports in any order.
+ * Returns the hash of one service's report. The checksum of a node is the sum of these hashes, so
+ * it does not depend on the order in which a peer receives the reports.
  */
 export function digestPart(hash: number, said: Said): number {
   const state = stateNumber.get(said.state)! * 32 + (said.owner ? 16 : 0) + said.handTo;
@@ -73,13 +73,13 @@ function reachTold({reach, handTo}: ServiceRuntime): Reach {
 }
 
 /**
- * Returns the `unable` flag for our heartbeats. For a stopped service it means that a local problem
- * prevents a start. The flag is only set once the problem has lasted for the grace time, because
- * every daemon has such a problem briefly after it starts.
+ * Returns the `unable` flag of a service for our heartbeats. For a stopped service, the flag says
+ * that a local problem prevents a start on this node. Such problems are normal just after the
+ * daemon has started, so the flag is only set when the problem has lasted for the grace time.
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // For a service that runs here, `unable` means that the other nodes lack some of its data.
+  // For a running service, the flag has a second meaning: no other node has all of the data.
   if (state !== 'STOPPED') return copiesLack(service);
   if (unableSinceMs === null) return false;
   return nowMs - unableSinceMs >= config.timing.graceMs;
@@ -131,9 +131,9 @@ export function forgetClaims(peer: PeerRuntime): void {
 }
 
 /**
- * True if the peer has received the service states that we had sent up to heartbeat number
- * `sequence` (0 means not sent yet). The peer must have acknowledged that heartbeat. If our states
- * are spread over several heartbeats, the peer must also report that it has all of them.
+ * True if the peer knows the service states that we sent in heartbeat number `sequence`. The peer
+ * must have acknowledged that heartbeat or a later one. If our states do not fit into one
+ * heartbeat, the peer must also report that none is missing. False for `sequence` 0 (not sent yet).
  */
 export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;

@@ -53,8 +53,8 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // `latched` means that an operator must clear the failure. It is not saved if only the
-  // configuration demands this, because the configuration may change.
+  // `latched` is saved if this particular failure needs an operator. It is not saved if the
+  // configuration requires an operator after every failure, because that option may be changed.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

@@ -20,8 +20,8 @@ export interface ArbiterRuntime {
   /** The id of our lease, as the arbiter last confirmed it. Null if there is none. */
   leaseId: string | null;
   /**
-   * When our lease expires, by our own clock. The lease counts from when the request was sent, not
-   * from when the response arrived.
+   * When our lease expires, by our own clock. To be safe, the lease is counted from when we sent
+   * the request for it, not from when the arbiter's response arrived.
    */
   heldUntilMs: number;
   everHeld: boolean;
@@ -62,16 +62,18 @@ export interface ArbiterRuntime {
    */
   written: MemberEntry | null;
   /**
-   * `asked`: this node must give up its lease. `over`: this node has given up its lease, or the
-   * lease will expire by itself. In both cases this node requests no new lease.
+   * The progress of giving up our lease in the arbiter. Unless it is `no`, no new lease is
+   * requested.
+   * - `asked`: the lease still has to be released.
+   * - `over`: the lease has been released, or is being left to expire.
    */
   releasing: 'no' | 'asked' | 'over';
 }
 
 export interface Mark {
   /**
-   * The etcd revision at which the node was marked as dead. The takeover uses at least this number
-   * as its epoch, so that it outranks every start on the marked node.
+   * The etcd revision at which the node was marked as dead. A service that is taken over from that
+   * node gets an epoch of at least this number, which is higher than any epoch the node has used.
    */
   readonly revision: number;
   readonly leaseId: string;
@@ -114,17 +116,17 @@ export interface WatchdogRuntime {
 export type Leases = ReturnType<typeof leasesOf>;
 
 /**
- * The expiry times of this node's leases and heartbeat acknowledgements at the moment of a reload.
- * The other nodes still rely on these times. So each one applies until it is renewed under the new
- * configuration.
+ * A snapshot, taken at a reload, of when this node's leases and the peers' acknowledgements expire.
+ * The other nodes still rely on these expiry times. So each of them stays in force until the lease
+ * or acknowledgement is renewed under the new configuration.
  */
 export interface RightsLeft {
   readonly atMs: number;
   readonly disksMs: ReadonlyMap<DiskId, number>;
   readonly promisesMs: ReadonlyMap<NodeName, number>;
   /**
-   * `promisedMs`: for how long an acknowledged heartbeat ruled out a takeover under the previous
-   * configuration. `leases`: the leases of that configuration.
+   * Two settings of the previous configuration. `promisedMs`: how long a peer would not take over
+   * after it had acknowledged a heartbeat. `leases`: the configured leases.
    */
   readonly promisedMs: number;
   readonly leases: Leases;

@@ -42,7 +42,10 @@ export interface PeerRuntime {
   leaving: boolean;
   decisionAgeMs: number;
   configDigest: string;
-  /** True if its configuration differed from ours when it was last heard. */
+  /**
+   * True if the peer may use a different configuration than this node. Normally set from the
+   * configuration checksum in the peer's last heartbeat.
+   */
   isSkewed: boolean;
   leaseMs: number;
   watchdogMs: number;
@@ -51,7 +54,7 @@ export interface PeerRuntime {
   load: NodeLoad | null;
   /** For each link, the address from which its last heartbeat came. */
   readonly addresses: Map<LinkId, string>;
-  /** The number of our newest heartbeat that the node has confirmed. */
+  /** The sequence number of the newest of our heartbeats that the peer has acknowledged. */
   ackSequence: number;
   /**
    * True if the peer reports that it has not received all service states yet. Ours may be among the
@@ -64,8 +67,8 @@ export interface PeerRuntime {
    */
   hearsQuestions: boolean;
   /**
-   * The number of its newest heartbeat. If a heartbeat with a lower number arrives later over a
-   * slower link, it is ignored.
+   * The sequence number of the newest heartbeat that we have received from the peer. An older
+   * heartbeat that arrives later, over a slower link, is ignored.
    */
   appliedSequence: number;
   /** True if both nodes hear each other on at least one link. */
@@ -74,13 +77,14 @@ export interface PeerRuntime {
   heardThisLife: boolean;
   claimsTotal: number;
   claimsDigest: number;
-  /** The newest heartbeat that the node reports to have received from each other node. */
+  /** What the peer has heard from the other nodes: for each, the newest heartbeat it received. */
   readonly witness: Map<NodeName, Witness>;
   /** When its current daemon was first heard. */
   lifeSinceMs: number;
   /**
-   * True if the peer's previous daemon was heard a moment ago and may still be running. Meanwhile,
-   * this node does not acknowledge the new daemon's heartbeats.
+   * True for a short time after a new daemon has appeared on the peer, while the peer's previous
+   * daemon may still be running. During this time we do not acknowledge the new daemon's
+   * heartbeats.
    */
   isYoung: boolean;
   /**
@@ -108,13 +112,13 @@ export interface Judged {
 /** What the journal already contains about the verdicts on the node, for one class of services. */
 export interface JudgedRuntime {
   /**
-   * The last recorded verdict, without its times. Empty if there is none since the node became
-   * silent.
+   * The last verdict that was written to the journal, as text for comparison, with all times left
+   * out. Empty if none was written since the peer became silent.
    */
   written: string;
   /**
-   * The previous verdict, whether it was recorded or skipped by the rate limit. It is kept so that
-   * `leftOut` does not count the same verdict twice.
+   * Like `written`, but also set if the rate limit kept the verdict out of the journal. It prevents
+   * `leftOut` from counting the same skipped verdict in every turn.
    */
   seen: string;
   /**
@@ -132,11 +136,11 @@ export interface JudgedRuntime {
   leftOut: number;
 }
 
-/** The newest heartbeat of one node that another node reports to have received. */
+/** The newest heartbeat that a peer has received from a third node, as the peer reports it. */
 export interface Witness {
   incarnation: number;
   sequence: number;
-  /** When a newer heartbeat was last reported, by our own clock. */
+  /** When the peer last reported a newer heartbeat of the third node, by our own clock. */
   advancedMs: number;
 }
 
@@ -174,8 +178,8 @@ export interface PowerLook {
   /** True if the device has reported "on" while the node was alive. */
   trusted: boolean;
   /**
-   * A checksum of the fence device's settings, taken when the device last reported "on" while the
-   * node was alive. It is saved to disk. Null if no device has reported "on".
+   * Remembers across daemon restarts which fence device has reported "on" while the node was alive.
+   * The value is a checksum of that device's settings. Null if no device has reported "on".
    */
   known: string | null;
   /** True while a request for the power state is pending. There is only one at a time. */
@@ -185,9 +189,9 @@ export interface PowerLook {
   /** The earliest time of the next request. */
   dueMs: number;
   /**
-   * The number of power queries that did not give the awaited result. While the node is alive, the
-   * awaited result is "on", and each miss doubles the polling interval. During a fencing delay it
-   * is "off", and polling stops after too many misses.
+   * Counts the power queries that did not return the state we are waiting for.
+   * - While the node is alive, we wait for "on". Each other response doubles the polling interval.
+   * - During a fencing delay, we wait for "off". Polling stops when the count reaches a limit.
    */
   vain: number;
   /** The node is not fenced before this time, even if the device reports "off". */

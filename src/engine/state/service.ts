@@ -32,15 +32,15 @@ export interface ServiceRuntime {
   sinceMs: number;
   cause: Cause;
   /**
-   * `epoch` is the number of the last known start of the service in the cluster. `owner` is true if
-   * this node made that start.
+   * `epoch` grows with each start of the service on any node. This is the highest value that this
+   * node knows. `owner` is true if the start with this epoch happened on this node.
    */
   epoch: number;
   owner: boolean;
   /**
-   * True if the permission of this node to run the service ended during a stall. The service must
-   * then be stopped here, even if new heartbeats have renewed the permission. Another node may have
-   * taken the service over in the meantime.
+   * True if this node's lease for the service expired while the daemon was stalled. Another node
+   * may have taken the service over in that gap. So the service must be stopped here, even if the
+   * lease has been renewed since.
    */
   rightLost: boolean;
   waiting: Cause | null;
@@ -80,13 +80,13 @@ export interface ServiceRuntime {
   /** Since when a local replica is known to be disconnected. Null if none is. */
   severedMs: number | null;
   /**
-   * True if replication to another node was interrupted, and no probe has shown yet whether that
-   * node's replica is up to date.
+   * True from the moment replication to another node is interrupted, until a probe has shown
+   * whether that node's replica is still up to date.
    */
   copyCut: boolean;
   /**
-   * The node that ran the service last, if it has reported that our replica is out of date.
-   * Otherwise null.
+   * The node that has newer data than our replica: it ran the service last, and has reported that
+   * our replica is out of date. Null if there is no such node.
    */
   ahead: NodeName | null;
   /**
@@ -132,8 +132,8 @@ export interface ServiceRuntime {
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
   /**
-   * True if the service was found running here at a time when another node may have been running it
-   * too.
+   * True if a probe found the service running here although this daemon had not started it, so that
+   * another node may be running it too.
    */
   foundRunning: boolean;
   /**
@@ -172,8 +172,9 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /**
-   * Set if the service was stopped here because this node had neither a lease nor contact with the
-   * peers. It is the last time at which both were missing. Otherwise null.
+   * Used to delay the next start after the service was stopped because this node had lost both its
+   * lease and its contact with the peers. It is the last time at which the node had neither. Null
+   * if the service was not stopped for this reason.
    */
   rightlessMs: number | null;
   /**
@@ -252,8 +253,9 @@ export interface ResourceFault {
 export interface SaidSince {
   readonly state: ServiceState;
   /**
-   * Since when the peer has reported STOPPED without interruption, in a situation where that report
-   * is reliable. After long enough, the peer must have probed the service.
+   * Since when the peer has continuously reported STOPPED, counting only while such a report can be
+   * trusted (`wouldTell`). Once this has lasted long enough, we assume that one of the peer's
+   * regular probes has confirmed the state.
    */
   readonly sinceMs: number;
 }
@@ -369,8 +371,8 @@ export interface RetryRuntime {
   /** True if the service was stopped because another node has taken its disks. */
   isLost: boolean;
   /**
-   * How many other nodes were known to be off at the last start or check. If more are off now, the
-   * start is tried again at once.
+   * How many other nodes were known to be off at the last start or obstacle check. When one more
+   * node goes off, the start is retried at once, because that node may have held a resource.
    */
   offCount: number;
 }
@@ -400,8 +402,8 @@ export interface Obstacle {
   readonly isAsked: boolean;
   readonly nextLookMs: number;
   /**
-   * The time of the service's latest probe when the obstacle was last checked. A newer probe
-   * triggers a new check.
+   * Copy of the service's `probeAtMs` from the last check of the obstacle. If the two differ, a new
+   * probe has run, and the obstacle is checked again.
    */
   readonly probeAtMs: number | null;
 }

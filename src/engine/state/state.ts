@@ -66,7 +66,10 @@ interface LeaveOrder {
   readonly id: number;
   /** The daemon ends at this time, even if services still stop. */
   readonly deadlineMs: number;
-  /** The longest wait while no action runs, for example for the arbiter, ms. */
+  /**
+   * A timeout for waiting while no start or stop is running, for example for the arbiter's
+   * response, ms. When it expires, the daemon exits anyway.
+   */
   readonly idleMsMax: number;
   /** When the last action ended. Null while actions run. */
   idleSinceMs: number | null;
@@ -98,8 +101,8 @@ export interface Engine {
   /** When `peerView` was created: at the start or by a reload. */
   viewSinceMs: number;
   /**
-   * Until when the previous configuration allows this node to run services. Null if the
-   * configuration has not changed since the start.
+   * When the leases that this node held at the last reload expire. Null if the configuration has
+   * not changed since the daemon started.
    */
   rightsLeft: RightsLeft | null;
   readonly peers: Map<NodeName, PeerRuntime>;
@@ -114,7 +117,7 @@ export interface Engine {
   burst: number[];
   announce: boolean;
   readonly news: NewsRuntime;
-  /** True if another node lacks some service states of this node, and has asked for them. */
+  /** True if a peer has asked us to send our service states again, because it is missing some. */
   wanted: boolean;
   /**
    * The earliest time at which this node may again send all its service states to a node that lacks
@@ -128,8 +131,8 @@ export interface Engine {
   readsAgain: boolean;
   rotation: number;
   /**
-   * True if a heartbeat of this node had no room for all service states. A node that has confirmed
-   * such a heartbeat may not know all of them.
+   * True if our service states did not all fit into one heartbeat. A peer's acknowledgement of a
+   * heartbeat then does not prove that the peer knows all of them.
    */
   isPartial: boolean;
   /** The checksum of everything that this node reports. Null if it must be computed again. */
@@ -193,8 +196,8 @@ export interface Engine {
   stallLastMs: number | null;
   stallWorstMs: number;
   /**
-   * The number of the last heartbeat that was sent before the end of the last stall. A node that
-   * has confirmed a later one has heard this node since the stall.
+   * The sequence number of the last heartbeat that we sent before the last stall ended. If a peer
+   * acknowledges a higher number, that peer has heard us after the stall.
    */
   stallSequence: number;
   /** Until this time after a stall, no node is fenced and no service is started. */
@@ -271,8 +274,8 @@ export interface Drain {
   readonly staying: readonly string[];
   readonly deadlineMs: number;
   /**
-   * Until this time, the drain keeps waiting for a service that has stopped here but runs nowhere
-   * yet. The next node may be about to start it.
+   * During a move, a service has stopped here but does not run on the next node yet. The drain
+   * waits until this time for the next node to start such a service.
    */
   restMs: number;
 }

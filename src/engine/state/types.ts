@@ -36,8 +36,8 @@ export interface FreezeInfo {
 }
 
 /**
- * The state of a service that is saved to disk for the next daemon. It can only prevent actions,
- * never trigger them.
+ * The state of a service that is saved to disk, so that it survives a restart of the daemon. Saved
+ * state can keep the next daemon from acting, but never makes it start or stop anything.
  */
 export interface ServiceFacts {
   /** The number of the last start of the service that this node knows (epoch). */
@@ -61,16 +61,13 @@ export interface ServiceFacts {
    */
   readonly underWay: 'start' | 'stop' | null;
   /**
-   * The service's last known state on another node, saved only if it forbids every takeover:
-   * FROZEN_START or STOP_FAILED.
+   * Set if a peer last reported the service as FROZEN_START or STOP_FAILED. These two states forbid
+   * a takeover from that peer, so they must survive a restart of this daemon.
    */
   readonly peerLatch: PeerLatch | null;
   /** Resources that an operator stopped while the service ran. Absent if there are none. */
   readonly held?: readonly ResourceId[];
-  /**
-   * The node that ran the service last, if the copy of the data on this node is incomplete.
-   * Otherwise absent.
-   */
+  /** Set if our replica is incomplete: the node that ran the service last and has newer data. */
   readonly ahead?: NodeName;
   /**
    * The other node that last reported that the service runs or may run there. Absent if there is
@@ -123,8 +120,8 @@ export interface NodeFacts {
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
   /**
-   * Set if this daemon had to raise its incarnation because the peers remembered a higher one. It
-   * is the new incarnation, and the next daemon must start above it.
+   * The incarnation that this daemon switched to at runtime, because the peers remembered a higher
+   * one than it had started with. The next daemon must use an even higher number.
    */
   readonly life?: number;
 }
@@ -142,8 +139,8 @@ export interface FenceFact {
   /** True if the node was recently fenced automatically. */
   readonly spent: boolean;
   /**
-   * A checksum of the settings of the fence device that reported "on" while the node was alive.
-   * Absent if no device did.
+   * Identifies the fence device that has reported "on" while the node was alive, by a checksum of
+   * the device's settings. Absent if no device has reported "on".
    */
   readonly saidOn?: string;
 }
@@ -204,10 +201,10 @@ export type Command =
   | {readonly verb: 'fence'; readonly node: NodeName}
   | {readonly verb: 'probe'; readonly service: ServiceName}
   /**
-   * DRBD has lost its connection to `node`, and asks whether it may write without that replica. It
-   * may if `node` is proven to be off or reset, as for a takeover of class `data`. `writes` is true
-   * if this node is already writing to its own replica. It is passed separately because a restarted
-   * daemon may not know the service's state yet.
+   * DRBD has lost its connection to `node`, and asks whether it may go on writing without that
+   * replica. The answer is yes if `node` is proven to be off or reset, as for a takeover of class
+   * `data`. `writes` is true if DRBD is already writing on this node. The command carries this flag
+   * because a daemon that has just restarted may not know yet whether the service runs here.
    */
   | {
       readonly verb: 'vouch';
@@ -246,7 +243,7 @@ export type Input =
     }
   /** The fault of this node's end of a link. Null if there is none. */
   | {readonly type: 'link-state'; readonly link: LinkId; readonly fault: string | null}
-  /** The result of a disk access of this node: the time when it began, and the fault or null. */
+  /** The result of a read or write of a shared disk: when it began, and the error or null. */
   | {
       readonly type: 'disk-state';
       readonly disk: DiskId;
@@ -390,8 +387,8 @@ export type Effect =
       readonly address: string;
     }
   /**
-   * Writes the slot of this node on a shared disk. If a slot with a higher `sequence` was already
-   * written to this disk, this slot is outdated and is not written.
+   * Writes this node's slot on a shared disk. The write is skipped if a newer version of the slot,
+   * with a higher `sequence`, has already been written to that disk.
    */
   | {
       readonly type: 'write-slot';
@@ -432,9 +429,9 @@ export type Effect =
       readonly id: number;
       readonly answer: Answer;
       /**
-       * Selects the response if the command can not be saved to disk.
-       * - absent: the command has taken effect, but may be lost when the daemon restarts.
-       * - `refuse`: the command was refused.
+       * What to tell the client if the command's journal record could not be written:
+       * - absent: that the command has taken effect, but may be lost when the daemon restarts.
+       * - `refuse`: that the command was refused.
        * - `same`: the normal response, because nothing depends on the record.
        */
       readonly unrecorded?: 'refuse' | 'same';
@@ -447,8 +444,8 @@ export type Effect =
   /** Opens the watchdog, sets its timeout and reads it back. The result is the input `watchdog`. */
   | {readonly type: 'arm-watchdog'; readonly config: WatchdogConfig}
   /**
-   * Feeds the watchdog, unless the monotonic time `untilMs` has passed. `untilMs` is this node's
-   * deadline for stopping its services.
+   * Feeds the watchdog, but only before `untilMs` (monotonic clock). That is the deadline by which
+   * this node must have stopped its services, and a later feed would postpone the reset.
    */
   | {readonly type: 'feed-watchdog'; readonly untilMs: number}
   | {readonly type: 'release-watchdog'}

@@ -21,7 +21,10 @@ export type Direction = 'up' | 'down' | 'unknown';
 export interface MediumView {
   readonly id: LinkId | DiskId;
   readonly kind: 'multicast' | 'unicast' | 'disk';
-  /** `eth0:239.131.50.10:1234` or `/dev/sdb:0`, as OpenHA's `hb -s` names it. */
+  /**
+   * The name of the link or disk in the format of OpenHA's `hb -s`, for example
+   * `eth0:239.131.50.10:1234` or `/dev/sdb:0`.
+   */
   readonly label: string;
   /** What is wrong with the link or disk on this node, as text. Null if there is no fault. */
   readonly fault: string | null;
@@ -36,8 +39,8 @@ export interface MediumPeerView {
   readonly tx: Direction;
   readonly state: 'up' | 'degraded' | 'down' | 'unknown' | 'auth' | 'held-down';
   /**
-   * The time since the last valid heartbeat (network), or since the node last changed its part of
-   * the disk. Null if there was none.
+   * The time since the peer was last heard here: since its last valid heartbeat on a network link,
+   * or since its slot last changed on a disk. Null if it was never heard.
    */
   readonly ageMs: number | null;
   readonly deadMs: number;
@@ -102,8 +105,8 @@ export interface LocalInstanceView {
   /** What the service waits for. Null if it does not wait. */
   readonly waiting: Cause | null;
   /**
-   * The time until the engine next checks whether the service must still wait, ms. An event can
-   * cause an earlier check. Null if only an event can end the wait.
+   * While the service waits: the time until the engine checks the reason again, at the latest, ms.
+   * Null if no check is scheduled, because only an event can end the wait.
    */
   readonly waitMs: number | null;
   readonly verdicts: readonly VerdictView[];
@@ -178,7 +181,7 @@ export interface ServiceView {
   readonly instances: readonly InstanceView[];
 }
 
-/** Whether the services of another node could be taken over if it failed now. */
+/** Says whether the services would be taken over if the node that runs them failed now. */
 export interface TakeoverView {
   readonly possible: boolean;
   /** The source of the proof, such as `disk lease` or `none`. */
@@ -211,7 +214,7 @@ export interface EngineView {
     readonly lastAgeMs: number | null;
     readonly worstMs: number;
   };
-  /** Older daemons do not send this. */
+  /** The state of this node's watchdog. Absent if the daemon is too old to report it. */
   readonly watchdog?: WatchdogView;
   /**
    * The ping targets of this node. Null if there are none. Absent if the daemon is too old to

@@ -224,9 +224,8 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 }
 
 /**
- * True if a link to the peer has failed while the peer itself kept running. The sign is a heartbeat
- * on another link after the failure. If the peer crashes, all its links fail together, and the
- * result is false.
+ * Tells the failure of a link from a crash of the peer. True if one link has failed and a heartbeat
+ * has arrived on another link since then. In a crash, all links go silent together.
  */
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);

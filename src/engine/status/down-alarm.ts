@@ -1,6 +1,7 @@
 /**
- * The alarm for a service that should run, but does not run on any node. It is needed because many
- * reasons for this cause no alarm of their own, for example a frozen node or a missing proof.
+ * The alarm for a service that should run, but does not run on any node. Without it, such an outage
+ * could go unnoticed, because many of its causes raise no alarm, for example a frozen node or a
+ * missing proof.
  */
 
 import {isAlive} from '../state/peer.ts';
@@ -19,8 +20,8 @@ const patienceDeads = 6;
 
 /**
  * Returns the alarm if the service should run but is down. Must be called at every heartbeat,
- * because it also records since when the service is down. `known`: true if the alarm already
- * exists.
+ * because it also keeps track of how long the service has been down. `known` is true if the alarm
+ * has already been raised.
  */
 export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolean): Alarm | null {
   const states = [service.state, ...statesElsewhere(engine, service)];

@@ -9,8 +9,8 @@ interface KindOfAlarm {
   readonly kind: FaultKind;
   readonly code: AlarmCode;
   /**
-   * The alarm's text. It is shown after the service's name, and is followed by the node and the
-   * faulty resources.
+   * The middle part of the alarm's text. The whole text consists of the service's name, this part,
+   * the node, and the faulty resources.
    */
   readonly says: string;
   readonly commands: (about: {
@@ -69,9 +69,9 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
 }
 
 /**
- * True if a fault of this type matters in the present state of the service. `stray` only matters
- * while the service is stopped, and the other types only while it runs. While the state is UNKNOWN,
- * all types matter.
+ * True if the fault is relevant in the service's current state. A `stray` fault (a resource is up
+ * that should be down) is relevant while the service is stopped. All other faults are relevant
+ * while the service runs. In the state UNKNOWN, every fault is relevant.
  */
 function isNow({state}: ServiceRuntime, {kind}: ResourceFault): boolean {
   if (state === 'UNKNOWN') return true;

@@ -1,7 +1,7 @@
 /**
  * The alarm for a service that runs here although clients can not reach it. If the service can not
- * move, the text says why. An upcoming move is not mentioned, because other nodes could keep
- * showing that text after the move was called off.
+ * move to another node, the alarm says why. If a move is scheduled, the alarm does not say so: the
+ * move may be cancelled, and other nodes could go on showing the outdated text.
  */
 
 import {isUpState} from '../placement/relations.ts';

@@ -63,8 +63,8 @@ function possibleTakeovers(
 }
 
 /**
- * The longest time that a takeover of this service can take. If the node that runs the service was
- * fenced recently, it can not be fenced again yet. This wait is added.
+ * Returns the worst-case duration of a takeover of this service. It includes the rest of the
+ * cooldown if the node that runs the service was fenced recently and can not be fenced again yet.
  */
 function worstMs(engine: Engine, service: ServiceRuntime, takeover: Takeover): number {
   const last = lastOwner(engine, service);
@@ -85,10 +85,10 @@ function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * True if this node could carry out the takeover now. A takeover after an expired lease needs two
- * things: this node must hold a lease in the arbiter, and it must be able to write to more than
- * half of the shared disks. Each condition only applies if an arbiter or shared disks are
- * configured.
+ * True if no current fault on this node would prevent the takeover. This only matters for a
+ * takeover that relies on an expired lease:
+ * - If an arbiter is configured, this node must hold its own lease in the arbiter.
+ * - If shared disks are configured, this node must be able to write to more than half of them.
  */
 function isInOrder(engine: Engine, takeover: Takeover): boolean {
   if (proofRank(takeover.proofNeeded) < proofRank('P2')) return true;

@@ -139,8 +139,8 @@ function kindOf(engine: Engine, medium: MediumRuntime): MediumView['kind'] {
 }
 
 /**
- * `eth0:239.131.50.10:1234` or `/dev/sdb:0`: the local end of the link or disk, in the format of
- * OpenHA.
+ * Returns the name of a link or disk in OpenHA's format: INTERFACE:ADDRESS:PORT for a link
+ * (`eth0:239.131.50.10:1234`), and DEVICE:BLOCK for a disk (`/dev/sdb:0`).
  */
 function labelOf(engine: Engine, medium: MediumRuntime): string {
   const link = engine.config.links.find((entry) => entry.id === medium.id);

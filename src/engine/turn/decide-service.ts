@@ -39,8 +39,8 @@ import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * The highest etcd revision that a takeover may use as its epoch. Higher ones are ignored, because
- * the epoch has only 32 bits in a heartbeat.
+ * A takeover may use an etcd revision as the new epoch of the service. Revisions above this limit
+ * are ignored, because a heartbeat has only 32 bits for the epoch.
  */
 const epochMax = 0xffff_fff0;
 
@@ -135,8 +135,9 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
 }
 
 /**
- * Handles a service in START_READY. It starts once every other living node has acknowledged this
- * state. There is no timeout: without the acknowledgements, it never starts.
+ * Handles a service in START_READY, the state in which this node announces that it is about to
+ * start the service. The start begins when every living peer has acknowledged the announcement.
+ * There is no timeout: without these acknowledgements, the service does not start.
  */
 function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const answer = mayStart(engine, service, reading);
@@ -205,8 +206,8 @@ function go(
   service: ServiceRuntime,
   decision: {readonly why: Cause; readonly over: readonly Over[]},
 ): void {
-  // Skip one epoch if a node is silent. That node may have used the next epoch for a start after
-  // its last heartbeat.
+  // The new epoch must be higher than any that a silent node has used. That node may have started
+  // the service once more after its last heartbeat, so add 2 instead of 1.
   const unheard = decision.over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, decision.over) + (unheard ? 2 : 1);
@@ -236,16 +237,18 @@ function go(
 }
 
 /**
- * Returns the proof on which the start is based. If all peers are alive, each has reported that it
- * does not run the service. That counts as the strongest proof (P4), like a clean shutdown.
+ * Returns the proof on which the start is based: the weakest proof about the nodes in `over`. If
+ * `over` is empty, every peer is alive and has reported that it does not run the service. That
+ * counts as the strongest proof (P4).
  */
 function groundsFor(over: readonly Over[]): Grounds {
   return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
 }
 
 /**
- * Freezes the service once a `freeze-start` has started it. The caller first checks that this node
- * may still run the service, because a freeze would block a necessary stop.
+ * Second half of the command `freeze-start`: freezes the service once it has started. The caller
+ * must first check that this node may still run the service, because a frozen service is not
+ * stopped even if the lease is lost.
  */
 function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   if (service.freezeAfterStart === null) return;
@@ -256,8 +259,9 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns the highest etcd revision at which we marked a node in `over` as dead, or 0. The new
- * epoch must be at least this number, so that it outranks every earlier start on those nodes.
+ * Returns the minimum for the new epoch after a takeover with an arbiter: the highest etcd revision
+ * at which we marked one of the nodes in `over` as dead, or 0. An epoch of at least this number is
+ * higher than that of every earlier start on those nodes.
  */
 function revisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
@@ -265,9 +269,9 @@ function revisionOf(engine: Engine, over: readonly Over[]): number {
 }
 
 /**
- * Stops a service because this node has lost its lease and its contact with the peers. The service
- * can start here again once either has been stable for some time. That wait is skipped if the loss
- * was caused by a stall of this daemon (`rightLost`).
+ * Stops a service because this node has lost both its lease and its contact with the peers. Before
+ * the service starts here again, the lease or the contact must be stable for some time. There is no
+ * such wait if the cause was a stall of this daemon (`rightLost`).
  */
 function giveUp(
   engine: Engine,

@@ -17,8 +17,8 @@ import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * The times of the additional copies after a change, ms. So the loss of one packet does not delay
- * the information.
+ * After a change, the heartbeat is repeated at these offsets, ms. If the first packet is lost, the
+ * peers need not wait for the next regular heartbeat.
  */
 const burstOffsetsMs = [5, 20];
 /**
@@ -56,8 +56,8 @@ export function sendDue(engine: Engine): boolean {
   else if (copy) engine.burst.shift();
   const sends = beat || copy || wanted || news;
   if (sends) sendOnLinks(engine, wanted);
-  // A read of the shared disk (`readsAgain`) is requested as a write, because the disk process
-  // reads all slots after each write.
+  // `readsAgain` asks for a fresh read of the shared disks. There is no separate request for
+  // reading: the disk process reads all slots after every write. So trigger a write.
   writeSlots(engine, news || wanted || engine.readsAgain);
   engine.readsAgain = false;
   if (beat) engine.nextBeatMs = nextBeat(engine);
@@ -121,8 +121,9 @@ function sendOnLinks(engine: Engine, all: boolean): void {
 }
 
 /**
- * Writes our slot on each shared disk if a write is due. In a cluster without network links, the
- * disks carry all heartbeats. A service state then counts as sent once it is written to a slot.
+ * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true.
+ * Normally only a network heartbeat counts as having sent a service's state. In a cluster without
+ * network links, writing the state to a slot counts instead.
  */
 function writeSlots(engine: Engine, now: boolean): void {
   const isAlone = engine.config.links.length === 0;
@@ -167,8 +168,8 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
     configDigest: config.digest,
     claimsDigest: ownDigest(engine),
     claimsTotal: engine.services.length,
-    // A daemon that exits for maintenance renews no lease. It uses `leaseMs` to tell the other
-    // nodes how long the maintenance lasts.
+    // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field
+    // then carries the duration of the maintenance instead.
     leaseMs:
       engine.leaving === 'keeping'
         ? engine.keepMs
@@ -195,8 +196,9 @@ function lacksClaims(engine: Engine): boolean {
 }
 
 /**
- * Selects at most `count` services whose states are sent next. Changed services come first,
- * beginning with those whose change was sent least often. The unchanged services take turns.
+ * Selects at most `count` services whose states go into the next heartbeat. Services that have
+ * changed come first, and among them those whose change has been sent the fewest times. The
+ * remaining room is filled with unchanged services, round-robin.
  */
 function nextToSay(engine: Engine, count: number): readonly ServiceRuntime[] {
   const {services, rotation} = engine;

@@ -1,8 +1,9 @@
 /**
- * Saves data about the peers, so that a restarted daemon can detect a shared disk that was restored
- * from an old image. Such a disk may lack important announcements, for example that a node has left
- * its services running, or no longer has a watchdog. So the sequence number of each such
- * announcement is saved. A disk record with a lower number proves nothing.
+ * Lets a restarted daemon detect that a shared disk was restored from an old image. A peer's slot
+ * on such a disk may lack an important announcement, for example that the peer has left its
+ * services running, or no longer has a watchdog. So for each peer, this file saves the sequence
+ * number of the heartbeat with the last such announcement. A slot with a lower sequence number is
+ * outdated and proves nothing.
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
@@ -44,9 +45,9 @@ export function rememberPeer(
   const known = peerFactsOf(engine.facts, peer.name);
   const {incarnation, sequence, flags} = frame;
   const sameLife = known?.incarnation === incarnation;
-  // An incarnation below the saved one usually means a delayed heartbeat, which is ignored. But if
-  // the sender has already heard our current daemon (`isCurrent`), the heartbeat is recent, and the
-  // sender has lost its state directory.
+  // Ignore a heartbeat whose incarnation is lower than the saved one: it is normally just delayed.
+  // Exception: if the sender has heard our current daemon (`isCurrent`), the heartbeat is recent.
+  // The incarnation is then lower because the sender has lost its state directory.
   if (known !== null && incarnation < known.incarnation && !isCurrent) return;
   if (sameLife && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
   const kept = sameLife ? known.keepingUntil : null;
@@ -71,7 +72,10 @@ function isNews(peer: PeerRuntime, known: PeerFacts, frame: Frame): boolean {
   return peer.watchdogMs !== frame.watchdogMs || peer.leaseMs !== frame.leaseMs;
 }
 
-/** The saved data about each other node. `PeerView` detects outdated slots with this data. */
+/**
+ * Returns the saved data about the peers, by node name. `PeerView` uses the saved incarnations and
+ * sequence numbers to detect outdated slots on a shared disk.
+ */
 export function knownLives(facts: NodeFacts): ReadonlyMap<NodeName, PeerFacts> {
   return new Map(facts.peers.map((one) => [one.node, one]));
 }

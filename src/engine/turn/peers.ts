@@ -63,7 +63,8 @@ export function onSlot(
   if (liveness === undefined) return;
   if (got.firstOfLife) beginLife(engine, peer, liveness.incarnation);
   if (got.fresh) noteLife(engine, peer, {frame: liveness, pathMs: slotPathMs(engine, slot.disk)});
-  // Only the slot's first record contains acknowledgements. They apply to its other records too.
+  // A slot holds several records, but only the first one says which of our heartbeats the peer has
+  // received. Use that value for all records of the slot.
   const heard = heardOf(engine, liveness);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   refreshPeer(engine, peer);
@@ -121,9 +122,9 @@ interface Word {
 }
 
 /**
- * True if the heartbeat is certainly recent, because its sender had already heard our current
- * daemon. Other heartbeats may be stale. For example, one may announce a shutdown although the node
- * has been started again since.
+ * True if the heartbeat was certainly sent after this daemon started, because it acknowledges one
+ * of this daemon's heartbeats. Any other heartbeat may be stale. For example, it may announce the
+ * shutdown of a node that has been started again since.
  */
 function isNow({heard}: Word): boolean {
   return heard > 0;
@@ -134,8 +135,8 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
   peer.left = false;
-  // This heartbeat may be an old disk record from before the peer announced its maintenance. So the
-  // end of the maintenance is taken from our saved data.
+  // Take the end of the peer's maintenance from our saved data, not from the heartbeat. The
+  // heartbeat may be an old disk record, written before the peer announced the maintenance.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
   peer.confirmedDead = null;
   forgetFence(peer);
@@ -260,8 +261,9 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
 }
 
 /**
- * Saves to disk that a service is FROZEN_START or STOP_FAILED on a peer. Only a provably recent
- * report from that peer clears this, because a record on a shared disk may be outdated.
+ * Saves to disk that a peer reports the service as FROZEN_START or STOP_FAILED, the two states that
+ * forbid a takeover. The saved state is only cleared by a report from the same peer that is known
+ * to be recent (`isCurrent`), because a record on a shared disk may be outdated.
  */
 function noteLatch(
   engine: Engine,
@@ -294,8 +296,8 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
   if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
-  // Our acknowledgements to the restarted peer were held back while its old daemon might still be
-  // running. That time is over, so send a heartbeat at once.
+  // After a peer's daemon restarts, we do not acknowledge its heartbeats while the old daemon may
+  // still be running (`isYoung`). When that period ends, send the acknowledgement at once.
   if (peer.isYoung && !isYoung) engine.announce = true;
   peer.isYoung = isYoung;
   if (next === peer.state) return;
@@ -336,7 +338,8 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   if (anyFresh) return peer.proven && allUp ? 'alive' : 'degraded';
   if (peer.confirmedDead !== null || peer.fence.state === 'confirmed') return 'dead';
   if (peer.incarnation === 0 && !allSilent) return 'joining';
-  // After a stall, the peer keeps its last known state until a full dead time has passed again.
+  // A peer only becomes silent after we have listened on every link and disk for a full dead time
+  // (`allSilent`). Until then, for example just after a stall, the peer keeps its state.
   return allSilent || peer.state === 'silent' ? 'silent' : peer.state;
 }
 

@@ -35,7 +35,10 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   });
 }
 
-/** Shows the result of each step in the status until the whole service is probed again. */
+/**
+ * Puts the state that one step has found for its resource into the service's last probe result. So
+ * `ha status` shows the progress of an action before the whole service is probed again.
+ */
 function showSeen(service: ServiceRuntime, seen: ResourceProbe): void {
   if (service.probe === null) return;
   const {resources} = service.config;
@@ -106,9 +109,10 @@ function onRepaired(
 }
 
 /**
- * Returns the resources that refused the start because of an obstacle. The start is retried when
- * the obstacle is gone. With the older key `failure_memory`, this only applies if the start changed
- * nothing. Otherwise the result is empty, and the start counts as failed.
+ * Returns the resources that refused the start because of an obstacle, such as a missing device.
+ * Such a start does not count as failed, and is retried when the obstacle is gone. Exception: if
+ * the configuration uses the older option `failure_memory` and the start had already changed
+ * something, no resources are returned, and the start counts as failed.
  */
 function refusedIn(
   {config}: ServiceRuntime,

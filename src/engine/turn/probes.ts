@@ -59,7 +59,7 @@ export function onProbeResult(
   if (isOld || isOver) requestProbe(engine, service);
   if (isOver) return;
   if (isReviewing(engine)) {
-    // The probe was requested before the stall, so it is repeated.
+    // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
     service.nextProbeMs = engine.nowMs;
     return;
   }
@@ -75,16 +75,16 @@ export function onProbeResult(
       ? engine.nowMs + service.config.monitorMs * restingProbeFactor
       : monitorMs;
   if (!isOld && tellsCopies(service, probe)) service.copyCut = false;
-  // The other nodes wait until this node reports their replicas as up to date. So the next probe
-  // follows soon.
+  // While the replicas on other nodes may be out of date, those nodes can not start the service.
+  // Probe again soon, so that we can tell them quickly when their replicas have caught up.
   if (service.copyCut || copiesLack(service)) {
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + lackingProbeMs);
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
   if (service.side?.purpose === 'part') {
-    // An action on individual resources is running, so this probe result is unreliable. It is only
-    // used to detect that another node has taken a resource, which can not wait.
+    // Some resources are being started or stopped right now, so the probe result is unreliable.
+    // Only check for the urgent case that another node has taken a resource, such as a disk.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
     return;
   }
@@ -97,8 +97,9 @@ export function onProbeResult(
 }
 
 /**
- * True if this probe is conclusive enough to answer a probe request after a freeze. Any result will
- * do if this node already reports the service as running, because no other node starts it then.
+ * After a freeze, the peers ask this node to probe the service. Returns true if this probe settles
+ * that request: it has found the service down, or this node reports the service as running anyway.
+ * In the second case the result does not matter, because no peer starts the service.
  */
 function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
@@ -197,10 +198,10 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 }
 
 /**
- * Handles a service in the state UNKNOWN in which a resource reports that it has failed. Further
- * probes would never settle the state. If the service ran here before, it counts as running and is
- * repaired. Otherwise it is stopped, which is always safe. Nothing is done if the service is
- * frozen, or if another resource gives no clear result.
+ * Gets a service out of the state UNKNOWN if one of its resources reports that it has failed. More
+ * probes would only give the same result. If the service ran here before, it is adopted as running
+ * and then repaired. Otherwise it is stopped, which is always safe. Returns false and does nothing
+ * if, for example, the service is frozen or the state of another resource is unknown.
  */
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
@@ -227,8 +228,8 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /**
- * True if a script that the previous daemon started may still complete its action. The result of
- * the probe then does not count yet.
+ * True if the probe result can not be trusted yet, because a start or stop script of the previous
+ * daemon may still be running and may change the state of the service.
  */
 function mayStillChange(engine: Engine, service: ServiceRuntime, found: ServiceProbe): boolean {
   const {interrupted} = service;
@@ -290,9 +291,9 @@ export function believe(
 }
 
 /**
- * True if this disaster-site node has never run the service and does not have its programs
- * installed. Probes then give no clear result. The service counts as down here, because this node
- * would otherwise block every start at the main site.
+ * True if this is a node of the disaster site that has never run the service, and on which every
+ * resource is down or not installed. Probing a program that is not installed gives `unknown`, and
+ * that would block every start at the main site. So such a service counts as down here.
  */
 function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, lastAction, owner, interrupted} = service;

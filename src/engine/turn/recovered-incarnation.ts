@@ -1,8 +1,10 @@
 /**
- * Raises this daemon's incarnation if the peers remember a higher one for this node. They would
- * otherwise ignore its heartbeats as old. This happens if the node has lost its state directory and
- * its clock is behind, because the incarnation is then derived from the date. The incarnation is
- * only raised after the daemon with the higher one has ended.
+ * Raises this daemon's incarnation number if the peers remember a higher one for this node.
+ * Otherwise the peers would discard our heartbeats as old.
+ *
+ * This can happen after the state directory was lost. The incarnation is then derived from the
+ * date, and is too low if the clock is behind. The number is only raised once the daemon that used
+ * the higher number has exited.
  */
 
 import {cause, notice, record} from '../state/emit.ts';

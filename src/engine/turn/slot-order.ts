@@ -1,8 +1,8 @@
 /**
- * Makes sure that this node never overwrites its slot on a shared disk with older content. One
- * write may have to wait for a journal record, and a newer write may overtake it. If the older
- * write then went ahead, the other nodes would take the disk for a restored old image and treat it
- * as faulty.
+ * Makes sure that this node never overwrites its slot on a shared disk with older content. Writes
+ * can get out of order, because one may be waiting for a journal record while a newer one goes
+ * ahead. The older write is then dropped. If it were written, the other nodes would conclude that
+ * the disk was restored from an old image, and would treat the disk as faulty.
  */
 
 import type {DiskId} from '../../kernel/ids.ts';

@@ -1,8 +1,8 @@
 /**
- * Handles a stall: a period in which the daemon was blocked (docs/safety.md). When the daemon
- * resumes, its timers fire before it has read the queued packets, so healthy peers would look
- * silent. So it first reads all packets, and then restarts each peer's dead time. Its own leases
- * get no such extension, because the other nodes kept counting during the stall.
+ * Handles a stall: a period in which the daemon could not run (docs/safety.md). After a stall,
+ * timers fire before the queued packets are read, so healthy peers would look silent. To avoid
+ * this, the daemon first reads all packets, and then gives each peer a full dead time again. This
+ * node's own leases are not extended like that, because the peers' clocks kept running.
  */
 
 import {cause, notice, record} from '../state/emit.ts';

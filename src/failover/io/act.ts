@@ -24,8 +24,7 @@ export interface Actor extends Grounds {
    */
   readonly lingering: Lingering;
   /**
-   * Called while an action has reported success, but the probe does not confirm it yet. Absent if
-   * this is not needed.
+   * Optional. Called while waiting for the probe to confirm an action that has reported success.
    */
   readonly onSettling?: (detail: string) => void;
 }
@@ -52,15 +51,15 @@ const lookMsMax = 1_000;
 /** A driver call is cancelled this long after its timeout, ms. */
 const overdueMs = 250;
 /**
- * The daemon gives up on a driver call this long after `actionMsMax`, ms. Only a buggy driver takes
- * that long.
+ * If a driver call has still not returned this long after its maximum duration (`actionMsMax`), the
+ * daemon stops waiting for it, ms. This only happens with a bug in the driver.
  */
 const driverLateMs = 1_000;
 
 /**
- * Starts the resource and probes it. Returns `done` only if the probe reports up, or if the
- * resource can not be probed. `myTurn` can delay the probe to let queued starts of other services
- * go first.
+ * Starts the resource and then probes it. The result is `done` if the start has succeeded and the
+ * probe reports up, or if the start has succeeded and the resource can not be probed. `myTurn` is
+ * awaited before the probe, so that queued starts of other services can run first.
  */
 export async function startOnce(
   actor: Actor,
@@ -213,7 +212,7 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   try {
     await sleep(ms, undefined, {signal});
   } catch {
-    // The pause ends early, because the action was cancelled. The caller then checks `signal`.
+    // The action was cancelled during the pause. The caller finds that out from `signal`.
   }
 }
 

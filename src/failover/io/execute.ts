@@ -45,8 +45,9 @@ class PlanRun {
   /** True if an earlier step of this stop could not stop everything, so something may still run. */
   #stillRuns = false;
   /**
-   * `#beforeMs`: how long the configured commands before the start or stop took, ms. `#lastMs`: how
-   * long the latest step of a stop took, ms.
+   * Durations from which the timeouts within a stop are computed, ms.
+   * - `#beforeMs`: how long the service's `pre` commands took, such as `pre_stop`.
+   * - `#lastMs`: how long the most recent step of the stop took.
    */
   #beforeMs = 0;
   #lastMs = 0;
@@ -83,8 +84,8 @@ class PlanRun {
     const failures: string[] = [];
     const standing = new Standing(this.#execution);
     const {steps} = this.#execution.plan;
-    // If a command before the stop can not be ended, the stop fails, because the command may still
-    // use the resources.
+    // Run the `pre_stop` commands. If one of them can not be killed, the stop counts as failed,
+    // because that command may still be using the resources.
     const before = await this.#around('pre');
     if (before !== null) failures.push(before);
     for (const stage of byStage(steps)) {
@@ -115,10 +116,11 @@ class PlanRun {
   }
 
   /**
-   * Runs the configured commands before (`pre`) or after (`post`) a start or stop of the whole
-   * service. To keep a stop short, its commands only get part of the time limit of a step:
-   * - `pre`: half of the time limit of the first step
-   * - `post`: the time that the last step has not used, but at least `afterStopMsMin`
+   * Runs the service's triggers: the commands configured to run before (`pre`) or after (`post`) a
+   * start or stop of the whole service. Returns an error message if the action must fail, or null.
+   * So that triggers do not prolong a stop, they share the timeout of the neighbouring step:
+   * - `pre` gets half of the first step's timeout.
+   * - `post` gets what the last step has left of its timeout, but at least `afterStopMsMin`.
    */
   async #around(side: 'pre' | 'post'): Promise<string | null> {
     const {plan, service, runTriggers, signal, log} = this.#execution;
@@ -183,8 +185,8 @@ class PlanRun {
     const begunMs = performance.now();
     const before = await this.#lookBefore(actor, step, index);
     if (before.state === 'up' && !actor.resource.neutral) {
-      // Remember this resource although it was already up. A rollback of the start must stop it
-      // too.
+      // If the start of the whole service is rolled back, this resource must be stopped too, even
+      // though it was already up. So add it to `#touched`.
       if (!this.#execution.plan.within) {
         this.#touched.set(step.rid, {step, certain: true, lingering: false});
       }
@@ -201,8 +203,8 @@ class PlanRun {
       const outcome = {kind: 'failed', detail: unmet, durationMs, untouched: true} as const;
       return this.#reports.close(step, index, {action: 'start', outcome});
     }
-    // After a stall of the daemon, wait until starts are allowed again. This is a loop, because
-    // another stall may block starts again before this code resumes.
+    // Starts are blocked for a while after a stall of the daemon. Wait until they are allowed.
+    // Check in a loop, because a new stall may block them again before this code resumes.
     while (this.#execution.gate.isShut) await this.#execution.gate.opened();
     if (signal.aborted) {
       const detail = 'cancelled before it began';
@@ -228,9 +230,9 @@ class PlanRun {
   }
 
   /**
-   * Resolves when a started resource may be probed. The probe of the service's last resource lets
-   * queued starts of other services go first, because no further step waits for it. All other
-   * probes run at once.
+   * Resolves when the resource that step `index` has started may be probed. Normally that is at
+   * once, because the next step waits for the probe. No step waits for the probe of the last
+   * resource, so that probe is delayed while starts of other services are queued.
    */
   #turnToLook(index: number): Promise<void> {
     const {plan, lastLook} = this.#execution;
@@ -285,7 +287,10 @@ class PlanRun {
     return {deadlineMs: Math.max(deadlineMs / 2, deadlineMs - this.#spentMs(step)), probeMs};
   }
 
-  /** Returns how much of this step's timeout the commands before the stop have already used, ms. */
+  /**
+   * The `pre_stop` commands share the timeout of the first steps of a stop. Returns the time that
+   * those commands took if this step is in the first stage, and otherwise 0, ms.
+   */
   #spentMs({stage}: PlanStep): number {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;
   }

@@ -34,7 +34,8 @@ const probesCrowdedMax = 4;
 interface Asked {
   readonly running: Promise<ServiceProbe>;
   /**
-   * The probe that is queued behind `running`. All callers that arrive during `running` share it.
+   * A second probe that begins when `running` has ended. All requests that arrive in the meantime
+   * get the result of this one probe.
    */
   next: Promise<ServiceProbe> | null;
 }
@@ -82,8 +83,8 @@ export class Prober {
   }
 
   /**
-   * Stores the probes that found the resources up during a start. A call of `probe` right after the
-   * start uses these results.
+   * Caches the results with which a start has confirmed that its resources are up. A call of
+   * `probe` right after the start reuses them, instead of probing those resources again.
    */
   keep(service: ServiceConfig, looks: ReadonlyMap<ResourceId, SeenUp>): void {
     this.#afterStart.keep(service, looks);

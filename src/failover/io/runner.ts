@@ -1,8 +1,10 @@
 /**
  * Runs starts and stops from a queue. Only a limited number run in parallel, and only one per
- * service. Stops have priority over starts. So a node can stop a service quickly even while a
- * thousand other services are starting. Queued starts also have priority over the final probe of a
- * running start.
+ * service. Stops have priority over starts, so a node can stop a service quickly even while a
+ * thousand other services are starting.
+ *
+ * A start ends with a probe of its last resource. That probe is postponed while other starts are
+ * queued, because it does not bring any service up sooner. The start is then called "parked".
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
@@ -46,7 +48,7 @@ export interface RunnerOptions {
   readonly leftovers?: RunnerLeftovers;
   /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
   readonly parallelMax?: number;
-  /** How long queued starts may delay the final probe of another start, ms. Default: 5,000. */
+  /** How long a start may be parked before its final probe gets priority, ms. Default: 5,000. */
   readonly lookWaitsMsMax?: number;
   /** Maximum number of waiting actions. Default: twice the maximum number of services. */
   readonly queueMax?: number;
@@ -89,10 +91,10 @@ export interface Runner {
   /** Returns what would prevent a start now. Null if no obstacle is found. Never rejects. */
   obstacle(question: ObstacleQuestion): Promise<string | null>;
   /**
-   * Prevents the start of further resources after a stall, a time in which the daemon could not
-   * run. Returns the function that allows starts again. Call that function when the daemon has read
-   * all waiting messages and has acted on them. After several stalls, only the function from the
-   * last call has an effect.
+   * Call this after a stall, a period in which the daemon could not run. It blocks the start of
+   * further resources, and returns a function that lifts the block. Call that function once the
+   * daemon has processed all messages that arrived during the stall. If `hold` is called again in
+   * the meantime, only the function from the latest call lifts the block.
    */
   hold(): () => void;
   /**
@@ -131,7 +133,10 @@ export function createRunner(options: RunnerOptions): Runner {
   return new PlanRunner(options);
 }
 
-/** A start that has done everything except its last probe, and lets other starts go first. */
+/**
+ * A start whose resources have all been started, and whose final probe is postponed so that queued
+ * starts can run first. `goOn` lets the probe begin.
+ */
 interface Parked {
   readonly sinceMs: number;
   readonly goOn: () => void;
@@ -228,8 +233,8 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Blocks all starts, and discards the stored probes from recent starts. An error while discarding
-   * the probes is only logged: the starts are blocked nevertheless, and the daemon continues.
+   * Blocks all starts after a stall. Also discards the cached probe results, which may now be
+   * outdated. If discarding them throws, the error is only logged, and the starts stay blocked.
    */
   hold(): () => void {
     const release = this.#gate.shut();
@@ -276,8 +281,8 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Cancels a service's queued starts when a stop is requested. The stop would overtake them in the
-   * queue, and they would then start the service again.
+   * Cancels the queued starts of a service when a stop of that service is requested. Stops have
+   * priority, so those starts would otherwise run after the stop and bring the service up again.
    */
   #overtake(name: ServiceName): void {
     for (const {plan} of this.#waiting.start.values()) {
@@ -308,12 +313,12 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Begins the next action, or the last probe of a start, if there is room. Two actions for one
-   * service never run at the same time. The order is:
+   * Begins one piece of queued work if the limit on parallel actions allows it. Returns true if it
+   * did. Two actions for one service never run at the same time. The order of priority is:
    * - stops
-   * - last probes that have waited for `lookWaitsMsMax`
+   * - final probes of starts that have been parked for at least `lookWaitsMsMax`
    * - starts
-   * - other last probes
+   * - final probes of the other parked starts
    */
   #beginNext(): boolean {
     if (this.#activeCount() >= this.#parallelMax) return false;
@@ -401,9 +406,9 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Waits until this daemon has tried to kill any scripts that the previous daemon left running for
-   * the service. Otherwise two scripts could act on one resource at once. If this fails with an
-   * exception, a stop goes ahead, but a start does not.
+   * Delays an action until this daemon has tried to kill the scripts that the previous daemon left
+   * running for the service. Otherwise two scripts could act on one resource at once. If the wait
+   * throws an error, a stop runs anyway, but a start does not.
    */
   async #settled({service, kind}: ActionPlan): Promise<void> {
     const wait = async (): Promise<void> => this.#options.leftovers?.settled(service);
@@ -435,7 +440,7 @@ class PlanRunner implements Runner {
     };
   }
 
-  /** An unexpected error while the configured commands run counts as their failure. */
+  /** Wraps `runTriggers` so that an exception becomes the result `unknown`, a failed trigger. */
   #triggers(service: ServiceName): Pick<Execution, 'runTriggers'> {
     const {runTriggers} = this.#options;
     if (runTriggers === undefined) return {};

@@ -49,8 +49,8 @@ const heldMs = 5_000;
 /** How late a task may still begin, ms, even if its time window has already ended. */
 const lateMsMax = 60_000;
 /**
- * How far in the future the recorded time of a run may be, ms. A later time is ignored, because the
- * clock was wrong when the time was recorded.
+ * If a task's last run is recorded as more than this far in the future, the record is ignored, ms.
+ * The clock must have been wrong when the record was made.
  */
 const aheadMsMax = 3_600_000;
 

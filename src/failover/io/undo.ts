@@ -8,12 +8,12 @@ import type {Ended, Execution} from './execution.ts';
 import {Standing} from './still-running.ts';
 import type {StepReports} from './step-reports.ts';
 
-/** What is known about a step of a start when the step has ended. */
+/** A resource that the start has handled, with what the rollback must know about it. */
 export interface Touch {
   readonly step: PlanStep;
   /**
-   * False if the step's result was `unknown`. Its rollback then only succeeds if a probe reports
-   * the resource down.
+   * False if the result of the resource's start was `unknown`. The rollback then only counts as
+   * successful if a probe confirms that the resource is down.
    */
   readonly certain: boolean;
   readonly lingering: boolean;
@@ -93,8 +93,10 @@ export class Undo {
   }
 
   /**
-   * Undoes one step. Returns null if there was nothing to undo, an empty text if the step was
-   * undone, and otherwise why the resource may still run.
+   * Rolls back one step by stopping its resource. Returns:
+   * - null if there was nothing to stop,
+   * - an empty string if the resource has been stopped,
+   * - otherwise the reason why the resource may still be running.
    */
   async #undoStep({step, index}: Placed, stillRuns: boolean): Promise<string | null> {
     const found = this.#start.reports.actorOf(step, index, 'undo');

@@ -4,8 +4,9 @@ import {civilDay, dayNumber} from '../../kernel/schedule/calendar.ts';
 import type {WallClock} from '../../kernel/schedule/types.ts';
 
 /**
- * Uses the time zone from the variable TZ or the file /etc/localtime. ECMA-262 ("LocalTime", "UTC")
- * defines what happens when summer time begins or ends.
+ * Converts between local dates and timestamps with `Date`, which takes the time zone from the
+ * variable TZ or from /etc/localtime. For local times that are skipped or repeated by daylight
+ * saving time, the rules of JavaScript apply (ECMA-262, "LocalTime" and "UTC").
  */
 export const localClock: WallClock = {
   dayOf(ms) {

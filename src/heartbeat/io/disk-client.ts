@@ -45,8 +45,8 @@ interface Round {
   readonly id: number;
   readonly issuedMs: number;
   /**
-   * The accesses of this request whose result was not reported to the engine yet. The first one is
-   * running now.
+   * The operations of this request (write, read) whose results have not been reported to the engine
+   * yet. The first one is in progress.
    */
   actions: readonly DiskAction[];
   /** Reports a fault if the process does not answer in time. */
@@ -54,8 +54,9 @@ interface Round {
 }
 
 /**
- * Node.js options that keep the disk process small. With the low memory limit, a leak shows up
- * quickly. One disk access per second needs neither extra threads nor optimizing compilers.
+ * Node.js options that reduce the memory use of the disk process. The process does about one disk
+ * access per second, so it needs no extra threads or optimizing compilers. The small heap also
+ * makes a memory leak show up quickly.
  */
 const servantFlags = [
   '--max-old-space-size=16',
@@ -236,8 +237,8 @@ export class DiskClient {
   }
 
   /**
-   * Reports the result of a disk access to the engine, at most once. An earlier timeout report does
-   * not count as its result.
+   * Reports the result of a read or write to the engine, unless it was already reported. If the
+   * engine was only told that the operation timed out, the late result is still reported.
    */
   #tell(round: Round, action: DiskAction, text: string | null): void {
     if (!round.actions.includes(action)) return;

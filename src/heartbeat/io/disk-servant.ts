@@ -43,8 +43,8 @@ let device: OpenDevice | null = null;
 let written: Buffer | null = null;
 
 /**
- * Ignores these signals, because only the daemon may end this process. Otherwise a signal could end
- * it before the last slot of the daemon was written.
+ * Ignore these signals: the process must only exit when the daemon tells it to. Otherwise a signal
+ * at shutdown could kill it before it has written the daemon's last slot.
  */
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const) {
   process.on(signal, () => undefined);
@@ -106,11 +106,11 @@ function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): void {
   const start = alignDown(offsetBytes, open.blockBytes);
   const before = readRange(open, task.own);
   const stolen = written !== null && !before.equals(written);
-  // The disk only accepts whole blocks. So the bytes around the slot are written back as they were
-  // read. They never belong to the slot of another node.
+  // Only whole blocks can be written, and `readRange` has just read them into `buffer`. Replace our
+  // slot there, and keep the bytes around it. Those bytes never belong to another node's slot.
   bytes.copy(buffer, offsetBytes - start);
-  // Write nothing if the daemon has exited or the slot is stale, because the write would make the
-  // node look alive.
+  // Do not write if the daemon has exited, or if the deadline for this write has passed. The other
+  // nodes would take the write as a sign that our daemon is alive now.
   if (process.ppid !== parent) process.exit(0);
   if (monotonicMs() > untilMs)
     throw new DiskFailure('the write was cancelled, because it could not begin in time');
@@ -127,7 +127,8 @@ function readRange(open: OpenDevice, range: SlotRange): Buffer {
   const start = alignDown(offsetBytes, open.blockBytes);
   const length = alignUp(offsetBytes + lengthBytes, open.blockBytes) - start;
   const count = readSync(open.fd, buffer, 0, length, start);
-  // In a file, a slot that was never written may be missing. On a device this is an error.
+  // A short read is normal if the "disk" is a regular file: the slot may lie beyond its end because
+  // it was never written. On a device, a short read is an error.
   if (count < length && !open.isFile) {
     const block = offsetBytes / blockBytesSmall;
     throw new DiskFailure(

@@ -40,10 +40,7 @@ interface HeldKey {
 export class HmacAuthenticator implements Authenticator {
   readonly cluster: readonly [number, number];
   #keys: readonly HeldKey[] = [];
-  /**
-   * The derived keys. A key is only stored if it has verified a heartbeat, or if this node signs
-   * with it.
-   */
+  /** A cache of derived keys. See `#remember` for which keys are stored. */
   readonly #derived = new Map<string, Pads>();
 
   /** New heartbeats are signed with the first key. All keys are accepted. */
@@ -106,8 +103,8 @@ export class HmacAuthenticator implements Authenticator {
   }
 
   /**
-   * Caches a derived key. Call this only for a key that has verified a heartbeat or signs ours, so
-   * that nobody can fill the cache without the cluster key.
+   * Caches a derived key. Only call this for a key with which we sign, or with which a received
+   * signature has proved valid. Otherwise an attacker could flood the cache with forged heartbeats.
    */
   #remember(name: string, frameKey: Pads): void {
     if (this.#derived.has(name)) return;
@@ -118,9 +115,9 @@ export class HmacAuthenticator implements Authenticator {
 }
 
 /**
- * Compares two signatures in constant time, so that nobody can guess a signature byte by byte. All
- * comparisons must use this function. The lengths are checked, because Node.js treats two empty
- * values as equal.
+ * Compares two signatures in constant time, so that an attacker can not guess one byte by byte from
+ * the timing. Always use this function to compare signatures. The lengths are asserted because
+ * `timingSafeEqual` would report two empty buffers as equal.
  */
 export function tagsEqual(left: Uint8Array, right: Uint8Array): boolean {
   assert(left.length === tagBytes && right.length === tagBytes, 'a tag is not 16 bytes long');
@@ -154,8 +151,8 @@ const second = Buffer.alloc(blockBytes + digestBytes);
 const result = Buffer.alloc(digestBytes);
 
 /**
- * Computes HMAC-SHA256 with two simple hashes, which is two to three times as fast as the function
- * of Node.js. The next call overwrites the returned bytes.
+ * Computes HMAC-SHA256 directly from two SHA-256 hashes. This is two to three times as fast as
+ * `createHmac` of Node.js. The returned buffer is overwritten by the next call.
  */
 function hmac(key: Pads, bytes: Uint8Array, length: number): Uint8Array {
   assert(length <= frameBytesMax, 'the data to sign is longer than a heartbeat');

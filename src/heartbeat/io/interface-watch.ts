@@ -98,8 +98,8 @@ export class InterfaceWatch {
     if (this.#looking) return;
     this.#looking = true;
     const found = findAddress(this.#options, interfacesNow);
-    // An interface without carrier is missing from the system's address list. In that case, check
-    // the carrier of the interface that had the address before.
+    // If the address was not found, check the carrier of the interface that last had the address. A
+    // lost carrier may be the cause, because the system does not list interfaces without carrier.
     const iface = found.iface ?? this.#state.iface;
     const carrierFault = await settled(
       'looking for carrier',

@@ -30,8 +30,8 @@ const keysMax = limits.files.clusterKeys.most;
 /** Enough for two keys and a comment. A longer file is not a key file. */
 const fileBytesMax = 4_096;
 /**
- * A key must have at least this many different bytes. Only one in 10^20 random keys has fewer. A
- * key that was typed by hand often has fewer.
+ * Rejects keys that were typed by hand: a key must contain at least this many distinct byte values.
+ * Only one in 10^20 random keys fails this test.
  */
 const distinctBytesMin = 12;
 
@@ -70,8 +70,8 @@ export function renderKeyFile(keys: readonly ClusterKey[]): string {
 export async function readKeyFile(path: string): Promise<Result<readonly ClusterKey[]>> {
   let handle: FileHandle;
   try {
-    // Refuses links and pipes. A link could refer to another file later, and a pipe could block the
-    // start.
+    // O_NOFOLLOW refuses a symbolic link, which could later point to another file. O_NONBLOCK keeps
+    // a named pipe at this path from blocking the daemon's start.
     handle = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   } catch (error) {
     return openFailure(path, error);

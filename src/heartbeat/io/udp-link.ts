@@ -37,8 +37,8 @@ export interface UdpLinkStats {
   /** How many of the received packets came through the multicast group. */
   readonly groupCount: number;
   /**
-   * Why this node can not receive the copies that other nodes send directly to its address. Null if
-   * it can, or if the link does not use copies.
+   * On a multicast link, the peers also send a unicast copy of each heartbeat. This says why this
+   * node can not receive those copies. Null if it can, or if the link uses no copies.
    */
   readonly copyFault: string | null;
 }
@@ -139,8 +139,8 @@ export class UdpLink {
    * Sends to every destination of the link, and also directly to each known node. Returns at once.
    */
   send(bytes: Uint8Array): void {
-    // Fall back to a multicast socket if no sending socket is open, for example because another
-    // process uses its port.
+    // Send from the first open socket. The receiving sockets are the fallback if no sending socket
+    // could be opened, for example because another process uses its port.
     const sockets = [...this.#senders, ...this.#listeners];
     const sender = sockets.find((socket) => socket.isOpen);
     if (sender === undefined) {
@@ -211,9 +211,10 @@ export class UdpLink {
   }
 
   /**
-   * Returns the ports on which this node receives the unicast copies of multicast heartbeats. [0]
-   * means that it receives none, and sends from any free port. Receiving copies needs a configured
-   * address or interface. A socket on the wildcard address would receive the multicast packets too.
+   * Returns the ports to which the sending sockets are bound, so that they also receive the peers'
+   * unicast copies of multicast heartbeats. Returns [0] (any free port, no copies) for a loopback
+   * link, or if neither an address nor an interface is configured. In the second case the socket
+   * would be bound to the wildcard address, and would receive the multicast packets too.
    */
   #copyPorts(): readonly number[] {
     const hasAddress = this.#end.address !== null || this.#end.iface !== null;
@@ -263,8 +264,8 @@ export class UdpLink {
   }
 
   /**
-   * Reports the fault that is closest to the root cause: first the interface, then the sockets,
-   * then sending.
+   * Calls `onFault` if the link's fault has changed. Of several faults, the most basic one is
+   * reported: first a fault of the interface, then of a receiving socket, then a send error.
    */
   #tellFault(): void {
     if (this.#closed) return;

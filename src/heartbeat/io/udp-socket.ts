@@ -95,7 +95,7 @@ export class UdpSocket {
     try {
       this.#socket!.dropMembership(group, via);
     } catch {
-      // This node was not a member any more. `addMembership` below corrects this.
+      // Leaving fails if the membership was already lost. That is harmless: we join again below.
     }
     try {
       this.#socket!.addMembership(group, via);
@@ -175,7 +175,8 @@ export class UdpSocket {
    * packet.
    */
   #take(bytes: Buffer, from: string): void {
-    // Truncate an oversized packet, but keep one extra byte so that the decoder still rejects it.
+    // Truncate an oversized packet to one byte more than the limit. The decoder then still sees
+    // that the packet is too large, and rejects it.
     const length = Math.min(bytes.length, frameBytesMax + 1);
     const own = length === bytes.length ? bytes : Buffer.from(bytes.subarray(0, length));
     this.#options.onPacket(new Uint8Array(own.buffer, own.byteOffset, length), from);
@@ -206,8 +207,8 @@ export class UdpSocket {
 }
 
 /**
- * Replaces the name lookup of Node.js, which is called even for addresses. An address is returned
- * unchanged, and a name is an error.
+ * A replacement for the DNS lookup that Node.js does for a socket, even if the host is an IP
+ * address. Returns an IP address unchanged, and fails for a host name.
  */
 function literalLookup(
   host: string,

@@ -100,9 +100,10 @@ interface Started {
 }
 
 /**
- * Returns a warning for each resource that heartbeat started before a disk or file system, but that
- * understudy starts after it. The order may matter: for example, a file system needs its RAID
- * first.
+ * Warns about resources whose start order changes with the import. heartbeat starts resources in
+ * the order in which they are listed. understudy always starts disks, then file systems, then
+ * applications. This can break a setup, for example if a script assembles the RAID for a file
+ * system.
  */
 function changedOrders(started: readonly Started[]): readonly string[] {
   const rankOf = ({family}: Started): number => ['disk', 'fs', 'app'].indexOf(family);
@@ -127,7 +128,7 @@ function sectionOf(type: string, values: readonly string[], host: HeartbeatHost)
   const [first = '', second = '', third = '', fourth = ''] = values;
   if (isAddress(type)) return addressOf(type, host);
   if (/^IPaddr2?$/.test(type)) return addressOf(first, host);
-  // The address itself may contain `::`, at which the arguments were split.
+  // The arguments were split at `::`, which also occurs in IPv6 addresses. So join them again.
   if (type === 'IPv6addr') return addressOf(values.join('::'), host);
   if (type === 'Filesystem') {
     const all: readonly Key[] = [
@@ -164,8 +165,8 @@ function sectionOf(type: string, values: readonly string[], host: HeartbeatHost)
     values.length === 0
       ? [['script', script], ...Object.keys(verbs).map((key): Key => [key, 'yes'])]
       : Object.entries(verbs).map(
-          // The third element is the text shown on the terminal in place of the command. It omits
-          // the arguments, because they may contain a password.
+          // The command goes into the file. The third element is shown on the terminal instead,
+          // without the script's arguments, because they may contain a password.
           ([key, verb]): Key => [key, `${words} ${verb}`, `${script} ... ${verb}`],
         );
   return {family: 'app', keys, remarks: [statusRemark]};

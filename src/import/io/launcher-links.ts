@@ -55,8 +55,8 @@ export async function withOwnLaunchers(directory: string, bundle: Bundle): Promi
 }
 
 /**
- * Makes a link's target absolute if it points outside the folder. A relative target would no longer
- * be valid after the copy.
+ * Keeps a symbolic link working after it has been copied. A relative link to a file outside the
+ * folder would break, so its target is made absolute.
  */
 function stillLeading(directory: string, folder: string, entry: BundleEntry): BundleEntry {
   if (entry.kind !== 'link') return entry;

@@ -47,8 +47,8 @@ export async function readKeepalived(options: SourceOptions): Promise<Result<Imp
 interface Identity {
   readonly node: string;
   /**
-   * The name of the node in the conditions of the file: the first part of its host name, or the
-   * name that was set with `keepalived -i`.
+   * The name by which conditional lines (`@NAME ...`) in keepalived.conf refer to the node. This is
+   * its short host name, or the name given with `keepalived -i`.
    */
   readonly id: string;
 }
@@ -56,8 +56,9 @@ interface Identity {
 const shortName = (node: string): string => node.split('.')[0]!;
 
 /**
- * Finds the names of the nodes: from `--nodes`, otherwise from conditions such as `@node1`,
- * otherwise from the peers. Returns an error if none of these names the other nodes.
+ * Finds the cluster's nodes. Their names are taken from the first of these that exists: the option
+ * `--nodes`, conditional lines such as `@node1 ...`, or the unicast peers. Returns an error if no
+ * other node is found.
  */
 function identitiesOf(
   {path, ownNode, nodes}: SourceOptions,

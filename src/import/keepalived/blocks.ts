@@ -38,8 +38,8 @@ export function blocksOf(lines: readonly SourceLine[]): Blocks {
       if (token.kind === 'close' && depth > 0) return found;
       if (token.kind === 'close') faults.push({...placeOf(token), text: 'a "}" without its "{"'});
       if (token.kind === 'open') {
-        // Treat braces without a keyword as a nameless block. Otherwise their content would be read
-        // as part of the enclosing block.
+        // This `{` has no keyword before it. Read it as a block without a name, so that its content
+        // is not mistaken for statements of the enclosing block.
         const body = read(depth + 1, token);
         if (depth < depthMax) found.push({...placeOf(token), words: [], body});
       }

@@ -30,7 +30,8 @@ export function nameDifferences(source: KeepalivedSource): void {
         `get the values of ${own.node}`;
       source.notes.missing(one, `${text}. Write KEY@${node} where they differ`);
     }
-    // A missing vrrp_instance needs no warning: that node is simply left out of the service.
+    // Warn about lines that apply to the local node but not to the other node. A whole
+    // vrrp_instance is an exception: the other node is then simply not listed in that service.
     const lacking = onlyIn(own.statements, treeOf(statements)).filter(
       ({words}) => words[0] !== 'vrrp_instance',
     );

@@ -99,8 +99,8 @@ function checkOf(
   );
   const more = checks.some(([, one]) => /(?:^|[/'"])curl /.test(one)) ? curlCodes : '';
   const keys: Key[] = [
-    // A check can succeed whether or not the resource was started. So the resource runs a dummy
-    // `sleep` process, which marks it as started.
+    // keepalived only runs the check, and starts nothing. The check may succeed at any time, so it
+    // can not show whether our resource was started. A dummy `sleep` process shows that instead.
     ['type', 'simple'],
     ['start', '/bin/sleep infinity'],
     ...checks,

@@ -75,8 +75,9 @@ export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService 
 }
 
 /**
- * Sorts the nodes by preference. If the file describes only the local node, the other priorities
- * are unknown. The local node then goes first if it looks like the master, and last otherwise.
+ * Returns the nodes in order of preference, by their VRRP priority. If keepalived.conf describes
+ * only the local node, the priorities of the others are unknown. The local node then comes first if
+ * it has `state MASTER` or a priority above the default, and otherwise last.
  */
 function inOrder(
   {ownNode, isForAll}: KeepalivedSource,
@@ -175,9 +176,9 @@ export function interfaceOn(view: NodeView, instance: Statement): string {
 }
 
 /**
- * Returns the `track` or `track_interface` key, which says which interfaces ha monitors for the
- * service. Returns no key if ha's default, the interfaces of the service's addresses, is what
- * keepalived tracked.
+ * Returns the option that says which interfaces ha monitors for the service: `track_interface`, or
+ * `track = no`. By default, ha monitors the interfaces of the service's addresses. If keepalived
+ * tracked exactly those, no option is needed and the result is empty.
  */
 function trackKeys(
   blocks: readonly Statement[],
