@@ -1,6 +1,6 @@
 /**
- * Limits of the configuration. If a file exceeds one, this is reported. So a huge file can not slow
- * down the daemon.
+ * Size limits for the configuration files, so that a huge file can not slow down the daemon. A file
+ * that exceeds a limit is reported.
  */
 
 import {limits} from '../kernel/limit-table.ts';
@@ -29,8 +29,8 @@ export const fenceLevelsMax = limits.cluster.fenceLevels.most;
 /** The maximum number of words in a command line. */
 export const wordsMax = limits.files.words.most;
 /**
- * The maximum number of reported findings for each severity. One more finding says how many were
- * left out.
+ * The maximum number of errors that are reported, and likewise of warnings and of notes. If there
+ * are more, a final message says how many were left out.
  */
 export const findingsMax = limits.files.findings.most;
 /**
@@ -39,8 +39,8 @@ export const findingsMax = limits.files.findings.most;
  */
 export const slotBlocksMax = limits.cluster.slotBlocks.most;
 /**
- * The highest block number at which a slot may begin. With this limit, the number fits into a
- * heartbeat message, and the slot's byte offset fits into 64 bits.
+ * The highest block number at which a node's slot may begin on a heartbeat disk. The limit keeps
+ * the number small enough for a heartbeat message, and the byte offset small enough for 64 bits.
  */
 export const slotBlockMax = limits.cluster.slot.most;
 /** Smallest size of `secret.key` in bytes that can hold a key of 256 bits in hexadecimal. */

@@ -21,8 +21,7 @@ export function readLines(file: string, text: string, report: Report): readonly 
   }
   const raw = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
   if (raw.length > linesMax + 1) {
-    // If the text ends with a line end, the last element of `raw` is empty. It does not count as a
-    // line.
+    // A final newline leaves an empty string at the end of `raw`. Do not count it as a line.
     const count = raw.at(-1) === '' ? raw.length - 1 : raw.length;
     report('HA_CONF_TOO_MANY', whole, `the file has too many lines: ${count} (limit: ${linesMax})`);
     return [];

@@ -48,8 +48,8 @@ export interface NodeLine extends Place {
 }
 
 /**
- * The shortest TIMEOUT of a network heartbeat, in seconds. OpenHA has the same limit, because it
- * sends only one heartbeat per second.
+ * The minimum TIMEOUT of a network heartbeat, in seconds. This is OpenHA's limit: it sends only one
+ * heartbeat per second.
  */
 const netTimeoutSecondsMin = 2;
 const timeoutSecondsMax = 3_600;

@@ -1,11 +1,14 @@
 /**
- * Converts OpenHA's monitor file to heartbeats. Each line of that file describes how one node
- * sends. A heartbeat in this program covers all nodes, so it is built from one line per node:
- * - Lines with the same interface or device form one heartbeat. If each node has several such
- *   lines, they are paired in file order.
- * - The remaining lines, whose interface names differ between the nodes, are then paired in file
- *   order.
- * The heartbeats are numbered separately for each kind: `hb#net1`, `hb#unicast1`, `hb#disk1`.
+ * Converts OpenHA's monitor file to heartbeat links and heartbeat disks.
+ *
+ * In OpenHA, each line describes how one node sends. Here, one heartbeat covers all nodes, so it is
+ * built from a group of lines, one for each node:
+ * - Lines that name the same interface or device form a group. If the nodes name it several times,
+ *   the first line of each node goes into one group, the second line into the next, and so on.
+ * - Network lines are left over if the nodes use different interface names. These lines are grouped
+ *   in the same way, by their order in the file.
+ *
+ * Each kind of heartbeat is numbered separately: `hb#net1`, `hb#unicast1`, `hb#disk1`.
  */
 
 import {diskId, linkId, nodeName, type NodeName} from '../kernel/ids.ts';
@@ -19,8 +22,8 @@ export interface OpenhaMediaOptions {
   readonly nodes: readonly string[];
   readonly report: Report;
   /**
-   * The timeout for one disk access, ms, as set by `profile`. If a disk's TIMEOUT is too short for
-   * this value (timing rule I2), a lower value is used for that disk, but at least `ioMsMin`.
+   * The timeout for one disk access, ms, from `profile`. A disk with a short TIMEOUT in the monitor
+   * file gets a lower value (see `ioPerDead`), but never less than `ioMsMin`.
    */
   readonly ioMs: number;
   readonly clockErrorRatio: number;
@@ -34,9 +37,8 @@ const ttl = 6;
  */
 const ioMsMin = 250;
 /**
- * A disk's dead time must be at least this many times the timeout for one disk access. Timing rule
- * I2 requires three renewal intervals and two accesses, and one interval is as long as two
- * accesses.
+ * How many disk access timeouts must fit into the dead time of a disk. Timing rule I2 requires room
+ * for 3 lease renewal intervals, each as long as 2 accesses, plus 2 more accesses: 3 * 2 + 2 = 8.
  */
 const ioPerDead = 8;
 
@@ -70,8 +72,9 @@ function isKnownNode(line: MonitorLine, options: OpenhaMediaOptions): boolean {
 }
 
 /**
- * Groups the lines for which `keyOf` returns the same key. A group takes at most one line per node,
- * so a node's second line with that key goes into another group. Groups may be incomplete.
+ * Groups the lines by the key that `keyOf` returns, with at most one line per node in each group.
+ * If a node has a second line with the same key, that line goes into a second group. A group may
+ * lack the lines of some nodes.
  */
 function groupsByKey<Line extends MonitorLine>(
   lines: readonly Line[],
@@ -89,8 +92,8 @@ function groupsByKey<Line extends MonitorLine>(
 }
 
 /**
- * Returns the groups in which every node has a line. For other groups the missing lines are
- * reported.
+ * Groups the lines, and returns only the groups that have a line for every node. For an incomplete
+ * group, the nodes without a line are reported.
  */
 function completeGroups<Line extends MonitorLine>(
   lines: readonly Line[],
@@ -107,7 +110,8 @@ function completeGroups<Line extends MonitorLine>(
 }
 
 /**
- * Combines lines with the same interface first, then the remaining lines in the order of the file.
+ * Groups network lines into heartbeats, with one line per node in each. Lines that name the same
+ * interface are grouped first. The remaining lines are grouped by their order in the file.
  */
 function netGroups(
   lines: readonly NetLine[],
@@ -239,8 +243,8 @@ function warnUneven(group: Group<NetLine>, report: Report): void {
 }
 
 /**
- * Creates a unicast heartbeat. Each node's line holds the address that it sends to, so its peer
- * listens on that address.
+ * Creates a unicast heartbeat. A line only gives the address that its node sends to. So the address
+ * on which a node listens is taken from the line of its peer.
  */
 function unicastLink(group: Group<NetLine>, number: number): LinkDraft {
   const places = placesOf(group);

@@ -15,10 +15,11 @@ export function isRegistered({name, script}: ServiceLine, files: ConfigFiles): b
 }
 
 /**
- * Returns the service with the settings of its service file. Like all services of OpenHA, the
- * service is frozen when the daemon first finds it. If the line in OpenHA's services file has a
- * check script, this script runs before each start. If the script fails, the service does not
- * start.
+ * Merges a line of OpenHA's services file into the service that was read from the OpenSVC service
+ * file. The result behaves like any OpenHA service:
+ * - It is frozen when the daemon sees it for the first time.
+ * - If the line has a check script, the script runs before each start, and the service starts only
+ *   if the script succeeds.
  */
 export function registeredService(
   service: ServiceConfig,

@@ -70,7 +70,7 @@ export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
  * the configuration.
  */
 export interface NamedPaths {
-  /** Files that other users must not be able to change. */
+  /** Paths whose permissions are checked, because other users must not be able to change them. */
   readonly deciding: readonly string[];
   /** Devices of this node's disk heartbeats. */
   readonly devices: readonly string[];
@@ -83,9 +83,9 @@ export interface NamedPaths {
   /** Resource agents, as `PROVIDER/NAME`, and systemd units that the services use. */
   readonly agents: readonly string[];
   readonly units: readonly string[];
-  /** Files of other programs whose contents are checked. */
+  /** Files that belong to other programs. The checks need the contents of these files. */
   readonly texts: readonly string[];
-  /** Files with the values of variables. */
+  /** Files from which variables get their values. */
   readonly stored: readonly StoredValue[];
   /** Names of the resources in drbd.conf that the services use. */
   readonly drbd: readonly string[];

@@ -15,8 +15,8 @@ import {limits} from '../kernel/limit-table.ts';
 const targetsMax = limits.cluster.pingTargets.most;
 const intervalMsMin = 50;
 /**
- * After an answer, a ping target counts as reachable for this many intervals. So two answers in a
- * row may be lost.
+ * A ping target counts as reachable for this many ping intervals after its last reply. So two
+ * replies in a row may be lost without effect.
  */
 export const pingIntervalsKept = 3;
 
@@ -95,11 +95,12 @@ function readPing(
 }
 
 /**
- * Returns the longest safe interval between two pings. A node that is cut off from the network must
- * notice this before it counts the other node as silent. Otherwise it could take over a service
- * that still runs on the other node.
- * In the worst case, the other node sent its last heartbeat one beat before the cut, and the last
- * ping was answered right at the cut.
+ * Returns the longest safe interval between two pings.
+ *
+ * A node that loses its network must find this out from the pings before its peer's dead time
+ * expires. Otherwise it could take over a service that the peer still runs. The formula assumes the
+ * worst case: the peer's last heartbeat was sent one beat before the outage, and the last ping
+ * reply arrived just before the outage.
  */
 function latestInterval({timing, deadMs}: PingSource): number {
   const spanMs = Math.min(timing.deadMs, ...deadMs) - timing.beatMs - timing.delayMs;

@@ -64,9 +64,8 @@ export function isPlain(placement: Placement): boolean {
 }
 
 /**
- * True if no placement setting chooses the node. Then the service starts on the node where it last
- * ran, or on the first node that can run it. The service may still have parents, because parents do
- * not choose the node.
+ * True if the service uses the default choice of node: the node where it last ran, or else the
+ * first node that can run it. `parents` is ignored here, because it does not choose a node.
  */
 export function isByOrder({policy, parents: _parents, ...beside}: Placement): boolean {
   return policy === plainPlacement.policy && Object.values(beside).every((one) => one.length === 0);
@@ -81,8 +80,8 @@ export function isPlacedByLoad(services: readonly {readonly placement: Placement
 }
 
 /**
- * Returns the placement settings for the checksum of the service. Default values are left out, so
- * they do not change the checksum.
+ * Returns the placement settings as text lines, which go into the checksum by which nodes compare
+ * their definitions of the service. Settings that have their default value are omitted.
  */
 export function placementLines(placement: Placement): readonly string[] {
   const {policy, ...relations} = placement;

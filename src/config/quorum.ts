@@ -1,9 +1,11 @@
 /**
- * Reads the key `no_quorum` of `[cluster]`, for clusters of three or more nodes. A node without a
- * majority never takes over a service. The key says what such a node does with its own services:
- * - `stop`, `self-fence`: it must end its services of class `exclusive` and `data`. So once the
- *   majority has not heard the node for long enough, it knows that these services have stopped.
- * - `freeze`: it keeps them running. So the other nodes can conclude nothing from its silence.
+ * Reads the key `no_quorum` of `[cluster]`, for clusters of three or more nodes.
+ *
+ * A node without a majority never takes over a service. The key says what happens to the services
+ * that the node already runs:
+ * - `stop`, `self-fence`: the node must stop its services of class `exclusive` and `data`. After a
+ *   long enough silence, the majority can therefore assume that these services have stopped.
+ * - `freeze`: the services keep running. The silence of a node then proves nothing.
  */
 
 import type {Report} from './findings.ts';
@@ -14,8 +16,8 @@ import type {ClusterConfig, QuorumConfig} from './types.ts';
 export const quorumPolicies = ['ignore', 'freeze', 'stop', 'self-fence'] as const;
 
 /**
- * The length of the majority lease, as a multiple of the dead time. A node may run services of
- * class `exclusive` and `data` for this long after a majority last answered it.
+ * The duration of the majority lease, in dead times. A node may keep running services of class
+ * `exclusive` and `data` for this long after it last heard from a majority of the nodes.
  */
 const deadTimesPerLease = 2;
 
@@ -57,8 +59,8 @@ export function quorumOf(
     policy,
     needed: Math.floor(nodes.length / 2) + 1,
     leaseMs: policy === 'freeze' ? null : leaseMs,
-    // The nodes that form the majority may have last heard the silent node at different times. One
-    // dead time is added to the lease to cover this difference.
+    // The nodes of the majority may not all have lost contact with the silent node at the same
+    // moment. Wait one dead time longer than the lease to allow for that.
     waitMs: leaseWaitMs(leaseMs + deadMs, timing.clockErrorRatio),
   };
 }

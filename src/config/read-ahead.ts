@@ -1,8 +1,9 @@
 /**
- * Reads the services before the rest of the configuration. The services are the largest part of the
- * configuration. Reading all of them at once would block the event loop for too long. So they are
- * read one by one, and the caller can return to the event loop between two services.
- * `unchanged-service.ts` stores the results, and `parseConfig` uses them.
+ * Parses the services in advance, one at a time, so that the event loop is not blocked for long.
+ *
+ * The services are the largest part of the configuration. The caller can return to the event loop
+ * after each service. The results are cached in `unchanged-service.ts`, where `parseConfig` later
+ * finds them.
  */
 
 import type {ConfigFiles} from './config-files.ts';

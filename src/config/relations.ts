@@ -18,8 +18,8 @@ import {
 import type {ServiceConfig} from './types.ts';
 
 /**
- * The keys of [DEFAULT] that refer to other services, each with its property in `Placement`.
- * `children` has no property of its own. It is stored in reverse, in the `parents` of each child.
+ * Maps each key of [DEFAULT] that names other services to its property in `Placement`. `children`
+ * has no property: `children = b` in service a is stored as `parents = a` in service b.
  */
 export const relationKeys = {
   parents: 'parents',
@@ -89,8 +89,8 @@ export function placeServices(
 }
 
 /**
- * Checks the name of a related service, such as `db` or `db@node1`, in the file of the service
- * `own`. Returns the fault, or null if the name is correct.
+ * Checks a reference to another service, such as `db` or `db@node1`. `own` is the service whose
+ * file contains the reference. Returns the error, or null if the reference is valid.
  */
 function relationFault(
   text: string,

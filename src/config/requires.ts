@@ -9,8 +9,10 @@ const statesDefault: readonly RequiredState[] = ['up', 'stdby up'];
 export const conditionsMax = limits.service.conditions.most;
 
 /**
- * Returns the conditions. If a part of the text is invalid, returns this part. If there are too
- * many conditions, returns their number. An empty text means no condition, as in OpenSVC.
+ * Parses the value of a key such as `start_requires`. Returns:
+ * - the list of conditions, which is empty for an empty text, as in OpenSVC;
+ * - a string, the invalid part of the text, if there is a syntax error;
+ * - a number, the count of conditions, if there are too many.
  */
 export function parseRequires(text: string): readonly Condition[] | string | number {
   const conditions: Condition[] = [];

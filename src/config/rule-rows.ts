@@ -1,8 +1,9 @@
 /**
- * Computes the timing rules of docs/safety.md. Each rule has one row for every link, disk, node or
- * service that it applies to. The letters in the rules mean: h beat, d network delay, S stall
- * limit, D longest disk access, R time between renewals, L lease, W wait of the other node, T
- * watchdog timeout, G grace, r error of the clock rate.
+ * Evaluates the timing rules of docs/safety.md. A rule gives one result (a `Row`) for each link,
+ * disk, node or service that it applies to. The formulas use these letters:
+ * - h: heartbeat interval; d: network delay; S: longest stall of the daemon; G: grace period
+ * - D: longest disk access; R: lease renewal interval; L: lease duration
+ * - W: how long a peer waits before a takeover; T: watchdog timeout; r: clock rate error
  */
 
 import {biasMs, firstShotMs} from './fence-time.ts';
@@ -36,7 +37,9 @@ export interface Row {
   readonly place: Place;
 }
 
-/** I1: a link must not count as silent after three lost beats and a stall. */
+/**
+ * Rule I1: the dead time of a link must outlast three lost heartbeats and a stall of the daemon.
+ */
 export function deadRows({links, timing}: TimedConfig): readonly Row[] {
   const {beatMs, delayMs, stallMs} = timing;
   return links.map(({id: subject, deadMs: leftMs, place}) => ({
@@ -50,8 +53,9 @@ export function deadRows({links, timing}: TimedConfig): readonly Row[] {
 }
 
 /**
- * Rule I13: the next heartbeat acknowledgement must arrive before the last one expires. This needs
- * a round trip, so the network delay counts twice.
+ * Rule I13: a peer that acknowledges a heartbeat promises not to take over for one dead time. The
+ * next acknowledgement must arrive before that promise expires. An acknowledgement takes a round
+ * trip, so the network delay counts twice.
  */
 export function promiseRows({links, timing}: TimedConfig): readonly Row[] {
   const {beatMs, delayMs, stallMs} = timing;
@@ -78,8 +82,9 @@ function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
 }
 
 /**
- * Rule I2: a node must not look dead just because two of its writes to the heartbeat disk were slow
- * and a peer read them late. Peers read the disk only once per renewal interval.
+ * Rule I2: the dead time of a heartbeat disk must be long enough that a healthy node never looks
+ * dead. It must allow for two slow writes by the node, and for a late read by a peer, which reads
+ * the disk only once per renewal interval.
  */
 export function diskDeadRows({disks}: TimedConfig): readonly Row[] {
   return disks.map((disk) => {
@@ -111,9 +116,10 @@ export function leaseRows({disks}: TimedConfig): readonly Row[] {
 }
 
 /**
- * I4: a lease must be long enough for one more renewal and then a stop of the service. Otherwise
- * one slow write would stop a healthy service. The rule is computed for the service that takes
- * longest to stop. Services that need no lease do not count.
+ * Rule I4: one slow lease renewal must not stop a healthy service. A node has to begin stopping a
+ * service early enough to finish before the lease expires. So the lease, minus the stop time, must
+ * leave room for a slow renewal. The rule is evaluated for the service that is slowest to stop,
+ * among those that need a lease.
  */
 export function stopRows(config: TimedConfig): readonly Row[] {
   const slowest = slowestToStop(config);
@@ -207,9 +213,9 @@ export function arbiterRows({arbiter}: TimedConfig): readonly Row[] {
 }
 
 /**
- * I5: another node must wait until the owner of a lease on a disk has stopped its services or was
- * reset. There is one row for each disk. A watchdog makes the wait longer, so each node with a
- * watchdog has a further row for each disk.
+ * Rule I5: before a takeover, a node must wait until the holder of the disk lease has stopped its
+ * services or has been reset. Returns one row per disk. A node with a watchdog needs a longer wait,
+ * so there is an additional row per disk for each such node.
  */
 export function waitRows(config: TimedConfig): readonly Row[] {
   const {disks, watchdogs, timing} = config;
@@ -246,9 +252,9 @@ function waitRow(terms: {
 }
 
 /**
- * Rule I6: a short stall of the daemon must not trigger the watchdog. The daemon feeds the watchdog
- * four times per timeout, so at least 3/4 of the timeout is left when a stall begins. The rule
- * allows a stall of only 2/3 of the timeout. The difference is a margin for a late feed.
+ * Rule I6: a short stall of the daemon must not make the watchdog reset the node. The daemon feeds
+ * the watchdog every 1/4 of its timeout, so a stall of up to 3/4 of the timeout would be harmless.
+ * The rule allows only 2/3, in case the last feed was late.
  */
 export function watchdogRows({watchdogs, timing}: TimedConfig): readonly Row[] {
   const {stallMs} = timing;
@@ -263,8 +269,9 @@ export function watchdogRows({watchdogs, timing}: TimedConfig): readonly Row[] {
 }
 
 /**
- * I11: two nodes must not switch each other off. So the node that runs more services fences at
- * once, and the other node waits as long as this fencing can take.
+ * Rule I11: two nodes must not fence each other at the same time. The node that runs more services
+ * fences immediately. The other node must delay its attempt for at least as long as that fencing
+ * can take.
  */
 export function fenceRows(config: TimedConfig): readonly Row[] {
   const nodes = [...new Set(config.fences.map(({node}) => node))];

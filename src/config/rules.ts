@@ -44,8 +44,8 @@ export interface SafetyRule {
 }
 
 /**
- * For rules that are never computed, because the daemon obeys them by design or because `ha` does
- * not know the values in their formula.
+ * The `rows` of a rule that is never evaluated: either the daemon satisfies the rule by design, or
+ * `ha` does not know the values in the formula.
  */
 const none = (): readonly Row[] => [];
 const because = (why: string) => (): string => why;

@@ -1,9 +1,12 @@
 /**
- * Reads one section of a configuration file, and reports its invalid keys and values once. The
- * result has the value of each key for each node, because a key such as `dev@node1` applies to one
- * node only. If several values apply to a node, the priorities of OpenSVC decide.
- * In a service file, a value may refer to other values. Such a value is checked for each node. If
- * the section lacks a key, the value may come from [DEFAULT].
+ * Reads and validates one section of a configuration file. Each error is reported only once.
+ *
+ * A key can have a different value on each node:
+ * - A key may be limited to a node, as in `dev@node1`. If several entries match a node, OpenSVC's
+ *   precedence rules choose among them.
+ * - In a service file, a value may refer to other values, so it is evaluated and checked per node.
+ *
+ * A key that is missing from the section may be inherited from [DEFAULT].
  */
 
 import {quote, type Report} from './findings.ts';
@@ -33,8 +36,8 @@ export interface SectionContext {
    */
   readonly fate?: (key: string, section: string) => KeyFate;
   /**
-   * Evaluates references such as `{name}` in values. It is set only for service files. Without it,
-   * the only scopes that a key may have are `@nodes` and the name of a node.
+   * Evaluates references such as `{name}` in values. Only service files have this. In other files,
+   * the `@` suffix of a key is also restricted: it must be `@nodes` or `@` and a node name.
    */
   readonly language?: Language;
   /** The section [DEFAULT] of the file. It has the values of keys that the section itself lacks. */
@@ -113,8 +116,9 @@ function placeOf({file, line}: Place): Place {
 }
 
 /**
- * True if an entry with an empty value can be treated as if it were missing. This is not so if the
- * empty value overrides another one, either for one node (`key@node1 =`) or from [DEFAULT].
+ * True if an empty entry (`key =`) can be treated as if it were not there. It can not if it may be
+ * meant to cancel another value: if it is for one node (`key@node1 =`), or if [DEFAULT] sets the
+ * key.
  */
 function isLikeMissing(
   {key, scope, raw}: IniEntry,
@@ -129,8 +133,8 @@ interface Written {
   readonly entry: IniEntry;
   readonly spec: KeySpec;
   /**
-   * The name of the section that needs the value. If `[fs#1]` inherits a key of [DEFAULT], this is
-   * `fs#1`.
+   * The section for which the value is read. For a key that `[fs#1]` inherits from [DEFAULT], this
+   * is `fs#1`, not `DEFAULT`.
    */
   readonly section: string;
 }
@@ -145,9 +149,7 @@ function addCell(cells: Map<string, Cell[]>, written: Written, context: SectionC
   else list.push(cell);
 }
 
-/**
- * Reports a key that this version reads but does not use. Otherwise an operator might rely on it.
- */
+/** Reports a key that is accepted but has no effect, so that the operator does not rely on it. */
 function sayFate({entry, spec, section}: Written, report: Report): void {
   if (spec.fate === undefined) return;
   const off = spec.type === 'boolean' && readBoolean(unquote(entry.raw)) === false;

@@ -103,8 +103,8 @@ export function readServiceFile(
       own.length === 0 ? 'none' : `only resources that have no up or down state: ${rids}`;
     const expected = `a section [app#N] or launchers in ${source.folderPath}`;
     const message = `the service has nothing to start: it needs ${expected}, but has ${found}`;
-    // Nothing more is reported if a section was refused, because that error already explains why
-    // the service has no resources.
+    // If a resource section could not be read, its error already explains why there is nothing to
+    // start. Do not report a second error.
     if (opened.length === own.length)
       options.report('HA_CONF_NO_RESOURCE', wholeFile(source), message);
     return null;
@@ -128,8 +128,9 @@ export function readServiceFile(
   reportWeakClass({serviceClass, place, hasData, nodeCount: nodes.length}, options.report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
-  // The checksum uses the order of `own` instead of the start order. Version 0.1 did the same, and
-  // the checksums of both versions must match.
+  // The service's checksum is computed from the resources as `draftsOf` sorts them, before
+  // `withSourcesFirst` moves bind mounts. Version 0.1 did not move them, and nodes of both versions
+  // must get the same checksum.
   const variants = nodes.map((node) => ({
     node,
     resources: node === options.ownNode ? own : resourcesOn(node, silent),
@@ -182,8 +183,8 @@ function writtenPlacement(defaults: Defaults): WrittenPlacement {
 }
 
 /**
- * Reports `scsireserv` in a service without a disk. Otherwise the operator would rely on
- * reservations that do not exist.
+ * Reports `scsireserv` in a service that has no disk, so that the operator does not believe that
+ * anything is reserved.
  */
 function reportUnreserved(
   defaults: Defaults,
@@ -299,8 +300,8 @@ function subsetsOf(
   options: ServiceOptions,
 ): DraftSource['parallel'] {
   const {report, clusterNodes: nodes} = options;
-  // A subset only says which resources start at the same time. So a key that is not supported in a
-  // subset gives a warning, not an error.
+  // An unsupported key in a subset section is only a warning, not an error. It can do little harm,
+  // because a subset only controls which resources start in parallel.
   const fate = (key: string, section: string): KeyFate => {
     const known = resourceKeyFate(key, section);
     return known === 'refused' ? 'unsupported' : known;

@@ -61,8 +61,9 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
   const openha = [...services.keys()];
   for (const {source, read} of serviceReadings(options)) {
     const line = registered.get(source.name);
-    // A service may have both a line in OpenHA's services file and one file of its own. Forget the
-    // line now, so that a second file (`NAME.env` besides `NAME.conf`) is reported as a duplicate.
+    // A line in OpenHA's services file may be combined with one service file, but not with two.
+    // Remove the line from the map, so that a second file (`NAME.env` next to `NAME.conf`) is
+    // reported as a duplicate.
     registered.delete(source.name);
     if (line === undefined && !first(source.name, {file: source.file, line: 0})) continue;
     const own = read((name, one) => void written.set(name, one));
@@ -160,8 +161,8 @@ function serviceSources(options: ServiceListOptions): readonly Source[] {
 }
 
 /**
- * Lists the launchers in each folder `SERVICE.d/`. The path `SERVICE.d/` without a file name stands
- * for the folder itself.
+ * Returns the launcher names for each service that has a folder `SERVICE.d/`. In `files.texts`, the
+ * folder itself appears as the path `SERVICE.d/`, with no file name.
  */
 function launcherNames(files: ConfigFiles): ReadonlyMap<string, readonly string[]> {
   const folders = new Map<string, string[]>();

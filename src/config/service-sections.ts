@@ -1,6 +1,8 @@
 /**
- * Sorts the sections of a service file by their purpose. An unsupported type of resource is an
- * error, because a service without its file system is worse than a service that does not start.
+ * Classifies the sections of a service file: resources, subsets and others.
+ *
+ * A resource of an unsupported type is an error, and is not just skipped. It is safer not to start
+ * a service at all than to start it without, say, its file system.
  */
 
 import {filesRid} from '../kernel/sync-verbs.ts';
@@ -117,8 +119,8 @@ function reservationBase(section: IniSection, {sections}: IniDocument): IniSecti
 }
 
 /**
- * True for a section that copies container images to other nodes. The service can run without these
- * copies if each node pulls the images itself.
+ * True for `[sync#N]` with `type = docker`, which in OpenSVC copies container images to other
+ * nodes. The service can do without it, if each node pulls the images itself.
  */
 function isImageCopy({entries}: IniSection, family: string): boolean {
   const type = entries.find(({key}) => key === 'type');
@@ -126,8 +128,8 @@ function isImageCopy({entries}: IniSection, family: string): boolean {
 }
 
 /**
- * Returns the settings of a reservation. A key that `[disk#1pr]` lacks is taken from `[disk#1]`,
- * which has priority over [DEFAULT].
+ * Returns the section `[disk#1pr]`, completed with the reservation keys that only `[disk#1]`
+ * (`base`) sets. So the order of precedence is `[disk#1pr]`, `[disk#1]`, [DEFAULT].
  */
 function settingsIn(section: IniSection, base: IniSection): IniSection {
   const own = section.entries.filter(({key}) => key !== 'type');
@@ -138,8 +140,8 @@ function settingsIn(section: IniSection, base: IniSection): IniSection {
 }
 
 /**
- * In OpenSVC 1.5, these values of the key `mode` mean that the whole service runs in a container or
- * virtual machine, which has no section of its own. The only other value is `hosted`.
+ * Values of OpenSVC 1.5's key `mode` that put the whole service into a container or virtual
+ * machine. Such a file has no `[container#N]` section. A normal service has `mode = hosted`.
  */
 const containerModes = [
   'esx',

@@ -92,7 +92,10 @@ function evaluatedKey(
     : {key, value: unquote(entry.raw), failure: value.error};
 }
 
-/** Returns the errors that a change adds. A change that adds errors is refused. */
+/**
+ * Returns the errors that a change to the configuration introduces. If there are any, the change is
+ * refused.
+ */
 export function newErrors(before: ConfigOutcome, after: ConfigOutcome): readonly Finding[] {
   return newFindings(before, after).filter(({severity}) => severity === 'error');
 }

@@ -1,8 +1,11 @@
 /**
- * The two sites of a service. In a service file, the key `nodes` lists the main site, and
- * `drpnodes` lists the disaster site. The nodes of the disaster site get copies, and start the
- * service only if an operator orders it.
- * In the checked configuration, the field `nodes` has the nodes of both sites, the main site first.
+ * The main site and the disaster site of a service.
+ *
+ * Nodes at the disaster site receive replicas, but start the service only on an operator's order.
+ *
+ * Note that `nodes` has two meanings. In a service file, the key `nodes` lists only the main site,
+ * and `drpnodes` lists the disaster site. In the parsed configuration, the field `nodes` lists both
+ * sites, the main site first.
  */
 
 import type {NodeName} from '../kernel/ids.ts';
@@ -36,9 +39,9 @@ export function siteNodes({nodes, drpnodes}: Sites, node: NodeName): readonly No
 }
 
 /**
- * Returns the nodes that the node `from` replicates to. `targets` is the value of the key `target`:
- * `nodes` means the main site, `drpnodes` the disaster site. If `from` is at the disaster site,
- * `drpnodes` includes the main site too, so that new data is replicated back.
+ * Returns the nodes that the node `from` replicates to. `targets` holds the words of the key
+ * `target`: `nodes` for the main site, `drpnodes` for the disaster site. When the service runs at
+ * the disaster site, `drpnodes` selects both sites, so that new data flows back to the main site.
  */
 export function copyReceivers(
   service: Sites,

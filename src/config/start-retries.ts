@@ -1,7 +1,7 @@
 /**
- * What a node does after a failed start: how often it tries again immediately, and how long it
- * waits before each further try. If the older key `failure_memory` is set, `start_retries`,
- * `retry_delay` and `retry_delay_max` have no effect.
+ * Reads the retry settings for a failed start: the number of immediate retries, and the delay
+ * before each later retry. The older key `failure_memory` overrides them: if it is set,
+ * `start_retries`, `retry_delay` and `retry_delay_max` are ignored.
  */
 
 import {failureMemoryMsDefault, retryDefaults} from './deadlines.ts';

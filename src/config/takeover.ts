@@ -11,11 +11,11 @@ import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from './types.ts';
 
 /**
- * How well a configuration protects data. It depends on what can be proved about a silent node.
- * - A: both that it is off (P4, by fencing) and that its watchdog has reset it (P3).
- * - B: one of these two.
- * - C: only that it must have stopped its services (P2).
- * - D: none of these.
+ * How well a configuration protects data, judged by what it can prove about a silent node:
+ * - A: fencing proves that the node is off (P4), and a watchdog proves that it was reset (P3).
+ * - B: only one of these two proofs is available.
+ * - C: there is only proof that the node must have stopped its services (P2).
+ * - D: none of these proofs is available.
  */
 export type Grade = 'A' | 'B' | 'C' | 'D';
 
@@ -74,9 +74,8 @@ interface ProofSource {
   readonly proof: ProofClass;
   readonly isThere: (question: Question) => boolean;
   /**
-   * Returns the waiting steps that are needed for this proof, as several sequences that run in
-   * parallel. The steps within one sequence run one after the other. So the longest sequence
-   * determines the total time.
+   * Returns the waits that are needed to obtain this proof. The steps in an inner list run one
+   * after the other. The inner lists run in parallel, so the longest one gives the total time.
    */
   readonly waits: (question: Question) => readonly (readonly TakeoverPart[])[];
 }
@@ -144,8 +143,8 @@ export function takeoverOf(
     .filter((source) => proofRank(source.proof) >= proofRank(proofNeeded))
     .map((source) => ({source, parts: partsOf(question, source)}));
   const isAllowed = config.takeover === 'proven' && question.nodes.length > 1;
-  // Of all sources with a sufficient proof, the fastest one determines the duration. If two are
-  // equally fast, the one with the stronger proof is shown.
+  // Pick the fastest source among those whose proof is strong enough. On a tie, pick the later one
+  // in the list, which has the stronger proof.
   const first = enough.reduce<(typeof enough)[number] | null>(
     (best, one) => (best === null || sumOf(one.parts) <= sumOf(best.parts) ? one : best),
     null,
@@ -194,9 +193,9 @@ function watchdogMsMax({watchdogs}: ClusterConfig): number {
 }
 
 /**
- * Returns how long a takeover waits for the proof of a majority. First, the silent node must have
- * had enough time to stop its services. Then the other nodes must report in their heartbeats that
- * they do not hear the silent node either.
+ * Returns the waits for a takeover that relies on a majority. First the silent node gets time to
+ * stop its services. Then the remaining nodes must confirm, in their heartbeats, that they have
+ * lost contact with that node too.
  */
 function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   const {beatMs, delayMs} = config.timing;
@@ -243,8 +242,8 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
 }
 
 /**
- * The wait W of rule I5 for this disk. If nodes have a watchdog, the longest watchdog timeout
- * counts.
+ * How long peers wait before they treat a lease on this disk as expired (W in timing rule I5). If
+ * nodes have watchdogs, the wait also covers the longest watchdog timeout.
  */
 export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
   const watchdogMs = watchdogMsMax(config);
@@ -253,17 +252,17 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
 }
 
 /**
- * The longest time that it takes to read a node's slot on the heartbeat disk once more, ms. This
- * includes waiting for a disk access that is already in progress.
+ * The worst-case time to get a fresh read of a node's slot on the heartbeat disk, ms: the read
+ * itself, plus the wait for a disk access that is already in progress.
  */
 export function rereadMs({renewMs, ioMs}: DiskConfig): number {
   return ioMs + Math.min(renewMs, ioMs);
 }
 
 /**
- * Returns how long a takeover waits for the leases on all disks and in the arbiter. After the lease
- * on a disk has expired, the disk is read once more, because this node might have missed a write of
- * the silent node.
+ * Returns the waits for the leases on all disks and in the arbiter. When a disk lease seems to have
+ * expired, the disk is read one last time, in case the silent node renewed the lease since the
+ * previous read.
  */
 function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   const onDisks = config.disks.map((disk) => {
@@ -278,9 +277,9 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
 }
 
 /**
- * Returns the steps that a takeover waits for until it knows that the silent node's etcd lease has
- * expired. etcd may remove an expired lease up to a second late. This node must then query etcd
- * again. The query counts with two timeouts, because an earlier request may still be running.
+ * Returns the waits until the silent node's etcd lease is known to have expired. etcd may remove an
+ * expired lease up to a second late, and a further query is needed to see that it is gone. Two
+ * request timeouts are allowed for that query, because it may have to wait for an earlier request.
  */
 function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly TakeoverPart[] {
   const {id, ttlMs, timeoutMs} = arbiter;
@@ -298,9 +297,9 @@ function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly T
 }
 
 /**
- * Returns the steps of a takeover that uses this proof source. The dead times of all links and the
- * source's waits run in parallel, so only the longest counts. With three or more nodes, the grace
- * time is added, in which a preferred node may start the service first.
+ * Returns the steps of a takeover that uses this proof source. The waits for the proof overlap with
+ * the dead times of the links, so only the longest of all these counts. With three or more nodes
+ * the grace period is added, which gives a preferred node the chance to start the service first.
  */
 function partsOf(question: Question, source: ProofSource): readonly TakeoverPart[] {
   const {config, nodes} = question;

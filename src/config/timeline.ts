@@ -13,7 +13,7 @@ import {serviceClasses} from './types.ts';
 import {mainNodes} from './sites.ts';
 import type {ClusterConfig, ServiceConfig} from './types.ts';
 
-/** The grade and the takeover of one service, for the nodes that run it. */
+/** The safety grade and the predicted takeover of one service, considering only its own nodes. */
 export interface ServiceGrade extends Takeover {
   readonly service: ServiceName;
   readonly nodes: readonly NodeName[];
@@ -26,7 +26,7 @@ export interface Timeline {
   readonly inequalities: readonly Inequality[];
   /** The timing rules that are not computed for this configuration, each with the reason. */
   readonly absent: readonly AbsentRule[];
-  /** One takeover for every class. The class that needs the weakest proof comes first. */
+  /** The predicted takeover for each service class, from the least to the most demanding class. */
   readonly takeovers: readonly Takeover[];
 }
 

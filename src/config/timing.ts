@@ -1,6 +1,6 @@
 /**
- * The times of the whole cluster from `[cluster]`. `profile` sets the defaults, and each key
- * changes one of them.
+ * The cluster-wide timing settings in `[cluster]`. `profile` selects a set of defaults, which
+ * individual keys override.
  */
 
 import type {clusterKeys} from './keys.ts';
@@ -60,9 +60,10 @@ export function defaultTtlMs(cluster: ClusterSection): number {
 }
 
 /**
- * Reads the cluster's timing. If no beat is configured, it is derived from the shortest dead time,
- * including those in `linkDeadMs`. A fixed beat of one second would break rule I1 for a dead time
- * of two seconds, which OpenHA allows.
+ * Reads the cluster's timing settings. If `beat` is not set, the profile's heartbeat interval is
+ * used, shortened if necessary to suit the shortest dead time (`linkDeadMs` has those of the
+ * links). For example, OpenHA allows a dead time of 2 s, with which an interval of 1 s would
+ * violate rule I1.
  */
 export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[]): Timing {
   const profile = profileOf(cluster);

@@ -37,8 +37,9 @@ export interface Timing {
   /** If the event loop is blocked for longer than this, it counts as a stall. Default: one beat. */
   readonly stallMs: number;
   /**
-   * How long a node waits after it has announced that it will start a service, so that it notices
-   * if another node has announced the same. Default: 2 x beat + delay + stall (timing rule I7).
+   * How long a node waits between announcing a start and starting the service. In this time it
+   * would hear a competing announcement from another node. Default: 2 x beat + delay + stall
+   * (timing rule I7).
    */
   readonly graceMs: number;
   /**
@@ -48,14 +49,14 @@ export interface Timing {
    */
   readonly dampingMs: number;
   /**
-   * How long a daemon waits after its start for a node that it has never heard. After this time, a
-   * majority of the nodes fences the missing node. So it must be longer than a node needs to boot.
-   * 0 disables this fencing.
+   * How long a newly started daemon waits for a node that it has not heard from at all. After that,
+   * the missing node is fenced, provided that the other nodes form a majority. The value must be
+   * longer than a node takes to boot. 0 disables startup fencing.
    */
   readonly startupFencingMs: number;
   /**
-   * If a link fails again and again, it counts as down for some time after each failure: first for
-   * 3 beats, then for twice as long each time, up to this limit. Default 60,000.
+   * The longest hold-down time of a flapping link. After each failure, such a link is treated as
+   * down for a while: 3 beats at first, doubling each time up to this limit. Default 60,000.
    */
   readonly holdDownMsMax: number;
   /** The largest error of a node's clock rate, as a fraction. Default 0.0005. */
@@ -124,7 +125,10 @@ export interface DiskConfig {
   readonly renewMs: number;
   /** A node counts as silent on the disk if its slot has not changed for this long. */
   readonly deadMs: number;
-  /** How long a node may run its services after it began a successful write to its slot (L). */
+  /**
+   * The lease duration (L): how long a node may run its services, counted from the start of its
+   * last successful write to its slot.
+   */
   readonly leaseMs: number;
   /**
    * If a node's slot has not changed for this long, the other nodes treat its lease as expired (W
@@ -148,10 +152,10 @@ export interface WatchdogConfig {
    */
   readonly timeoutMs: number;
   /**
-   * What the operator guarantees.
+   * A guarantee from the operator that ha can not verify:
    * - `no-vm-pause`: this virtual machine is never paused.
    * - `external-watchdog`: `device` is a FIFO, and the program that reads it resets the node in
-   * time.
+   *   time.
    */
   readonly assume: 'nothing' | 'no-vm-pause' | 'external-watchdog';
   readonly selfFence: 'watchdog' | 'sysrq' | 'reboot' | 'exit';
@@ -176,8 +180,9 @@ export type FenceMethod =
       readonly kind: 'command';
       readonly off: readonly string[];
       /**
-       * The command that asks whether the node has power. Exit code 0 means on, 2 means off, and
-       * others mean unknown. Null if the exit code of `off` is trusted.
+       * The command that queries the node's power state. Exit code 0 means on, 2 means off,
+       * anything else means unknown. If null, the state is not queried: success of the `off`
+       * command is taken as proof.
        */
       readonly status: readonly string[] | null;
     };
@@ -201,8 +206,9 @@ export interface FenceConfig {
   /** How often fencing with this device is tried again after a failure. */
   readonly retries: number;
   /**
-   * The fence delay: how long a peer that runs fewer services waits before it fences `node`. Null
-   * if it is not configured, in which case ha computes it.
+   * The fence delay, which keeps two nodes from fencing each other: a peer that runs fewer services
+   * than `node` waits this long before it fences `node`. Null if not configured; ha then computes
+   * it.
    */
   readonly delayMs: number | null;
   readonly place: Place;
@@ -247,19 +253,14 @@ export const monitorActionWords = ['none', 'freezestop', 'switch', 'reboot', 'cr
 export type MonitorAction = (typeof monitorActionWords)[number];
 
 /**
- * How this node repeats a failed start. First it tries again immediately, up to `startRetries`
- * times. After that, it waits before each further try, and there is no limit for the number of
- * tries.
+ * The retry policy for a failed start on this node: up to `startRetries` immediate retries, then an
+ * unlimited number of retries with a delay before each.
  */
 export interface StartRetries {
-  /**
-   * How often this node immediately repeats a failed start. After that, the other nodes may start
-   * the service.
-   */
+  /** The number of immediate retries. When they are used up, other nodes may start the service. */
   readonly startRetries: number;
   /**
-   * How long this node waits before the first try that is not immediate. Each further pause is
-   * twice as long, up to `retryDelayMaxMs`.
+   * The delay before the first delayed retry. It doubles with each retry, up to `retryDelayMaxMs`.
    */
   readonly retryDelayMs: number;
   readonly retryDelayMaxMs: number;
@@ -285,24 +286,24 @@ export interface ServiceConfig {
   /** How often a failed resource is restarted on this node before the service leaves the node. */
   readonly restarts: number;
   /**
-   * How long this node remembers a failure. It applies to two things:
-   * - A failed start, if `retry` is absent. After this time, the node tries the start again. With
-   *   0, it waits until an operator clears the failure.
-   * - A resource's restart counter. It is reset after this time without a restart. With 0, it is
-   *   reset at the next start of the service.
+   * How long this node remembers a failure. The value is used for two things:
+   * - If `retry` is absent, a failed start is retried after this time. With 0, it is not retried
+   *   until an operator clears the failure.
+   * - The restart counter of a resource is reset after this time without a restart. With 0, the
+   *   counter is reset at the next start of the service.
    */
   readonly failureMemoryMs: number;
   /** When this node tries again after a failed start. If absent, `failureMemoryMs` decides this. */
   readonly retry?: StartRetries;
   /**
-   * What this node does if a resource is down and has no restarts left. Empty means `switch`. If
-   * the first action is `switch` or `freezestop` and the service can not be stopped, the node
-   * carries out the second action.
+   * What this node does when a resource is down and has used up its restarts. An empty list means
+   * `switch`. A second action is a fallback: it runs if the first one is `switch` or `freezestop`
+   * and fails to stop the service.
    */
   readonly monitorActions: readonly MonitorAction[];
   /**
-   * `openha`: the service comes from the `services` file, and is frozen at first. `service`: it
-   * comes from SERVICE.conf.
+   * Where the service is defined: `openha` for OpenHA's `services` file, `service` for
+   * SERVICE.conf. A service from OpenHA is initially frozen.
    */
   readonly origin: 'openha' | 'service';
   /** Which node starts the service, and its relations to other services. */
@@ -333,7 +334,9 @@ export interface ServiceConfig {
   readonly place: Place;
 }
 
-/** Addresses outside the cluster that a node pings to find out whether it is itself cut off. */
+/**
+ * External addresses that a node pings to detect whether it has lost its own network connection.
+ */
 export interface PingConfig {
   /** The addresses that are pinged: 1 to 8 different IPv4 addresses. */
   readonly targets: readonly string[];

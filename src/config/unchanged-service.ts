@@ -17,8 +17,8 @@ import type {ServiceConfig} from './types.ts';
 interface Reading {
   readonly text: string;
   /**
-   * All inputs of `readServiceFile` except the file's text, as JSON. The cached result is valid as
-   * long as both this field and `text` are unchanged.
+   * The other inputs of `readServiceFile` (file name, options), as JSON. Together with `text`, this
+   * is the cache key.
    */
   readonly around: string;
   readonly service: ServiceConfig | null;
@@ -30,8 +30,8 @@ interface Reading {
 const readings = new Map<string, Reading>();
 
 /**
- * Does the same as `readServiceFile`. If the file has not changed, it returns the stored service
- * and reports the stored findings again.
+ * A caching version of `readServiceFile`. If the file is unchanged, returns the cached service, and
+ * repeats the errors and warnings of the original parse.
  */
 export function readServiceOnce(
   source: ServiceSource,
@@ -43,8 +43,7 @@ export function readServiceOnce(
   const isSame = former?.text === text && former.around === around;
   const reading = isSame ? former : read(source, options, around);
   readings.delete(source.file);
-  // The result of a file with too many findings is not stored, because this would need too much
-  // memory.
+  // To limit memory use, do not cache a file that has very many findings.
   if (reading.reports.length <= findingsMax) readings.set(source.file, reading);
   const [oldest] = readings.keys();
   if (readings.size > servicesMax && oldest !== undefined) readings.delete(oldest);

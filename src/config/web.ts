@@ -27,7 +27,7 @@ export interface WebAddress {
 
 export interface WebConfig {
   readonly listen: readonly WebAddress[];
-  /** The process continues as this user after it has opened its ports. */
+  /** The user that the web process switches to after it has opened its ports. */
   readonly user: string;
   /** Who may see the status of the cluster. */
   readonly look: 'everyone' | 'token';
@@ -38,7 +38,10 @@ export interface WebConfig {
    * allowed.
    */
   readonly names: readonly string[];
-  /** `own`: the certificate is made from the cluster key. Null if TLS is not used. */
+  /**
+   * The TLS certificate: given as files, or `own` to derive it from the cluster key. Null if TLS is
+   * off.
+   */
   readonly tls: WebFiles | 'own' | null;
   readonly place: Place;
 }

@@ -1,13 +1,18 @@
 /**
- * Splits a command line into a program and its arguments, without a shell. Blanks separate words.
- * Single quotes keep all characters, double quotes keep blanks, and a backslash keeps the next
- * character. Text that needs a shell is refused, because the program would get it as an argument.
+ * Splits a command line into a program and its arguments, without using a shell.
+ *
+ * Words are separated by blanks. Single quotes, double quotes and backslashes can be used for
+ * quoting. Other shell syntax, such as a pipe or a variable, is refused: with no shell to interpret
+ * it, it would reach the program as a literal argument.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';
 import {wordsMax} from './limits.ts';
 
-/** `shell`: the text in `at` needs a shell. `quote`: a quote is not closed. */
+/**
+ * Why a command line was refused. `shell`: the text in `at` is shell syntax. `quote`: a quote is
+ * not closed. `many`: there are too many words. `empty`: there is no word.
+ */
 export interface WordsFailure {
   readonly kind: 'shell' | 'quote' | 'many' | 'empty';
   readonly at: string;

@@ -20,8 +20,8 @@ export class FieldReader {
   }
 
   /**
-   * The first error, or null. Use it only after all fields were read: a field that was not read
-   * counts as unknown.
+   * The first error, or null. Call this only after reading all expected fields, because any field
+   * that has not been read is reported as unknown.
    */
   get error(): string | null {
     if (this.#error !== null) return this.#error;
@@ -33,7 +33,7 @@ export class FieldReader {
     this.#error ??= `${this.#where}: ${message}`;
   }
 
-  /** True if the field is present. A field that older clients do not know may be missing. */
+  /** True if the field is present. Use it for newer fields, which older clients do not send. */
   has(key: string): boolean {
     return Object.hasOwn(this.#fields, key);
   }
@@ -142,8 +142,7 @@ export function show(value: unknown): string {
 }
 
 /**
- * True if the text has no control characters. They could move the cursor of a terminal that shows
- * the text.
+ * True if the text has no control characters, which could manipulate the terminal that prints it.
  */
 function isPlain(text: string): boolean {
   // oxlint-disable-next-line no-control-regex -- this pattern must find control characters

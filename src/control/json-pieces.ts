@@ -4,8 +4,8 @@
  */
 
 /**
- * How many levels of a value are split: the answer line, its data, and the lists in the data. Each
- * element of such a list is one piece.
+ * How many nesting levels are split into pieces. The three levels are the response object, its
+ * `data`, and the lists in `data`. So each list element becomes one piece.
  */
 const levels = 3;
 

@@ -1,6 +1,6 @@
 /**
- * Splits a byte stream into lines of limited length. So a client that never sends a line feed uses
- * little memory, and gets an error message.
+ * Splits a byte stream into lines, with a limit on their length. A client that never sends a
+ * newline thus gets an error, instead of filling the daemon's memory.
  */
 
 const lineFeed = 10;

@@ -107,9 +107,9 @@ function scope(fields: FieldReader): Scope {
 }
 
 /**
- * Reads the data of a freeze. In a request, `untilMs` is a duration, because the client does not
- * know the clock of the daemon. `date-freeze.ts` later replaces the duration by the time when the
- * freeze ends, and adds who ordered the freeze and when.
+ * Reads the details of a freeze. Despite its name, `untilMs` is still a duration here, because the
+ * client does not know the daemon's clock. `date-freeze.ts` later converts it to a point in time,
+ * and fills in who ordered the freeze and when.
  */
 function freeze(fields: FieldReader): FreezeInfo {
   return fields.nested('freeze', (inner) => ({

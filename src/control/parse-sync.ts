@@ -1,4 +1,4 @@
-/** Checks requests that concern copies, or files of other nodes. */
+/** Parses and validates the requests for replication, and for exchanging files between nodes. */
 
 import {unreachable} from '../kernel/assert.ts';
 import {resourceId, serviceName, type ResourceId, type ServiceName} from '../kernel/ids.ts';

@@ -1,9 +1,10 @@
 /**
- * Requests and answers between a client and the daemon, and between the daemons of two nodes. Both
- * directions use one JSON object per line.
- * The answer to a request is any number of `progress` and `event` lines and exactly one `end`.
- * If another node sends a request that changes something, the daemon first asks that node whether
- * the request is still wanted (`still-asked`).
+ * The control protocol: requests and responses between a client and the daemon, and between the
+ * daemons of two nodes.
+ *
+ * Each message is one line of JSON. A request is answered by any number of `progress` and `event`
+ * lines, followed by exactly one `end` line. Before a daemon runs a peer's request that changes
+ * something, it asks the peer to confirm that the request is still wanted (`still-asked`).
  */
 
 import type {Command} from '../engine/state/types.ts';
@@ -22,9 +23,9 @@ export const lineBytesMax = 2 * 1_024 * 1_024;
 /** The longest answer before compression. The largest status has about ten million characters. */
 export const answerCharsMax = limits.running.answerChars.most;
 /**
- * Size limits for a long response that is sent in parts: `packedCharsMax` for all parts together,
- * and `partCharsMax` for each part. Both are below the amount of queued data at which a slow client
- * is disconnected.
+ * Size limits for a compressed response: `packedCharsMax` for the whole, and `partCharsMax` for
+ * each `part` line. Both are small enough that queuing the response does not by itself get a slow
+ * client disconnected.
  */
 export const packedCharsMax = 5 * 1_024 * 1_024;
 export const partCharsMax = 1_024 * 1_024;
@@ -51,9 +52,10 @@ export type Request =
   | (RequestBase & {
       readonly op: 'view';
       /**
-       * Which services the status includes. A name selects that service with all details. Null
-       * selects all services without details. If the field is absent, the response has everything.
-       * Daemons of version 0.1 refuse a request with this field.
+       * Limits the status to what the client needs:
+       * - a service name: that service, with all details;
+       * - null: all services, without details;
+       * - absent: everything. Daemons of version 0.1 accept only this form.
        */
       readonly about?: string | null;
       /**
@@ -67,15 +69,14 @@ export type Request =
       readonly op: 'plan';
       readonly command: Command;
       /**
-       * For a dry run of a move: the services that would move from the sender to this node, in
-       * start order. `command` is the start command for the last of them. Absent if no service
-       * moves.
+       * Only for the dry run of a move: the services that the requesting node would hand over to
+       * this node, in start order. `command` then starts the last service of this list.
        */
       readonly handed?: readonly ServiceName[];
     })
   /**
-   * Carries out a command. `end` comes when it is finished. If `wait` is false, `end` comes at once
-   * with exit code 75.
+   * Runs a command. The `end` line is sent when the command has finished. If `wait` is false, it is
+   * sent immediately, with exit code 75.
    */
   | (RequestBase & {readonly op: 'command'; readonly command: Command; readonly wait: boolean})
   /**
@@ -95,8 +96,8 @@ export type Request =
       readonly service: ServiceName;
       readonly rid: ResourceId;
       /**
-       * If false, `end` comes at once, with exit code 75 or with the reason for a refusal. Absent
-       * means true.
+       * If false, do not wait for completion: respond immediately with exit code 75, or with an
+       * error if the request is refused. Default: true.
        */
       readonly wait?: boolean;
       readonly dryRun?: boolean;
@@ -109,8 +110,8 @@ export type Request =
       readonly run: JobRun;
     })
   /**
-   * Copies the data of `sync#` resources. `sync#i0` has the configuration files of the service
-   * itself.
+   * Runs an action, such as a transfer, on `sync#` resources. The special resource `sync#i0` stands
+   * for the service's configuration files.
    */
   | (RequestBase & {
       readonly op: 'sync';
@@ -121,15 +122,15 @@ export type Request =
        */
       readonly rid: string | null;
       /**
-       * Forces an action that would otherwise be refused. It sends a service's files even if the
-       * service runs on another node, or if the receiver has newer files. `revert`, `restore` and a
-       * ZFS `resync` always need it, because they delete data.
+       * Overrides safety checks. With it, a service's configuration files are sent even if the
+       * service runs on another node, or if the receiver's files are newer. It is always required
+       * for `revert`, `restore` and a ZFS `resync`, because these delete data.
        */
       readonly force: boolean;
       readonly dryRun: boolean;
       /**
-       * If false, `end` comes at once, with exit code 75 or with the reason for a refusal. Absent
-       * means true.
+       * If false, do not wait for completion: respond immediately with exit code 75, or with an
+       * error if the request is refused. Default: true.
        */
       readonly wait?: boolean;
     })
@@ -139,8 +140,8 @@ export type Request =
         readonly op: 'trial';
         readonly service: ServiceName;
         /**
-         * If false, `end` comes at once, with exit code 75 or with the reason for a refusal. Absent
-         * means true.
+         * If false, do not wait for completion: respond immediately with exit code 75, or with an
+         * error if the request is refused. Default: true.
          */
         readonly wait?: boolean;
       })
@@ -155,8 +156,9 @@ export type Request =
        */
       readonly changedMs: number;
       /**
-       * The checksum of the sender's files at their last sync, or null if it is unknown. If the
-       * receiver's files still have this checksum, nobody has edited them, so they may be replaced.
+       * The checksum that the sender's files had when they were last synchronized, or null if
+       * unknown. If the receiver's files match it, they have not been edited since, and are safe to
+       * overwrite.
        */
       readonly base: string | null;
       readonly force: boolean;
@@ -174,8 +176,8 @@ export type Request =
       readonly service: ServiceName;
       readonly rid: ResourceId;
       /**
-       * The age of the data when this request is sent, ms. This is not a time of day, because the
-       * clocks of the nodes differ. Absent if the data is new.
+       * How old the transferred data is when this request is sent, ms. An age is sent instead of a
+       * timestamp, because the nodes' clocks may differ. Absent if the data is current.
        */
       readonly ageMs?: number;
     })
@@ -184,9 +186,9 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
-   * Asks for the checksum of each service's files. `seen` is a summary of the sender's own
-   * checksums. If it differs from last time, the receiver soon compares its own files with those of
-   * its peers.
+   * Asks a peer for the checksums of its service files, one per service. `seen` is a digest of the
+   * sender's checksums. From it the peer can tell that the sender's files have changed, and then
+   * soon starts a comparison of its own.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */
@@ -213,8 +215,8 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'ssh-keys'})
   /**
-   * DRBD has lost the connection to the replica on another node, and asks whether it may continue
-   * to write without that replica.
+   * Sent on behalf of DRBD when it has lost the connection to its peer. It asks whether DRBD may
+   * keep writing without replicating to that peer.
    */
   | (RequestBase & {
       readonly op: 'fence-copy';
@@ -235,8 +237,8 @@ export type Request =
   /** Causes a fault on the node that receives the request, for a limited time. */
   | (RequestBase & DrillOrder & {readonly op: 'drill'})
   /**
-   * Returns the daemon's records of the alerts that this node has sent (`src/alerts/notes.ts`). If
-   * the request has `notes`, they replace the stored records. The alert process uses this.
+   * Lets the alert process store in the daemon which alerts it has sent (`src/alerts/notes.ts`).
+   * Returns the stored records. If `notes` is given, it replaces them.
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & {readonly op: 'reload'})
@@ -245,10 +247,7 @@ export type Request =
    * used between daemons.
    */
   | (RequestBase & {readonly op: 'still-asked'; readonly request: number})
-  /**
-   * Says that nobody waits any more for the answers to an earlier request. `request` is the id of
-   * that request.
-   */
+  /** Tells the daemon to stop sending responses to an earlier request, whose id is `request`. */
   | (RequestBase & {readonly op: 'forget'; readonly request: number})
   | (RequestBase & {readonly op: 'hello'});
 
@@ -268,7 +267,7 @@ export type ReplyLine =
    * Asks whether the command is still wanted before it is carried out. Only used between daemons.
    */
   | {readonly id: number; readonly kind: 'still-asked'}
-  /** A part of an `end` line that is too long. Older clients ignore it. */
+  /** One piece of an `end` response that is too long for a single line. Older clients ignore it. */
   | {readonly id: number; readonly kind: 'part'; readonly text: string}
   | {
       readonly id: number;
@@ -279,8 +278,8 @@ export type ReplyLine =
       /** The status, the plan or other data. Null if there is none. */
       readonly data: unknown;
       /**
-       * For a response that was split: the number of preceding `part` lines, which together hold
-       * the real `end` line. Absent otherwise.
+       * Set if the response was too long for one line: the number of `part` lines that were sent
+       * before this one. Joined and decompressed, they give the real `end` line.
        */
       readonly parts?: number;
     };
@@ -297,7 +296,7 @@ export const noteCharsMax = 250;
 /** The longest `detail` of a task run that one node sends to another. */
 export const runDetailCharsMax = 200;
 /**
- * The maximum length of the service name in a `view` request. It is longer than any valid name, so
- * that a name that is too long gets a more helpful error than "invalid request".
+ * The maximum length of the service name in a `view` request. It deliberately exceeds the longest
+ * valid name: a user who types an overlong name gets a specific error, not "invalid request".
  */
 export const aboutCharsMax = 200;

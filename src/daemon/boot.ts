@@ -75,8 +75,8 @@ export async function boot(): Promise<void> {
   });
   boundary.take();
   onSignals(daemon, log);
-  // `start` rejects only if the engine could not be created. Without an engine, the daemon can
-  // neither send heartbeats nor answer commands, so the process ends.
+  // `start` rejects only if the engine could not be created. The process then exits, because
+  // without an engine it can neither send heartbeats nor answer commands.
   const started = await daemon.start().catch((error: unknown) => boundary.end(error));
   if (started === undefined) return;
   if (!started.ok) fail(started.error);
@@ -111,8 +111,8 @@ function onSignals(daemon: Daemon, log: Log): void {
 }
 
 /**
- * Makes any uncaught error end the process while the daemon starts, because it manages no services
- * yet. After the start, `Boundary` handles such errors, and the daemon continues.
+ * During startup, exit on any uncaught error. This is safe, because the daemon manages no services
+ * yet. Once it has started, `Boundary` handles such errors and keeps the daemon running.
  */
 function endOnDefects(log: Log): void {
   const end = (error: unknown): void => {

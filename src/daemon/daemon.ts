@@ -265,8 +265,8 @@ export class Daemon {
   }
 
   /**
-   * Passes the engine's decisions to the executor. After the daemon was blocked, the engine emits
-   * `drain`, a request to read all queued packets. No service is started until they have been read.
+   * Passes the engine's decisions to the executor. After a stall, the engine emits `drain` to have
+   * all queued packets read. Service starts are held back until that is done.
    */
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#runner.hold();

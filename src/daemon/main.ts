@@ -7,8 +7,8 @@ for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => u
 
 const {boot} = await import('./boot.ts');
 await boot().catch((error: unknown) => {
-  // A daemon that has only partly started manages no service, so it ends. systemd then starts a new
-  // one.
+  // Startup failed halfway, before the daemon managed any service. Exit, so that systemd restarts
+  // it.
   process.stderr.write(`ha daemon: ${error instanceof Error ? error.stack : String(error)}\n`);
   process.exit(1);
 });

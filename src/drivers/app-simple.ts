@@ -1,9 +1,12 @@
 /**
- * The driver for a program that stays in the foreground. The program continues to run when the
- * daemon ends. The next daemon recognizes the processes of the program by the environment variables
- * that they got at the start. If a program has overwritten these variables, its processes are
- * recognized by their session. The resource is down if no process of the program exists. If one
- * exists, the resource is up, unless the check command reports a fault.
+ * The driver for a program that stays in the foreground.
+ *
+ * The program keeps running when the daemon exits. The restarted daemon finds the program's
+ * processes by the environment variables that they were started with, or by their session id if the
+ * program has overwritten its environment.
+ *
+ * The resource is down if the program has no process. Otherwise it is up, unless the check command
+ * reports a problem.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -35,7 +38,7 @@ function keyOf({resource, context}: Order): string {
   return `${context.service.name}/${resource.rid}`;
 }
 
-/** A start fails if the program ends within this time, ms. */
+/** If the program exits within this time after it was launched, the start counts as failed, ms. */
 const earlyMs = 200;
 /** Time limit for recording the process of the program, ms. */
 const entryMsMax = 5_000;
@@ -61,8 +64,8 @@ export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResourc
 }
 
 /**
- * The environment variables by which the processes of the program are recognized. The check and
- * stop commands get another value of HA_ACTION, so their processes do not match.
+ * The environment variables that identify the program's processes. They include `HA_ACTION=start`,
+ * so that the processes of the check and stop commands do not match.
  */
 function marksOf({host, resource, context}: Order): readonly string[] {
   return [
@@ -117,7 +120,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
       ? verdictOf({...asked, table: 'lsb'})
       : verdictByCodes({...asked, codes: retcodes});
   if (said.state !== 'down') return said;
-  // If the program has a process, it is not down, whatever the check command says.
+  // A process is still running, so report `unknown`, never `down`, whatever the check command says.
   return {...answer('unknown', `process ${first.pid} runs, but ${said.detail}`), broken: true};
 }
 
@@ -157,8 +160,9 @@ async function begin(order: Order): Promise<StepOutcome> {
 }
 
 /**
- * Records the new process before it runs the program. Without a record the next daemon would not
- * find the process, and would start the program twice. Returns an error message or null.
+ * Saves the pid of the new process to disk before the process executes the program. Without this
+ * record, a restarted daemon could miss the program and start it a second time. Returns an error
+ * message, or null on success.
  */
 async function enter(order: Order, pid: number): Promise<string | null> {
   const leader = await leaderOf(pid);
@@ -168,8 +172,8 @@ async function enter(order: Order, pid: number): Promise<string | null> {
   }
   const name = keyOf(order);
   const late = `the write timed out after ${formatDuration(entryMsMax)}`;
-  // `inTime` shares one result among calls with the same name. The pid makes the name unique, so
-  // that this start does not get the result of an earlier write that still hangs.
+  // Put the pid into the name, because `inTime` merges concurrent calls that have the same name.
+  // Otherwise this start could end up waiting on a hung write from an earlier start.
   const what = {name: `leader of ${name} ${pid}`, deadlineMs: entryMsMax, late};
   const fault = await inTime(what, () => order.leaders.keep(name, leader));
   return fault === null
@@ -204,8 +208,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const command = resource.stop;
   if (command === null) return endAll(order, sinceMs);
   const {deadlineMs} = context;
-  // If the stop command can not run, the program must still be ended. This happens, for example, if
-  // its user can not be looked up because the network is down.
+  // Fall back to signals if the stop command can not be run. For example, the lookup of its user
+  // account may fail while the network is down.
   const endWithout = (fault: string): Promise<StepOutcome> => {
     context.log(
       `the stop command ${command[0]} can not run, so the program gets SIGTERM: ${fault}`,
@@ -219,8 +223,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
   const within = withRest(context, sinceMs);
   const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
-  // If the command never started but there is an exit code, a wrapper such as env(1) or setpriv(1)
-  // has failed.
+  // An exit code from a command that never started comes from a failed wrapper, such as env(1) or
+  // setpriv(1).
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
   return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;

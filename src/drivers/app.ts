@@ -1,7 +1,8 @@
 /**
- * The application of a service, as in OpenSVC. It has commands for start, stop and check. For an
- * action without a command, the scripts in a folder (launchers) are called, such as `S10web start`.
- * If a launcher fails, the action fails. OpenSVC 1.5 only logged the failure of a launcher.
+ * The driver for a service's application, as in OpenSVC. It runs the configured start, stop and
+ * check commands. If an action has no command, it runs the scripts in a folder ("launchers")
+ * instead, such as `S10web start`. A failing launcher fails the action, unlike in OpenSVC 1.5,
+ * which only logged it.
  */
 
 import type {AppResource} from '../config/resources/app.ts';
@@ -177,9 +178,9 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};
-  // The check ran without one of its variables, such as a password, so its "down" is unreliable.
-  // The exception is a resource that was just stopped successfully. It is treated as if it had no
-  // check, because otherwise the stop could never be confirmed.
+  // One of the check's environment variables, such as a password, was unavailable. So its answer
+  // "down" can not be trusted, and the state is `unknown`. But after a successful stop, treat the
+  // resource as having no check at all. Otherwise the stop could never be confirmed.
   return seen.state === 'down' && order.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);

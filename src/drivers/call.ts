@@ -78,8 +78,7 @@ export interface Call {
   /** How many bytes of stdout and of stderr are kept. If absent, the default applies. */
   readonly outputBytesMax?: number;
   /**
-   * Replaces the function that creates the process. For example, the new function can connect the
-   * output to another process.
+   * A custom function to spawn the process, for example to pipe its output into another process.
    */
   readonly startChild?: StartChild;
   /** Called with the pid of the process. Must not throw. */
@@ -90,8 +89,8 @@ export interface Call {
 const loggedLinesMax = 20;
 const loggedCharsMax = 200;
 /**
- * Each argument is cut to this length when an action is recorded. If one was cut, the next daemon
- * can not recognize the process by its command line.
+ * In the record of a running action, each argument is truncated to this length. A restarted daemon
+ * can not identify the process by its command line if an argument was truncated.
  */
 const wordCharsMax = 1_024;
 /**
@@ -120,10 +119,16 @@ export async function call(order: Call): Promise<RunResult> {
   );
 }
 
-/** Shorter parts of a secret are not replaced, because most output would contain them by chance. */
+/**
+ * The minimum length of a secret, or of one line of it, that is masked in output. Shorter strings
+ * would match by chance almost everywhere.
+ */
 const hiddenCharsMin = 4;
 
-/** Replaces each line of a secret, because a program may print the lines separately. */
+/**
+ * Masks the secrets in a command's output. A multi-line secret is masked line by line, because a
+ * program may print its lines separately.
+ */
 function withoutHidden({hidden = []}: Call, result: RunResult): RunResult {
   if (hidden.length === 0) return result;
   const parts = hidden
@@ -137,8 +142,8 @@ function withoutHidden({hidden = []}: Call, result: RunResult): RunResult {
 }
 
 /**
- * Checks a program before it is called. If the call follows within a second, the program is not
- * checked again.
+ * Begins the safety check of a program ahead of its call, to save time. A call within the next
+ * second reuses the result.
  */
 export function prepareCall(program: string | undefined): void {
   if (program !== undefined) void recentChecks.check(program);
@@ -222,8 +227,8 @@ function unwritten(program: string, durationMs: number): RunResult {
 }
 
 /**
- * Returns the same context, but with the remaining time as its time limit. All calls of one action
- * share the time limit of the action.
+ * Returns a copy of the context whose timeout is reduced by the time elapsed since `sinceMs`. This
+ * makes all commands of one action share a single timeout.
  */
 export function withRest(context: DriverContext, sinceMs: number): DriverContext {
   const restMs = context.deadlineMs - (performance.now() - sinceMs);

@@ -81,8 +81,8 @@ function tellParameter(resource: OcfResource, fault: ParameterFault, report: Rep
 }
 
 /**
- * Reports time limits that are shorter than the agent recommends, because they could abort an
- * action that would succeed.
+ * Reports each configured timeout that is shorter than the agent recommends. Such a timeout could
+ * abort a slow action that would have succeeded.
  */
 function checkTimeouts(resource: OcfResource, metadata: OcfMetadata, report: Report): void {
   const {place, rid, startMs, stopMs, probeMs} = resource;

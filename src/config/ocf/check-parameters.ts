@@ -31,8 +31,8 @@ export function checkParameters(
     if (parameter.deprecated) faults.push({type: 'deprecated', name});
   }
   for (const {name, required, short, default: own} of metadata.parameters) {
-    // Some agents declare a parameter as required although it has a default. Such a parameter may
-    // be missing.
+    // Some agents mark a parameter as required, but also give it a default. Do not report such a
+    // parameter as missing.
     if (!required || given.has(name) || (own !== null && own !== '')) continue;
     faults.push({type: 'missing', name, short});
   }
@@ -40,8 +40,8 @@ export function checkParameters(
 }
 
 /**
- * Checks a value against the parameter's type. Returns null if it fits, else a description of the
- * valid values. A non-standard type accepts any value.
+ * Returns null if the value is valid for the parameter's type. Otherwise returns what was expected,
+ * such as "a whole number". If the type is unknown, any value is valid.
  */
 function expectedOf({type, options}: OcfParameter, value: string): string | null {
   if (type === 'integer') return /^-?\d+$/.test(value) ? null : 'a whole number';

@@ -8,7 +8,10 @@ import {err, ok, type Result} from '../../kernel/result.ts';
 import {readXml, type XmlElement} from '../../kernel/xml.ts';
 
 export interface OcfParameter {
-  /** The name as the agent writes it, because it becomes part of an environment variable. */
+  /**
+   * The name, spelt exactly as in the metadata. It becomes part of the name of an environment
+   * variable.
+   */
   readonly name: string;
   readonly required: boolean;
   /**

@@ -33,8 +33,8 @@ export function fromPython(source: string, file: string): Result<string, readonl
   const lines = [...topLines(values, file, faults), ...arrayLines(values, file, faults)];
   if (faults.length > 0) return err(faults);
   const text = [...lines, ...ruleLines(rules)].join('\n');
-  // The new file must allow exactly the same commands as the old one. To verify this, parse it with
-  // the proxy's own parser and compare the rules.
+  // Verify that the new file allows exactly the same commands as the old one: parse the generated
+  // text as the proxy would, and compare the rules.
   const {config, findings} = readProxyFile(text);
   if (config === null) return err(findings.map(({message}) => `${file}: ${message}`));
   const isSame = sorted(config.rules) === sorted(rules);

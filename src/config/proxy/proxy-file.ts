@@ -121,7 +121,7 @@ function draft(sections: readonly IniSection[], report: Report): ProxyConfig | n
   };
 }
 
-/** Reports missing keys. Invalid values were already reported when they were read. */
+/** Reports each of the required `keys` that is missing. Invalid values are reported elsewhere. */
 function demand<Key extends string>(
   keys: readonly Key[],
   values: {readonly place: Place; has(key: Key): boolean},

@@ -1,7 +1,9 @@
 /**
- * Keys for commands before and after an action of a resource, and for conditions of the action.
- * OpenSVC accepts these keys in every resource, so all of them are read and checked. A key for an
- * action that the resource does not support gets a note.
+ * The keys that attach a command (`pre_start`) or a condition (`start_requires`) to an action of a
+ * resource.
+ *
+ * OpenSVC accepts all of these keys in every resource, so ha reads and checks all of them too. If
+ * the resource does not support the action, a note is reported for the key.
  */
 
 import type {KeySpec} from '../key-spec.ts';
@@ -61,8 +63,8 @@ export type ActionKeys = Readonly<
 const actionPattern = /^(?:blocking_)?(?:pre|post)_|_requires$/;
 
 /**
- * True for a key of an action, such as `pre_start` or `start_requires`. Lists of valid keys in
- * messages omit these keys, because there are too many.
+ * True for a key such as `pre_start` or `start_requires`. There are so many of these keys that
+ * error messages omit them when they list the valid keys.
  */
 export function isActionKey(key: string): boolean {
   return actionPattern.test(key);
@@ -70,7 +72,10 @@ export function isActionKey(key: string): boolean {
 
 /** The actions of nearly every resource. */
 export const plainActions: readonly ActionName[] = ['start', 'stop'];
-/** Actions of the whole service. ha does not create storage, so there is no `provision`. */
+/**
+ * The actions of a whole service that can have commands before and after them. OpenSVC's
+ * `provision` is not among them, because ha does not create storage.
+ */
 export const serviceActions: readonly TriggerAction[] = [
   'start',
   'stop',

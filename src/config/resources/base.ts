@@ -28,15 +28,15 @@ export interface ResourceBase {
   readonly startMs: number;
   readonly stopMs: number;
   /**
-   * If set, the service's checksum uses this value instead of `stopMs`. It holds the default stop
-   * timeout of version 0.1, where that default has changed since. This keeps the checksum equal to
-   * that of nodes which still run 0.1.
+   * For compatibility with version 0.1: the value that goes into the service's checksum in place of
+   * `stopMs`. It is set to the old default where the default stop timeout has changed since 0.1.
+   * Old and new nodes then compute the same checksum.
    */
   readonly digestStopMs?: number;
   readonly probeMs: number;
   /**
-   * After a successful start or stop, how long the daemon waits for a probe to confirm the new
-   * state, ms. Some programs report success before they are ready.
+   * How long the daemon waits, after a successful start or stop, for a probe to confirm the new
+   * state, ms. The wait is needed because some programs report success before they are ready.
    */
   readonly settleMs: number;
   /** If an optional resource fails, the service does not fail. */
@@ -110,8 +110,8 @@ export interface Trigger {
 }
 
 /**
- * Returns the programs that the triggers run. `scripts` has those that are written with a path,
- * `programs` has the others.
+ * Returns the programs that the triggers run: absolute paths in `scripts`, and all other names in
+ * `programs`.
  */
 export function triggerPrograms(triggers: readonly Trigger[]): {
   readonly scripts: readonly string[];
@@ -129,7 +129,7 @@ export interface Requirement extends Condition {
   readonly place: Place;
 }
 
-/** A condition together with its action, such as `run` for `run_requires`. */
+/** A condition, and the action that it guards. For the key `run_requires`, the action is `run`. */
 export interface WorkRequirement extends Requirement {
   readonly action: ConditionAction;
 }
@@ -218,9 +218,8 @@ export function readBase(
 }
 
 /**
- * Reads whether the resource runs in a container. The value of the key `encap` is yes, no, or the
- * section of the container. Without this key, the resource runs in a container if it has the tag
- * `encap`.
+ * Reads whether the resource runs in a container. The key `encap` may be `yes`, `no`, or the name
+ * of a container section. If the key is missing, the tag `encap` counts as `yes`.
  */
 export function encapsulation(
   values: Values<typeof commonKeys>,

@@ -65,7 +65,7 @@ const usedKeys = {
   restart_delay: {type: 'duration', minMs: 0, maxMs: hourMs, fallback: '0', scoped: true},
 } as const satisfies KeyTable;
 
-/** Keys whose values are checked, but have no effect. A section with such a key gets a note. */
+/** Keys that are accepted and validated, but have no effect. Using one is reported in a note. */
 const knownKeys = {
   shared: {type: 'boolean', fallback: 'no', scoped: true, fate: 'unused'},
   provision: {type: 'boolean', fallback: 'no', scoped: true, fate: 'unused'},

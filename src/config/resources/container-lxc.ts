@@ -47,9 +47,9 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
-    // Other users must not be able to change a container's configuration file, because it can name
-    // commands that LXC runs on the host. The check is skipped if the file is at its default
-    // location, because LXC gives that folder to the container's root user.
+    // Have the permissions of the configuration file checked: it can name commands that LXC runs on
+    // the host, so other users must not be able to change it. A file at the default location is not
+    // checked, because LXC makes the container's root user the owner of that folder.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
   digest: ({name}) => [name],

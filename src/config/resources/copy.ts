@@ -33,8 +33,8 @@ export interface CopyBase extends ResourceBase {
 const scheduleDefault = '04:00-06:00@121';
 const maxDelayMsDefault = 27 * hourMs;
 /**
- * A dummy start timeout, ms, because these resources are never started. It is nearly 0, so that it
- * adds nothing to the service's start timeout, which is the sum over all resources.
+ * A placeholder for the start timeout, ms: replication resources are never started. The value is
+ * tiny because the service's start timeout is the sum of the timeouts of its resources.
  */
 const neverMs = 1;
 /** The default time limit for ending a running transfer when the service stops, ms. */
@@ -106,7 +106,10 @@ export function targetsOf(
   return null;
 }
 
-/** Reads the rules that say which snapshots are kept besides the last one. */
+/**
+ * Reads the retention rules for snapshots, such as `hourly=24 daily=30`. They apply in addition to
+ * the latest snapshot, which is always kept.
+ */
 export function rulesOf(
   key: 'keep_src' | 'keep_dst',
   values: Values<Record<'keep_src' | 'keep_dst', typeof ruleKey>>,

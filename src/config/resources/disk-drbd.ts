@@ -25,8 +25,8 @@ export interface DrbdDisk extends ResourceBase {
 const connectMsDefault = 30_000;
 
 /**
- * Keys from which OpenSVC creates the DRBD resource. They have no effect here, because the resource
- * must already exist.
+ * OpenSVC uses these keys to create the DRBD resource. ha ignores them: the resource must already
+ * exist.
  */
 const note = {type: 'text', fallback: '-', fate: 'unused', scoped: true, ownOnly: true} as const;
 
@@ -65,8 +65,8 @@ function readDrbd(
     reportMissing(values, 'res', 'r0', options);
     return null;
   }
-  // Refuses names that look like an option. Also refuses `all`, because drbdadm would change every
-  // resource.
+  // Refuse a name that drbdadm would take for an option. Also refuse `all`, which to drbdadm means
+  // every resource.
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,126}$/.test(name) || name === 'all') {
     const found = `found ${quote(name)}`;
     const message = `the key "res" must be the name of a DRBD resource, ${found}`;

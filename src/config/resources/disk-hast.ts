@@ -10,8 +10,8 @@ import {limits} from '../../kernel/limit-table.ts';
 export interface HastDisk extends ResourceBase {
   readonly type: 'disk.hast';
   /**
-   * The resources of hast.conf, in the order in which the key `name` lists them. They change their
-   * role together.
+   * The names of the HAST resources, as defined in hast.conf, in the order of the key `name`. All
+   * of them become primary or secondary together.
    */
   readonly names: readonly string[];
   /** Path of hast.conf. */
@@ -23,15 +23,15 @@ export interface HastDisk extends ResourceBase {
 /** The default path of hast.conf on FreeBSD. */
 const hastConfPath = '/etc/hast.conf';
 /**
- * The default of `worker_timeout`, ms. A secondary notices the loss of its primary only after two
- * keepalives of 10 s.
+ * The default of `worker_timeout`, ms. It must exceed the time that a HAST secondary needs to
+ * notice that its primary is gone: two keepalive intervals of 10 s.
  */
 const workerMsDefault = 25_000;
 const workerMsMax = 600_000;
 const namesMax = limits.service.hastResources.most;
 /**
- * The start order of HAST resources. They start before the disks without a start order, because
- * those disks may use the HAST devices.
+ * Makes HAST resources start before any disk that has no start order, because such a disk may be
+ * built on a HAST device.
  */
 const beforeOthers = 0;
 

@@ -25,7 +25,7 @@ export interface MdResource extends ResourceBase {
   readonly degraded: boolean;
 }
 
-/** The limit for the number of disks. They are read one after the other to find the UUID. */
+/** The maximum number of disks in an array. To find the array's UUID, they are read one by one. */
 const disksMax = limits.service.arrayDisks.most;
 
 const note = {fallback: '-', fate: 'unused', scoped: true} as const;

@@ -34,8 +34,7 @@ const rawKeys = {
 } as const satisfies KeyTable;
 
 /**
- * The maximum number of devices. A probe checks the devices one after the other, so each one makes
- * it longer.
+ * The maximum number of devices. It limits the duration of a probe, which checks them one by one.
  */
 const devicesMax = limits.service.rawDevices.most;
 

@@ -1,8 +1,8 @@
 /** Finds the device, volume group, pool or array on which a resource is stored. */
 
 /**
- * The storage below a resource: a device, a volume group, a ZFS pool or an md array. Its disks can
- * be looked up even while the resource is down.
+ * The storage that a resource resides on: a device, a volume group, a ZFS pool or an md array. This
+ * is enough to find the physical disks, even while the resource is down.
  */
 export type DiskSource =
   | {readonly kind: 'device'; readonly path: string}
@@ -24,8 +24,8 @@ export type OnDisk =
   | {readonly type: 'disk.raw'; readonly devices: readonly string[]};
 
 /**
- * Returns where to look for the disks of a resource. For a logical volume this is its whole group,
- * because a reservation always covers a whole disk.
+ * Returns the storage from which the physical disks of a resource can be found. For a logical
+ * volume this is the whole volume group, because a SCSI reservation can only cover whole disks.
  */
 export function sourcesOf(resource: OnDisk): readonly DiskSource[] {
   switch (resource.type) {

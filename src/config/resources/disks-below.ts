@@ -1,8 +1,9 @@
 /**
- * Finds the disks that a SCSI reservation must cover. For a volume group, these are the disks of
- * all its physical volumes. A file system on a volume of this group needs the same disks. The
- * configuration often names only the group. The paths of its disks are then determined when the
- * reservation is made.
+ * Works out what a SCSI reservation must cover.
+ *
+ * To protect a volume group, or a file system on one of its volumes, all physical disks of the
+ * group must be reserved. The configuration often names only the group. In that case the paths of
+ * the disks are looked up later, when the reservation is taken.
  */
 
 import {type DiskSource, sourcesOf} from './disk-source.ts';
@@ -13,8 +14,9 @@ import type {ResourceConfig, ResourceOf} from './table.ts';
 const layersMax = 8;
 
 /**
- * Works out which disks each reservation in `asked` must cover. If several reservations need the
- * same disks, only the first one gets them. A reservation that is left without disks is dropped.
+ * Works out which storage each of the requested reservations (`asked`) must cover. Nothing is
+ * reserved twice: storage that several reservations need goes to the first of them. A reservation
+ * that has nothing left to cover is dropped.
  */
 export function settleReservations(
   asked: readonly ScsiReservation[],
@@ -35,9 +37,9 @@ export function settleReservations(
 }
 
 /**
- * Follows a device down to the disks that can be reserved. A device that the service itself
- * creates, such as an encrypted volume, does not exist before the service starts. So the disks
- * below it are returned instead. Any other device is returned unchanged.
+ * Replaces a device that the service itself creates, such as an encrypted volume, with the storage
+ * that the device is built on. Such a device can not be reserved, because it does not exist before
+ * the service starts. Any other source is returned unchanged.
  */
 function lowest(source: DiskSource, resources: readonly ResourceConfig[]): readonly DiskSource[] {
   let found: readonly DiskSource[] = [source];

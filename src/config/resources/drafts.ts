@@ -35,8 +35,11 @@ const firstOfAll = -1;
 type Draft = ResourceDraft<ResourceConfig>;
 
 /**
- * Reads and checks the resources of a service. The result is sorted as the service's checksum needs
- * it. To get the start order, pass it to `withSourcesFirst`.
+ * Reads and checks the resources of a service, and sorts them with `compareDrafts`.
+ *
+ * This is not yet the final start order: `withSourcesFirst` may still move bind mounts. That step
+ * is left to the caller, because the checksum by which nodes compare their definitions of the
+ * service is computed from the order returned here.
  */
 export function draftsOf(source: DraftSource, options: ReadOptions): readonly ResourceConfig[] {
   const all = source.opened.map(({evaluate}) => evaluate(options) as Draft | null);
@@ -78,9 +81,11 @@ function isSettings(resource: ResourceConfig): resource is ScsiReservation {
 }
 
 /**
- * Returns the resources that have no section of their own, but are added for other resources. SCSI
- * reservations are an example. Reservations for volume groups, md arrays and pools come first. A
- * file system on one of these is then already covered, and needs no reservation of its own.
+ * Returns the resources that are added automatically and have no section, such as the SCSI
+ * reservation that `scsireserv = yes` adds to a disk.
+ *
+ * Reservations of volume groups, md arrays and pools are handled before those of single devices. So
+ * a file system on an already reserved volume group does not get a second reservation.
  */
 function impliedBy(
   drafts: readonly Draft[],
@@ -116,8 +121,9 @@ function compareDrafts(left: Draft, right: Draft): number {
 }
 
 /**
- * Reorders mounts so that a bind mount starts after the file system that contains its source
- * folder, and before anything that is mounted below it. All other resources keep their order.
+ * Adjusts the start order for bind mounts. A bind mount must start after the file system that holds
+ * its source folder, and before any file system that is mounted inside the bind mount. All other
+ * resources keep their order.
  */
 export function withSourcesFirst<Item>(
   sorted: readonly Item[],
@@ -179,9 +185,9 @@ function reportTwins(drafts: readonly Draft[], report: Report): void {
 }
 
 /**
- * Reports two containers with the same name, because a container engine does not accept a name
- * twice. Disabled containers are not checked, because they are never created. Containers inside a
- * container are not checked, because they belong to another engine.
+ * Reports two containers with the same name, which docker and podman do not allow. Two kinds of
+ * containers are skipped: disabled ones, which are never created, and nested ones, which run on a
+ * separate engine inside the outer container.
  */
 function reportSharedNames(resources: readonly ResourceConfig[], report: Report): void {
   const owners = new Map<string, ResourceConfig>();

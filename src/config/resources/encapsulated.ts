@@ -1,6 +1,7 @@
 /**
- * Checks the resources that run in a container of their service. Their programs are run in the
- * container. So a resource can not run in a container if its driver must examine the host.
+ * Checks the resources that are configured to run inside a container of their service (`encap`).
+ * All commands of such a resource are executed in the container. So `encap` is refused for types
+ * whose driver needs to inspect the host.
  */
 
 import type {Report} from '../findings.ts';

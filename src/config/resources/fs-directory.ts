@@ -48,7 +48,7 @@ function readDirectory(
     path: path.replace(/\/+$/, ''),
     ...owner,
   };
-  // Resources are sorted by path, and a path sorts after its parent folders. So the file system
-  // that contains this folder is mounted first.
+  // Using the path as the start order makes this folder start after the file system that contains
+  // it, because a parent path sorts first.
   return {resource, startOrder: resource.path, stopOrder: null};
 }

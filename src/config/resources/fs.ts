@@ -77,7 +77,8 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
       ? 'btrfs and ZFS must be mounted on the host. To use the mount in the container, add a ' +
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
-  // A file system on a disk may be mounted on only one node at a time.
+  // Only file systems without a local disk may be standby resources. One on a disk must never be
+  // mounted on two nodes at once.
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });
@@ -126,8 +127,7 @@ function readFs(
     statMs: values.get('stat_timeout') ?? statMsDefault,
     ...((owner.user ?? owner.group ?? owner.mode) === null ? {} : {owner}),
   };
-  // The start order is the mount point. So a folder is mounted before the file systems in its
-  // subfolders.
+  // Using the mount point as the start order mounts parents first: /data before /data/logs.
   return withReservation({resource, startOrder: mountPoint, stopOrder: null}, values, options);
 }
 
@@ -148,7 +148,7 @@ function bindType(
   return null;
 }
 
-/** Converts `LABEL=data` and similar forms of fstab to the link that udev creates. */
+/** Converts fstab notation such as `LABEL=data` to udev's symlink, `/dev/disk/by-label/data`. */
 function pathOf(device: string): string {
   const [, kind = '', name = ''] = /^(LABEL|UUID|PARTLABEL|PARTUUID)=(.+)$/.exec(device) ?? [];
   if (kind === '') return device;
@@ -165,8 +165,8 @@ function normal(path: string): string {
 
 const shareForm = [/^[^\s:]+:\/|^\[[0-9a-fA-F:.]+\]:\//, 'HOST:/PATH'] as const;
 /**
- * For the types of file systems whose `dev` is not a path: the pattern that `dev` must match, and a
- * description of this pattern for messages.
+ * The valid form of `dev` for file system types where it is not a path. Each entry has a pattern,
+ * and the text that describes the pattern in error messages.
  */
 const deviceForms: Partial<Readonly<Record<FsType, readonly [pattern: RegExp, called: string]>>> = {
   nfs: shareForm,

@@ -40,13 +40,13 @@ export interface CarpResource extends ResourceBase {
 }
 
 /**
- * The default `advskew`. On FreeBSD, a CARP group that the daemon has not started yet has `advskew`
- * 0. The default is not 0, so that a started group can be recognized by its value.
+ * The default `advskew`. It is not 0, because on FreeBSD every CARP group has `advskew` 0 until the
+ * daemon starts it. With another value, a started group can be told from one that is not started.
  */
 const advskewDefault = 1;
 /**
- * The highest `advskew` allowed for the active node. A passive node advertises 240, and FreeBSD
- * caps higher values at 240. So with 240 or more, the active node would look like a passive one.
+ * The highest `advskew` allowed for the active node. It must be below 240, the value of a passive
+ * node. Values above 240 are no use either, because FreeBSD lowers them to 240.
  */
 const advskewMax = 239;
 

@@ -1,7 +1,7 @@
 /**
- * `[ip#N]` with `type = netns`: an address on an interface in the network of a container. With
- * `type = cni` the container engine connects the container to one of its networks, and assigns the
- * address.
+ * `[ip#N]` with `type = netns` or `type = cni`: an IP address for a container.
+ * - `netns`: ha creates an interface in the container's network namespace, and sets the address.
+ * - `cni`: the container engine attaches the container to a network, and assigns the address.
  */
 
 import {resourceId, type ResourceId} from '../../kernel/ids.ts';
@@ -34,8 +34,7 @@ export interface Plug {
   /** The IPv4 address. Null if this host must resolve `name`. */
   readonly address: IpAddress | null;
   /**
-   * The length of the network prefix. Null: the prefix of the network on `device` that contains the
-   * address.
+   * The prefix length. If null, it is taken from the network on `device` that contains the address.
    */
   readonly prefix: number | null;
   readonly gateway: IpAddress | null;
@@ -110,7 +109,8 @@ function readAddress(
     return null;
   }
   const own = {...base, type: 'ip.netns', container: resourceId(container)} as const;
-  // As in OpenSVC 3, a section with only `network` gets its address assigned from that network.
+  // As in OpenSVC 3, a section that has `network`, but neither `ipname` nor `ipdev`, is treated
+  // like `type = cni`: the container engine assigns the address.
   const isAssigned = values.has('network') && !values.has('ipname') && !values.has('ipdev');
   if (values.get('type') === 'cni' || isAssigned) {
     const ports = portsOf(values, options);

@@ -20,8 +20,8 @@ export interface IpResource extends ResourceBase {
   /** The alias if `ipdev` has one, such as `eth0:1`. Otherwise null. */
   readonly label: string | null;
   /**
-   * The length of the network prefix. Null: the start uses the prefix of an address that the
-   * interface already has in the same network.
+   * The prefix length. If null, it is copied at start from an address in the same network that is
+   * already on the interface.
    */
   readonly prefix: number | null;
   /** If true, a start fails when the interface has no carrier. */
@@ -128,8 +128,8 @@ export function isInterface(text: string): boolean {
 }
 
 /**
- * True for a host name. The last part of a host name is never a number (RFC 1123, 2.1). So a text
- * that ends with a number is a misspelt address.
+ * True for a valid host name. A text whose last dot-separated part is a number is refused: host
+ * names never end that way (RFC 1123, 2.1), so it must be a mistyped IP address.
  */
 export function isHostName(text: string): boolean {
   if (/(?:^|\.)\d+$/.test(text)) return false;

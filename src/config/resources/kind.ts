@@ -29,8 +29,8 @@ export interface ReadOptions {
   /** The node for which the keys are read. */
   readonly node: string;
   /**
-   * The node name that resources inside a container use to look up `key@node` values. It is the
-   * container's name, if the key `encapnodes` lists it. If it is null, these resources use `node`.
+   * For a resource that runs inside a container: the name to use as NODE when `key@NODE` is looked
+   * up. This is the first name in the key `encapnodes`. Null if there is none; `node` is then used.
    */
   readonly encapNode: string | null;
   readonly service: string;
@@ -59,8 +59,8 @@ export interface ResourceDraft<Config extends AnyResource = AnyResource> {
    */
   readonly startOrder: number | string | null;
   /**
-   * The number from `stop = N`. It has no effect, because resources always stop in the reverse
-   * start order. It is kept only to warn if it contradicts that order.
+   * The number from `stop = N`. It has no effect, because resources always stop in reverse start
+   * order. It is only kept for a warning when the numbers ask for a different order.
    */
   readonly stopOrder: number | null;
   /**
@@ -108,8 +108,8 @@ export interface HostNeeds {
 export interface SectionMatch {
   readonly section: string;
   /**
-   * `any` accepts every value that no other type of resource lists. The reader of the section then
-   * checks the value.
+   * With `any`, this resource type gets every value of `type` that no other resource type claims.
+   * The value is then validated when the section is read.
    */
   readonly types: readonly string[] | 'any';
 }
@@ -126,8 +126,8 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   /** The keys besides the common ones. docs/configuration.md has a table of them. */
   readonly keys: KeyTable;
   /**
-   * Reads the section and reports its findings once. The returned function then gives the resource
-   * for each node.
+   * Parses the section, and returns a function that builds the resource for a given node. The two
+   * steps are separate so that errors in the section are reported once, not for each node.
    */
   open(section: IniSection, context: SectionContext): OpenSection<Config>;
   /** The programs and files that must exist. `ha check` looks for them. */
@@ -173,8 +173,8 @@ export interface KindParts<Config extends AnyResource, Keys extends KeyTable> {
    */
   mayStandBy?(resource: Config): boolean;
   /**
-   * Why the resource can not run in a container. Null if it can. A type without this function never
-   * runs in a container, because its driver must examine the host.
+   * Returns why the resource can not run in a container, or null if it can. Omit this function if
+   * the driver needs to inspect the host: the type is then never allowed in a container.
    */
   faultInside?(resource: Config): string | null;
 }

@@ -84,8 +84,8 @@ export const ocfKind: ResourceKind<OcfResource> = {
       .some(({raw}) => !harmlessAgents.includes(unquote(raw).split(':').at(-1) ?? '')),
   keys: ocfKeys,
   open: openOcf,
-  // An OCF resource must never be up on two nodes. Its agent might manage a disk, and the metadata
-  // would not reveal that.
+  // Never allow an OCF resource as a standby resource, which runs on all nodes. The agent might
+  // manage a disk, and its metadata does not tell.
   mayStandBy: () => false,
   faultInside: () => null,
   needs: ({provider, agent}) => ({agents: [`${provider}/${agent}`]}),

@@ -33,8 +33,7 @@ interface Around {
 function plugged(container: ImageContainer, {volumes, addresses, report}: Around): ImageContainer {
   const joined = addresses.filter((one) => one.container === container.rid && one.joined !== null);
   const networks = joined.flatMap(({joined: to}) => [
-    // In OpenSVC files, `default` names the default network. docker and podman use their default
-    // network without any option.
+    // OpenSVC calls the default network `default`. For docker and podman, just omit the option.
     ...(to!.network === 'default' ? [] : [`--network=${to!.network}`]),
     ...to!.ports.map((port) => `--publish=${port}`),
   ]);
@@ -63,8 +62,9 @@ function reportUnreached({rid, place, options}: ImageContainer, report: Report):
 const mount = '--volume=';
 
 /**
- * Replaces the name of a volume in the option by the path of the volume. `web-data/conf:/etc/web`
- * and `volume#1:/conf:/etc/web` both mount the folder `conf` of a volume.
+ * Resolves the volume in a mount option of a container to the volume's path on the host. The volume
+ * may be given by name (`web-data/conf:/etc/web`) or by section (`volume#1:/conf:/etc/web`). Both
+ * examples mount the volume's folder `conf` at /etc/web.
  */
 function mounted(
   option: string,
@@ -94,8 +94,8 @@ function mounted(
 }
 
 /**
- * Reports a volume that is on the local disk of each node, because its data does not move with the
- * service.
+ * Reports a volume whose data would stay behind in a failover: it is neither on a file system of
+ * the service, nor replicated by rsync.
  */
 function reportFixed(
   {rid, path, place}: ResourceOf<'fs.volume'>,

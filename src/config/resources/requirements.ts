@@ -26,8 +26,8 @@ export function checkRequirements(
     };
     for (const one of resource.requires) tell(one, faultOf(one, {resources, order, index}));
     for (const one of resource.stopRequires) tell(one, stopFaultOf(one, order));
-    // Skip the condition `impossible`, whose `rid` is null. It is not a mistake here: OpenSVC files
-    // use it on purpose to disable one action of a sync resource.
+    // A null `rid` stands for the keyword `impossible`. Do not report it: OpenSVC files use this
+    // keyword on purpose, to disable one action of a sync resource.
     for (const one of resource.workRequires) {
       if (one.rid !== null) tell(one, missingFault(one.rid, {order, when: `for ${one.action}`}));
     }

@@ -20,8 +20,8 @@ export interface ScsiReservation extends ResourceBase {
   /** The configured disks: their paths on this node, without duplicates. */
   readonly devices: readonly string[];
   /**
-   * The volume groups, md arrays, pools or devices whose underlying disks are reserved. The disks
-   * are looked up again for each action. Empty if `devices` lists the disks directly.
+   * The volume groups, md arrays, pools or devices to protect. The physical disks behind them are
+   * looked up anew for each action, and reserved. Empty if `devices` lists the disks directly.
    */
   readonly below: readonly DiskSource[];
   /** The reservation keys that the nodes register on the disks. */
@@ -109,7 +109,8 @@ function impliedReservation(
     return null;
   }
   if (resource.encap) {
-    // The device path is valid inside the container. On the host it may name another disk.
+    // The section gives the device path as the container sees it. On the host, where reservations
+    // are taken, the same path may be a different disk.
     const message = `scsireserv has no effect, because [${values.name}] runs in a container`;
     const hint =
       'To reserve the disk, write [disk#N] with type = scsireserv and its path on the host.';
@@ -147,9 +148,9 @@ export function withReservation<Config extends AnyResource & OnDisk>(
 }
 
 /**
- * Applies the settings in `[disk#Npr]` to the reservation of `[disk#N]`. `asked` has the
- * reservations that `scsireserv = yes` requests. `settings` has one entry for each section
- * `[disk#Npr]`.
+ * Applies the settings of each section `[disk#Npr]` to the reservation for `[disk#N]`. `asked`
+ * holds the reservations that were requested with `scsireserv = yes`. `settings` holds the parsed
+ * `[disk#Npr]` sections.
  */
 export function withSettings(
   asked: readonly ScsiReservation[],

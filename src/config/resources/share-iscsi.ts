@@ -1,7 +1,8 @@
 /**
- * `[share#N]` with `type = iscsi`: a disk that clients use over the network. Its identity is the
- * same on every node. Some clients store the identity in their configuration, and would not find
- * the disk after a takeover if it changed.
+ * `[share#N]` with `type = iscsi`: a disk that is exported to clients over iSCSI.
+ *
+ * Every node presents the disk with the same ID and serial number. Some clients store these in
+ * their configuration, and would lose the disk if a takeover changed them.
  */
 
 import {digestText} from '../../kernel/hash.ts';
@@ -17,8 +18,8 @@ import type {Values} from './values.ts';
 /** The identity of a disk, as clients see it. It must not change. */
 export interface LunIdentity {
   /**
-   * 32 hexadecimal digits in lower case. The first digit is 6 (SPC-4, NAA IEEE Registered
-   * Extended), or 0 for a disk of Solaris' old iSCSI server (iscsitgt).
+   * The disk ID in NAA format: 32 lower-case hexadecimal digits. It begins with 6 (SPC-4, "IEEE
+   * Registered Extended"), or with 0 if it comes from Solaris' old iSCSI server, iscsitgt.
    */
   readonly naa: string;
   readonly serial: string;
@@ -75,8 +76,8 @@ export const iscsiKeys = {
  */
 const charsMax = {serial: 32, vendor: 8, product: 16} as const;
 /**
- * The prefix of a generated disk ID (NAA): the format digit 6, then the vendor number of the Linux
- * iSCSI server. That number is borrowed, because this project has none of its own.
+ * The first digits of a generated disk ID: 6 for the NAA format, then a vendor number. This project
+ * has no vendor number, so it uses that of the Linux iSCSI server (LIO).
  */
 const organisation = '6001405';
 const iqnPattern = /^(?:iqn\.\d{4}-\d\d\.[a-z0-9.-]+(?::[\w.:-]+)?|eui\.[0-9a-f]{16})$/i;
@@ -156,9 +157,9 @@ function identityOf(values: IscsiValues, options: ReadOptions): LunIdentity {
   const naa = written?.replace(/^naa\./, '') ?? computed(values, options);
   return {
     naa,
-    // The default serial number is the end of the disk ID (NAA), after the vendor number. This is
-    // for the Linux iSCSI server (LIO), which has no setting for the ID and builds it from the
-    // serial number. With this default, LIO presents the same ID as the other iSCSI servers.
+    // This default gives the disk the same ID on every kind of iSCSI server. The Linux server (LIO)
+    // can not be told an ID: it forms one from a 7-digit prefix and the serial number. So the
+    // digits of `naa` after the prefix are used as the serial number.
     serial: values.get('serial') ?? (naa.slice(7).replace(/0+$/, '') || '0'),
     vendor: values.get('vendor') ?? 'HA',
     product: values.get('product') ?? 'VOLUME',
@@ -209,7 +210,7 @@ function faultOf({
   return null;
 }
 
-/** Computes an NAA that is the same on all nodes and differs for each disk of the cluster. */
+/** Generates a disk ID (NAA) that is unique within the cluster, and the same on every node. */
 function computed({name}: IscsiValues, {cluster, service}: ReadOptions): string {
   return `${organisation}${digestText(`${cluster}/${service}/${name}`)}`.padEnd(32, '0');
 }

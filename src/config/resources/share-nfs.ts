@@ -75,8 +75,8 @@ function readNfs(
 const clientPattern = /^(@?[A-Za-z0-9*?[\]:./_-]+)\(([A-Za-z0-9_=,:./@-]*)\)$/;
 
 /**
- * Returns null if the text does not have the form `CLIENT(OPTION,...)`, separated by blanks, or if
- * it names a client twice.
+ * Parses a blank-separated list of `CLIENT(OPTION,...)`. Returns null if the syntax is wrong, or if
+ * a client appears twice.
  */
 function parseClients(text: string): readonly NfsClient[] | null {
   const clients: NfsClient[] = [];

@@ -1,7 +1,8 @@
 /**
  * Checks resources with `standby = yes`, which stay up on nodes where their service does not run.
- * Such a resource must be able to run on two nodes at once. The service also needs a resource
- * without standby, whose state shows on which node the service runs.
+ * There are two rules:
+ * - A standby resource must be safe to run on two nodes at once.
+ * - The service needs at least one other resource, or nothing would show which node is active.
  */
 
 import type {Report} from '../findings.ts';
@@ -32,8 +33,8 @@ export function checkStandby(
 }
 
 /**
- * True if the resource provides the backing disk of a DRBD resource. Such a disk is local, and each
- * node needs it all the time for its replica, so standby is allowed.
+ * True if the resource provides the backing disk of a DRBD device. Such a resource may be standby:
+ * the disk is local, and DRBD needs it on the passive node too, to store the replica.
  */
 function isBelowDrbd(resource: ResourceConfig, resources: readonly ResourceConfig[]): boolean {
   return resources.some((one) => {

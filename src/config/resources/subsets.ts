@@ -1,7 +1,8 @@
 /**
- * `[subset#FAMILY:NAME]`: settings for the resources with `subset = NAME`. The names of subsets
- * determine the start order within a family. With `parallel`, the resources of a subset start and
- * stop at the same time.
+ * `[subset#FAMILY:NAME]`: settings for the resources that have `subset = NAME`.
+ *
+ * Within a resource family (`fs`, `app`, ...), subsets start in the order of their names. With
+ * `parallel`, the resources of one subset start and stop at the same time.
  */
 
 import {familyOf} from '../../kernel/families.ts';

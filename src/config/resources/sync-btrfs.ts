@@ -39,8 +39,8 @@ export interface BtrfsCopyResource extends CopyBase {
   /** The largest rate at which data is sent to each node, KB/s. 0 means no limit. */
   readonly bandwidth: number;
   /**
-   * Rules for the snapshots that are kept on this node, and on each receiver. Without a rule, only
-   * the last snapshot is kept.
+   * Retention rules for the snapshots on this node, and for those on each receiver. Without a rule,
+   * only the latest snapshot is kept.
    */
   readonly keepHere: readonly KeepRule[];
   readonly keepThere: readonly KeepRule[];
@@ -123,9 +123,10 @@ function readBtrfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // If the service can fail over to a replica, add a resource that promotes the replica at a start
-  // and demotes it at a stop. Do not add it if several main nodes replicate only to the disaster
-  // site. These nodes may share one disk, and a stop on one of them must not demote that disk.
+  // A service that can fail over to a replica needs an extra resource, which promotes the replica
+  // on start and demotes it on stop. If only the disaster site gets replicas, that resource is
+  // added only when the main site has a single node. Several main nodes may share one disk, which
+  // must not be demoted when the service stops on one of them.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;

@@ -147,9 +147,9 @@ function filtersOf(text: string | null): readonly string[] {
 }
 
 /**
- * Checks that `dst` is a safe destination, because rsync deletes all files there that the source
- * does not have. If `dstfs` is set, `dst` must be inside that file system. Otherwise it must be at
- * least two folders deep, such as /srv/web.
+ * Guards against a dangerous `dst`: rsync deletes every file in the destination that is not in the
+ * source. If `dstfs` is set, `dst` must be inside that file system. Otherwise `dst` must have at
+ * least two path components, as /srv/web has.
  */
 function isSafeEnd(
   {dst, dstfs}: {readonly dst: string; readonly dstfs: string | null},

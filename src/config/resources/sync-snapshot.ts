@@ -1,6 +1,6 @@
 /**
- * `[sync#N]` with `type = zfssnap` or `btrfssnap`: snapshots that stay on the node that runs the
- * service. The daemon handles a snapshot like a copy whose only target is this node.
+ * `[sync#N]` with `type = zfssnap` or `btrfssnap`: local snapshots on the node that runs the
+ * service. The daemon treats them as a replication whose only target is the local node.
  */
 
 import {quote} from '../findings.ts';

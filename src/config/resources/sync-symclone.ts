@@ -11,7 +11,9 @@ import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
 
-/** Two devices of one array, with the numbers that the array uses: `00B60`. */
+/**
+ * A source device and its clone in the same array. Each is given by its device number, as `00B60`.
+ */
 export interface ClonePair {
   readonly source: string;
   readonly target: string;
@@ -132,7 +134,10 @@ function namedPairs(values: SymcloneValues, options: ReadOptions): Which | null 
   return symid === null || pairs === null ? null : {symid, pairs, group: null};
 }
 
-/** Reads `symdevs = 000190300001:04321`: the clones, each with its array. */
+/**
+ * Reads the clones of a device group from `symdevs`. Each entry is `ARRAY:DEVICE`, such as
+ * `000190300001:04321`.
+ */
 function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
   const example = 'symdevs = 000190300001:04321';
   const name = values.get('symdg');

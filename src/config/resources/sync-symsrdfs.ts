@@ -15,7 +15,7 @@ export interface SymsrdfsResource extends ResourceBase {
   /** The device group. It has the same name on all nodes. */
   readonly group: string;
   readonly rdfGroup: number;
-  /** Always empty, because the arrays update the copy without the daemon. */
+  /** Always empty. The arrays replicate synchronously, so the daemon has no updates to schedule. */
   readonly schedule: Schedule;
 }
 

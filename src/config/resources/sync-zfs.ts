@@ -40,8 +40,8 @@ export interface ZfsCopyResource extends CopyBase {
    */
   readonly exclude: readonly string[];
   /**
-   * Rules for the snapshots that are kept on this node, and on each receiver. Without a rule, only
-   * the last snapshot is kept.
+   * Retention rules for the snapshots on this node, and for those on each receiver. Without a rule,
+   * only the latest snapshot is kept.
    */
   readonly keepHere: readonly KeepRule[];
   readonly keepThere: readonly KeepRule[];
@@ -137,9 +137,10 @@ function readZfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // If the service can fail over to a replica, add a resource that promotes the replica at a start
-  // and demotes it at a stop. Do not add it if several main nodes replicate only to the disaster
-  // site. These nodes may share one pool, and a stop on one of them must not demote that pool.
+  // A service that can fail over to a replica needs an extra resource, which promotes the replica
+  // on start and demotes it on stop. If only the disaster site gets replicas, that resource is
+  // added only when the main site has a single node. Several main nodes may share one pool, which
+  // must not be demoted when the service stops on one of them.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -163,7 +164,7 @@ function datasetOf(
   return null;
 }
 
-/** True if neither dataset lies below the other, and they are not the same. */
+/** True if the two datasets do not overlap: they differ, and neither contains the other. */
 function areApart(one: string, other: string): boolean {
   return !`${one}/`.startsWith(`${other}/`) && !`${other}/`.startsWith(`${one}/`);
 }
@@ -172,15 +173,15 @@ export interface ZfsOriginResource extends ResourceBase {
   readonly type: 'fs.origin';
   readonly copy: ZfsCopyResource;
   /**
-   * If true, the service may start automatically on a replica that lacks the latest changes. This
-   * needs proof that the silent nodes are off or were reset.
+   * If true, the service may fail over automatically to a replica that lacks the latest changes.
+   * Such a failover still needs proof that the silent nodes are powered off or were reset.
    */
   readonly autoTakeover: boolean;
 }
 
 /**
- * Creates the resource that promotes the local replica when the service starts. Its start and stop
- * timeouts come from `base`, because the timeouts in `copy` apply only to transfers.
+ * Creates the resource that promotes the local replica when the service starts. It takes its
+ * timeouts from `base`: those in `copy` are meant for transfers, not for a start or a stop.
  */
 export function originOf(
   copy: ZfsCopyResource,

@@ -17,8 +17,8 @@ export interface CallOptions {
   readonly socketPath: string;
   readonly request: Request;
   /**
-   * Called for each progress line. `share` is the fraction that is done. A line with `share`
-   * overwrites the previous one on the screen; a line without it stays.
+   * Called for each progress message. `share` is the fraction of the work that is done. A message
+   * with `share` should replace the previous one on the screen; one without it should stay visible.
    */
   readonly onProgress?: (text: string, share?: number | null) => void;
   readonly onEvent?: (record: unknown) => void;
@@ -53,7 +53,8 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       finish({ok: false, error: {code, message}});
     };
     let sent = false;
-    // An abort is ignored until the request has been sent, so that the daemon does get the command.
+    // Ignore an abort until the request has been sent: the user is told that the command continues,
+    // so the daemon must have received it.
     const detach = (): void => {
       if (sent) fail('HA_DETACHED', 'stopped waiting; the command continues');
     };

@@ -1,7 +1,7 @@
 /**
- * Compresses an answer that is too long for one line, and sends it in `part` lines before the `end`
- * line. The status of a large cluster has many repetitions, so even the largest one needs only a
- * few lines.
+ * Compresses a response that is too long for one line of the protocol. It is sent as `part` lines,
+ * followed by the `end` line. Cluster status data is very repetitive, so even the largest status
+ * compresses to a few lines.
  */
 
 import {Readable} from 'node:stream';
@@ -83,7 +83,7 @@ function* grouped(pieces: Iterable<string>, count: {chars: number}): Generator<s
 export function unpackAnswer(parts: readonly string[]): unknown {
   const {inflateRawSync} = process.getBuiltinModule('node:zlib');
   const packed = Buffer.from(parts.join(''), 'base64');
-  // The limit counts bytes, and a character has up to three bytes in UTF-8.
+  // `answerCharsMax` counts characters, but zlib counts bytes: up to three per character in UTF-8.
   const bytes = inflateRawSync(packed, {maxOutputLength: 3 * answerCharsMax});
   return JSON.parse(bytes.toString('utf8'));
 }

@@ -1,7 +1,9 @@
 /**
- * The TCP client for one other node. It keeps one connection open. Before the peer runs a command,
- * it asks whether the command is still wanted (still-asked.ts). If the connection is lost, every
- * open request gets a response that says whether its command may have run.
+ * The TCP client for one peer. It keeps a single connection open.
+ *
+ * Before the peer runs a command, it asks this client to confirm that the command is still wanted
+ * (still-asked.ts). So if the connection is lost, the client knows which commands may have run.
+ * Every pending request then gets a response that says so.
  */
 
 import {connect} from 'node:tls';
@@ -53,7 +55,7 @@ const defaultLimits: PeerLimits = {
 /** Maximum number of open requests. */
 const requestsMax = 256;
 
-/** The common fields of requests that this client sends on its own, such as a ping. */
+/** The common fields of the client's internal requests, such as pings. */
 const unasked = {v: protocolVersion, id: 0, node: null, actor: ''} as const;
 
 const answering = "handling a peer's response";
@@ -64,8 +66,8 @@ interface Open {
   readonly listener: Listener;
   readonly isWanted: () => boolean;
   /**
-   * True if this node has told the other node that the request is still wanted. From then on, the
-   * other node may carry it out.
+   * True once this client has confirmed the request to the peer. From then on, the peer may have
+   * run the command.
    */
   isConfirmed: boolean;
 }
@@ -105,11 +107,11 @@ export class PeerClient {
   }
 
   /**
-   * Sends the request. Its answers go to `listener`, and the last one has the kind `end`. If there
-   * is no connection, this client first tries to connect. Exit code 3 means that the other node was
-   * not reached and did nothing.
-   * Before the other node carries out a command, it asks whether the command is still wanted. If
-   * `isWanted` then returns false, the command is not carried out.
+   * Sends a request, connecting first if necessary. `listener` receives the responses, of which the
+   * last has the kind `end`. Exit code 3 means that the peer was unreachable and has done nothing.
+   *
+   * `isWanted` is called when the peer asks for confirmation, just before it would run the command.
+   * Return false to cancel the command.
    */
   request(request: Request, listener: Listener, isWanted = (): boolean => true): void {
     if (this.#open.size >= requestsMax) {
@@ -129,8 +131,8 @@ export class PeerClient {
   }
 
   /**
-   * Tells the other node to stop sending responses to a request. This is needed only for requests
-   * that would otherwise never end.
+   * Unsubscribes `listener`: tells the peer to send no more responses to its request. Only requests
+   * that stream responses without end need this.
    */
   forget(listener: Listener): void {
     for (const [id, open] of this.#open) {
@@ -209,8 +211,7 @@ export class PeerClient {
         ...tlsOptions,
         host: address.host,
         port: address.port,
-        // There are no certificates. The other node proves its identity with a key that only these
-        // two nodes know.
+        // Skip the certificate check. The peer authenticates with the pre-shared key (peer-tls.ts).
         checkServerIdentity: () => undefined,
         pskCallback: () => ({
           psk: derivePeerKey(key, names),
@@ -293,8 +294,8 @@ export class PeerClient {
   }
 
   /**
-   * Sends a ping. If there is no answer, the connection is closed, because a node that has lost its
-   * power does not close it.
+   * Pings the peer, and closes the connection if no response arrives in time. A peer that has lost
+   * power never closes its side, so the connection would otherwise seem to stay up.
    */
   #ping(connection: Connection): void {
     const [afterMs, withinMs] = this.#limits.pingMs;
@@ -305,7 +306,7 @@ export class PeerClient {
     });
   }
 
-  /** Sends a request of this client itself, such as a ping. */
+  /** Sends an internal request, such as a ping. */
   #tell(request: Request, listener: Listener): void {
     this.#send(request, {listener, isWanted: () => true, isConfirmed: false});
   }

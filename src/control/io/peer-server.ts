@@ -46,7 +46,9 @@ const membersMax = 64;
 /** Maximum number of connections that are not authenticated yet. Above it, the oldest is closed. */
 const strangersMax = 64;
 const handshakeMs = 5_000;
-/** Another node sends a ping at least every 20 s (peer-client.ts), so `idleMs` must be longer. */
+/**
+ * `idleMs` must be longer than 20 s, the longest interval between a peer's pings (peer-client.ts).
+ */
 const limits: SessionLimits = {
   requestsMax: 256,
   lineMs: 10_000,
@@ -127,8 +129,9 @@ export function listenPeers(options: PeerServerOptions): Promise<Result<PeerServ
 }
 
 /**
- * Admits a connection that is not authenticated yet. If there are too many of those, the oldest is
- * closed. It is probably not from a member, because members authenticate within milliseconds.
+ * Tracks a new, unauthenticated connection. If there are too many of these, the oldest is closed.
+ * That one is unlikely to be from a cluster member, because members authenticate within
+ * milliseconds.
  */
 function admit(socket: Socket, strangers: Map<string, Socket>): void {
   const [oldest] = strangers;
@@ -144,7 +147,8 @@ function admit(socket: Socket, strangers: Map<string, Socket>): void {
 }
 
 /**
- * Returns the remote address and port. They are the key for finding a TLS socket's TCP connection.
+ * Returns `ADDRESS PORT` of the remote end, which matches a TLS socket to its underlying TCP
+ * socket.
  */
 function endOf({remoteAddress, remotePort}: Socket): string {
   return `${remoteAddress} ${remotePort}`;

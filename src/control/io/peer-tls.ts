@@ -1,11 +1,13 @@
 /**
- * TLS with a pre-shared key (RFC 5489). There are no certificates that can expire, and recorded
- * connections can not be decrypted later.
- * The key of a connection is derived from the cluster key and the names of the client and the
- * server. Each direction has its own key, so an attacker can not send the messages of a node back
- * to the same node.
- * The identity of a client is `NODE#KEYID`. While the cluster key is being replaced, there are two
- * cluster keys, and KEYID says which one is used.
+ * TLS between the nodes, with a pre-shared key (RFC 5489). No certificate can expire, and recorded
+ * traffic can not be decrypted later.
+ *
+ * The pre-shared key is derived from the cluster key, the client's name and the server's name. So
+ * A-to-B and B-to-A use different keys, and an attacker can not reflect a node's messages back to
+ * it.
+ *
+ * A client identifies itself as `NODE#KEYID`. KEYID selects the cluster key, because there are two
+ * during a key rotation.
  */
 
 import {hkdfSync} from 'node:crypto';
@@ -30,8 +32,8 @@ export interface PeerIdentity {
 }
 
 /**
- * TLS 1.2, because Node.js does not support pre-shared keys with TLS 1.3. Only this cipher has both
- * AEAD and ECDHE.
+ * TLS 1.2 is used because Node.js does not support pre-shared keys with TLS 1.3. The cipher is the
+ * only pre-shared-key cipher with both authenticated encryption (AEAD) and forward secrecy (ECDHE).
  */
 export const tlsOptions = {
   minVersion: 'TLSv1.2',

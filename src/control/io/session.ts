@@ -1,8 +1,10 @@
 /**
- * One connection from a local client or from another node. It reads lines, passes requests to the
- * handler and sends the answers. The other side may be faulty or an attacker. So these are limited:
- * the length of a line, the time to send a line, the number of open requests, the idle time, and
- * the unread data.
+ * One connection from a local client or a peer. It reads request lines, passes them to the handler,
+ * and sends the responses.
+ *
+ * The client may be faulty or hostile. So there are limits on the length of a line, the time taken
+ * to send a line, the number of pending requests, the idle time, and the output that the client has
+ * not read yet.
  */
 
 import type {Duplex} from 'node:stream';
@@ -23,8 +25,8 @@ export interface SessionLimits {
   /** A connection without an open request is closed after this silence, ms. */
   readonly idleMs: number;
   /**
-   * Maximum number of bytes that may wait for a client that does not read. A client that exceeds
-   * this limit is disconnected.
+   * The maximum output that may be queued for a slow client, bytes. Above it, the client is
+   * disconnected.
    */
   readonly queueBytesMax: number;
 }
@@ -36,8 +38,8 @@ export interface Exchange {
   /** Calls the listener if the client disconnects or cancels the request before the `end` line. */
   onGone(listener: () => void): void;
   /**
-   * Backpressure for long responses. Resolves when the client has read most of the queued data, or
-   * has disconnected. Absent if the caller never needs to wait.
+   * Backpressure for long responses: await it before sending more. It resolves when the client has
+   * read most of the queued output, or has disconnected. Absent if there is never a need to wait.
    */
   room?(): Promise<void>;
 }
@@ -62,8 +64,8 @@ export interface SessionOptions {
 }
 
 /**
- * If too much data is queued for all clients together, slow clients are disconnected. A client with
- * at most this many queued bytes is exempt.
+ * When the total output queued for all clients is over its limit, only clients with more than this
+ * many queued bytes are disconnected.
  */
 const queueBytesSmall = 256 * 1_024;
 /** How long the connection of a refused client stays open, so that it can read the reason, ms. */
@@ -71,7 +73,7 @@ const lingerMs = 1_000;
 
 const leaving = 'reporting that a client has disconnected';
 
-/** An open request: the listeners to call when its client disconnects. */
+/** The state of a pending request: the callbacks to run if its client disconnects. */
 type Open = (() => void)[];
 
 export class Session {
@@ -124,8 +126,8 @@ export class Session {
   }
 
   /**
-   * Limits the time for a whole line, counted from its first byte. Sending more bytes does not
-   * extend it.
+   * Starts the timeout for an incomplete request line. It runs from the line's first byte, so a
+   * client can not extend it by sending the line slowly. `fresh` restarts it for a new line.
    */
   #watchLine(fresh: boolean): void {
     if (fresh && this.#lineTimer !== null) {
@@ -219,7 +221,8 @@ export class Session {
       return;
     }
     for (const text of parts) this.#write({id, kind: 'part', text});
-    // An older client ignores the `part` lines and shows this text.
+    // This `end` line is only a stand-in: the real one is in the `part` lines. An older client
+    // ignores those lines, and shows this error instead.
     const text = `the response has more than ${lineBytesMax} bytes: use a newer version of ha`;
     const end = {id, kind: 'end', exit: exitCodes.failed, text, data: null} as const;
     this.#finish(id, JSON.stringify({...end, parts: parts.length}));
@@ -271,9 +274,9 @@ export class Session {
   }
 
   /**
-   * Called when the client has closed its sending side. The client may still wait for its answers,
-   * or it may have disconnected completely. Only a write shows the difference, so an empty line is
-   * sent. Clients ignore empty lines.
+   * Called when the client has closed its side of the connection. It may have exited, or it may
+   * have half-closed and still wait for responses. To find out, write an empty line: the write
+   * fails if the client is gone, and a live client ignores the line.
    */
   #onEnd(): void {
     this.#ended = true;
@@ -307,8 +310,8 @@ export function answering(handler: RequestHandler): RequestHandler {
 }
 
 /**
- * Joins the pieces of an answer until it is complete, or too long for one line. `isAll` is true if
- * the answer is complete.
+ * Reads as much of a response as is needed to tell whether it fits into one line. Returns the text
+ * read so far, and in `isAll` whether this is the whole response.
  */
 function beginning(pieces: Iterator<string, void>): {text: string; isAll: boolean} {
   let [text, bytes] = ['', 0];

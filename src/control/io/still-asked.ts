@@ -1,7 +1,7 @@
 /**
- * Asks the sender of a command whether it still wants the command to run. After a network failure,
- * TCP may deliver a command minutes late, even if its sender has exited. So every request that
- * changes something must be confirmed first.
+ * Protects against commands that arrive late. After a network failure, TCP may deliver a command
+ * minutes after it was sent, even if the sender has exited. So before this node runs a request that
+ * changes something, it asks the sending node to confirm that the request is still wanted.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -9,7 +9,10 @@ import type {Request} from '../types.ts';
 import {answering} from './session.ts';
 import type {Exchange, RequestHandler} from './session.ts';
 
-/** Requests that change nothing. They are answered immediately, without a confirmation. */
+/**
+ * Read-only requests. They do no harm if they arrive late, so they are handled at once, without
+ * asking the sending node whether it still wants them.
+ */
 const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'hello',
   'forget',
@@ -25,8 +28,8 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
 ]);
 
 /**
- * The other node must confirm its request within this time, ms. This is enough even if that node is
- * blocked for a moment.
+ * How long this node waits for the sending node to confirm a request, ms. It allows for a short
+ * stall of the sender.
  */
 const withinMs = 3_000;
 

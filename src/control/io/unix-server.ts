@@ -22,8 +22,8 @@ const ofDaemon = limitTable.running;
 /** Maximum number of connections at the same time. It is well above normal use. */
 export const clientsMax = ofDaemon.clients.most;
 /**
- * Maximum number of unread bytes of all clients together. If there are more, clients that have many
- * unread bytes are disconnected.
+ * The limit for the output queued for all clients together, bytes. Above it, the clients with a
+ * large backlog are disconnected.
  */
 const queueBytesMaxAll = 32 * 1_024 * 1_024;
 const probeMs = 2_000;
@@ -142,9 +142,10 @@ function answers(path: string): Promise<boolean> {
 }
 
 /**
- * Removes a socket file that no daemon uses any more. Returns false if a daemon answers on it.
- * Another daemon may create its own socket under this path at any moment. So the file is renamed
- * first, and only the renamed file is checked and removed.
+ * Removes a stale socket file. Returns false, and keeps the file, if a daemon is listening on it.
+ *
+ * The file is first renamed, and then checked and removed under its new name. Otherwise another
+ * daemon could create its socket at `path` between the check and the removal, and would lose it.
  */
 async function removeStale(path: string): Promise<boolean> {
   const aside = `${path}.${randomBytes(4).toString('hex')}`;

@@ -1,8 +1,9 @@
 /**
- * Stores a copy of the last configuration that this daemon accepted, and of the cluster key, in the
- * state directory. If the configuration files have errors at the next start, the daemon uses this
- * copy. The copy has the original texts of the files, so that a newer version of the daemon can
- * parse them by its own rules.
+ * Keeps a last-known-good copy of the configuration and the cluster key in the state directory. The
+ * daemon falls back to this copy if the configuration files have errors at its next start.
+ *
+ * The copy holds the original text of the files, not the parsed result, so that a newer version of
+ * the daemon can parse it by its own rules.
  */
 
 import {readFile, stat, unlink, utimes} from 'node:fs/promises';
@@ -132,8 +133,8 @@ export async function keepAccepted(directory: string, accepted: AcceptedFiles): 
   const text = formatAccepted(accepted);
   const path = join(directory, acceptedFileName);
   if (Buffer.byteLength(text) > bytesMax) {
-    // The new configuration is too large to store. Remove the older one, because the next start
-    // would mistake it for the last accepted configuration.
+    // The new configuration is too large to store. Delete the old copy too: otherwise the next
+    // start could fall back to it, although it is out of date.
     await unlink(path).catch(() => undefined);
     throw new Error(
       `${path}: the configuration is too large to save (more than ${bytesMax} bytes)`,
@@ -154,7 +155,7 @@ function isSame(known: AcceptedFiles, accepted: AcceptedFiles): boolean {
   );
 }
 
-/** Records that the daemon uses the stored configuration now. */
+/** Updates the "last used" time of the stored configuration, so that it does not expire. */
 export async function noteUse(directory: string): Promise<void> {
   const now = new Date();
   await utimes(join(directory, acceptedFileName), now, now);

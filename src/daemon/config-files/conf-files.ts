@@ -29,8 +29,8 @@ export class ConfFiles {
   readonly #keeper: AcceptedKeeper;
   #state: Omit<FilesState, 'isKept'>;
   /**
-   * Incremented each time a configuration is accepted or refused. `#watchFilesOf` uses it to detect
-   * that its asynchronous result is out of date.
+   * Counts how often a configuration was accepted or refused. If it changes while `#watchFilesOf`
+   * is waiting for a result, that result is stale.
    */
   #verdicts = 0;
   #standing: {readonly alarm: FilesAlarm; readonly sinceMs: number} | null = null;
@@ -88,8 +88,8 @@ export class ConfFiles {
   }
 
   /**
-   * Finds the files that this configuration uses, and has them checked periodically for changes.
-   * The result is dropped if another configuration is accepted or refused in the meantime.
+   * Tells the watcher which files this configuration depends on. Listing them is asynchronous, and
+   * the list is discarded if another configuration was accepted or refused in the meantime.
    */
   #watchFilesOf(conf: Pick<Conf, 'config' | 'files'>, sinceMs: number): void {
     this.#verdicts += 1;

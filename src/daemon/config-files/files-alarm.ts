@@ -6,8 +6,8 @@ export interface FilesState {
   /** The first error in the files on disk, with its line. Null if they have no errors. */
   readonly refusal: string | null;
   /**
-   * Set if the files on disk had errors when the daemon started, so that it fell back to the last
-   * accepted configuration. It is the time when that configuration was accepted. Otherwise null.
+   * Normally null. If the daemon had to start with the last accepted configuration, because the
+   * files on disk had errors, this is the time when that configuration was accepted.
    */
   readonly formerAt: string | null;
   /** True if the current configuration is stored for the next start. */

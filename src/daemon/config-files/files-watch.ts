@@ -1,7 +1,8 @@
 /**
- * Watches the configuration files, so that an error in them is noticed before the next start. A
- * quick check with stat(2) regularly looks for changes. After a change, a full check parses all
- * files in a separate process. Neither check blocks the event loop.
+ * Watches the configuration files, so that a bad edit is noticed before the daemon next starts.
+ * There are two kinds of checks, and neither blocks the event loop:
+ * - The quick check runs periodically, and uses stat(2) to detect changes.
+ * - The full check runs after a change, and parses all files in a separate process.
  */
 
 import {stat} from 'node:fs/promises';
@@ -23,8 +24,8 @@ const soonMs = 1_000;
 const failedPauseMs = 300_000;
 const judgeMsMax = 120_000;
 /**
- * Maximum number of files that are checked at the same time. A file system that hangs must not
- * block all threads.
+ * The maximum number of concurrent stat(2) calls. It is small, so that a hung file system can not
+ * block all of Node's I/O threads.
  */
 const parallelMax = 2;
 /**
@@ -51,8 +52,8 @@ export class FilesWatch {
    */
   #print: string | null = null;
   /**
-   * A counter that goes up after each full check and each refused reload. A running check compares
-   * it before and after, to notice that its own result is outdated.
+   * Incremented after each full check and each refused reload. If it changes while a check is
+   * running, the result of that check is stale.
    */
   #answers = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -98,12 +99,13 @@ export class FilesWatch {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#closed) return;
     this.#timer = setTimeout(() => {
-      // The previous check still hangs. Another one would block more threads.
+      // The previous check is still stuck, perhaps on a hung file system. Starting another would
+      // only block more I/O threads.
       if (this.#isLooking) {
         this.#plan();
         return;
       }
-      // The next check is planned before this check begins, in case this check throws an error.
+      // Schedule the next check first, so that watching continues even if this check throws.
       this.#plan(failedPauseMs);
       void this.#look();
     }, afterMs).unref();
@@ -119,8 +121,8 @@ export class FilesWatch {
       (why) => why,
     );
     this.#isLooking = false;
-    // The result is outdated, because the files were fully checked or reloaded in the meantime. The
-    // next check is already planned.
+    // Discard a stale result: a full check or a reload has happened in the meantime, and has
+    // already scheduled the next check.
     if (answers !== this.#answers || this.#closed) return;
     if (judged === null) this.#plan();
     else if (typeof judged === 'string') {
@@ -190,10 +192,11 @@ async function printOf(
     try {
       const {ino, mode, uid, gid, size, mtimeMs, ctimeMs} = await stat(path);
       const who = `${ino} ${mode} ${uid} ${gid}`;
-      // A parent folder contributes only its inode, mode and owner to the fingerprint.
+      // For a parent folder, only identity and permissions matter. Its size and times also change
+      // when unrelated files do.
       if (folders.has(path)) return who;
-      // If the time stamp is in the future, the clock was set back. Then the time stamp does not
-      // show when the file changed.
+      // Ignore a timestamp in the future. It means that the clock was set back, and says nothing
+      // about when the file changed.
       if (ctimeMs <= nowMs) changedMs = Math.max(changedMs, ctimeMs);
       return `${who} ${size} ${mtimeMs} ${ctimeMs}`;
     } catch (error) {

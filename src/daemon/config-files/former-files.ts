@@ -1,8 +1,9 @@
 /**
- * If the configuration files on disk have errors, the daemon starts with the last configuration
- * that it accepted, and reports this. So a typing error does not stop the services of the machine.
- * If the file of a service was removed after that configuration was accepted, the service is not
- * started automatically.
+ * Lets the daemon start with the last accepted configuration when the files on disk have errors, so
+ * that a typo does not keep the node's services down. The fallback is reported.
+ *
+ * A service whose file has since been deleted is still in the old configuration, but is not started
+ * automatically.
  */
 
 import {clusterFile} from '../../config/cluster-file.ts';
@@ -134,9 +135,11 @@ function isSame(left: ReadonlyMap<string, string>, right: ReadonlyMap<string, st
 }
 
 /**
- * Turns off the automatic start of each service whose configuration file has been deleted. The
- * daemon still manages such a service if it is running. If the cluster's own file is missing too,
- * the directory is probably not mounted, and all services stay as they are.
+ * Disables the automatic start of services that are in the old configuration, but have since been
+ * removed from the files on disk. Such a service is still managed if it is running.
+ *
+ * Nothing is disabled if cluster.conf and OpenHA's `nodes` file are both missing. The configuration
+ * directory is then probably just not mounted.
  */
 function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterConfig {
   const {texts} = refused.files;
@@ -146,7 +149,7 @@ function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterCon
     if (!isOurs(refused, file)) return false;
     const text = texts.get(file);
     if (text !== undefined) return file === openhaServices && !text.split(/\s+/).includes(name);
-    // If there is an error message about the file, the file exists and was only unreadable.
+    // A file that is named in an error or warning exists, even if it could not be read.
     const isTold = refused.findings.some((finding) => finding.file === file);
     return !isTold && !texts.has(`${name}.conf`) && !texts.has(`${name}.env`);
   };

@@ -1,7 +1,7 @@
 /**
- * Checks the configuration files once and prints the result as one line. Its argument is JSON with
- * the options and the cluster name. The process waits for its parent to kill it, because exiting
- * could lose output.
+ * A child process that checks the configuration files once, and prints the result as one line. Its
+ * argument is JSON with the options and the cluster name. It does not exit by itself, which could
+ * cut off its output, but waits for the parent to kill it.
  */
 
 import {setPriority} from 'node:os';

@@ -1,7 +1,7 @@
 /**
- * Reports the progress of starts and stops to clients. The client that gave the command gets the
- * service's log lines. Clients that follow the events also see when a step begins. These reports
- * are not stored: the journal only records the end of each step.
+ * Streams the progress of service starts and stops to clients. The client that issued the command
+ * gets the service's log lines. Clients of `ha events` are also told when each step begins. None of
+ * this is stored: the journal only records the end of each step.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
@@ -17,8 +17,8 @@ import type {Log} from './log.ts';
 import {RecentLog} from './recent-log.ts';
 
 /**
- * The delay before the first reminder that a step is still running, ms. It doubles after each
- * reminder.
+ * The delay before the first "still running" message for a slow step, ms. It doubles after each
+ * message.
  */
 const firstReminderMs = 10_000;
 
@@ -82,7 +82,7 @@ export class ActionNews {
   }
 
   step(progress: PlanProgress): void {
-    // `settling` means that the step is still running, so its reminder timer is kept.
+    // A step in the phase `settling` has not finished yet, so keep its "still running" timer.
     if (progress.phase === 'settling') return;
     const key = `${progress.plan} ${progress.rid}`;
     clearTimeout(this.#reminders.get(key));

@@ -2,7 +2,10 @@
 
 import type {Finding} from '../../config/place.ts';
 
-/** `cluster.conf:14: error: beat expected a duration ... Write "1s". (HA_CONF_BAD_VALUE)` */
+/**
+ * Formats one error or warning, for example:
+ * `cluster.conf:14: error: beat expected a duration ... Write "1s". (HA_CONF_BAD_VALUE)`
+ */
 export function findingLine(finding: Finding): string {
   const {severity, code, message, hint} = finding;
   return `${placeOf(finding)}: ${severity}: ${message}${hint === '' ? '' : `. ${hint}`} (${code})`;

@@ -1,8 +1,11 @@
 /**
- * Writes the log without ever blocking. A normal write would block the whole daemon if journald
- * hung or a terminal was paused with Ctrl-S, and the other nodes would take this node for dead. So
- * pipes and sockets are made non-blocking, and a separate thread writes to files and terminals.
- * While the reader hangs, a limited number of lines is buffered. Further lines are dropped and
+ * Writes the log without ever blocking.
+ *
+ * A blocking write would freeze the daemon whenever journald hangs or a terminal is paused with
+ * Ctrl-S, and the peers would then consider this node dead. So pipes and sockets are written in
+ * non-blocking mode, and files and terminals are written by a separate thread.
+ *
+ * While the output is stuck, lines are buffered up to a limit. Further lines are dropped and
  * counted.
  */
 
@@ -37,7 +40,7 @@ export class LogWriter {
     process.on('exit', () => this.#lastWords());
   }
 
-  /** Number of dropped lines that the log does not mention yet. */
+  /** The number of dropped lines that have not yet been reported in the log. */
   get droppedCount(): number {
     return this.#droppedCount;
   }
@@ -67,8 +70,7 @@ export class LogWriter {
       this.#gathering = false;
       this.#next();
     }, gatherMs);
-    // This timer does not keep the process running. Lines that still wait are written when the
-    // process ends.
+    // Do not keep the process alive for this timer. Buffered lines are flushed at exit anyway.
     timer.unref();
   }
 
@@ -113,17 +115,18 @@ export class LogWriter {
   }
 
   /**
-   * Writes the remaining lines directly, because the event loop does not run any more when the
-   * process ends.
+   * Flushes the buffered lines at exit. It can not rely on the event loop, which no longer runs
+   * then.
    */
   #lastWords(): void {
     this.#sayDropped();
     let left = Buffer.concat([this.#refused, Buffer.from(this.#waiting)]);
     if (this.#writing && this.#refused.length === 0) {
-      // While this thread sleeps, the other thread can finish its write.
+      // A background write is still in progress. Give it a moment to finish.
       sleep(lastWriteMs);
       if (left.length === 0) return;
-      // The file or terminal may hang. Then a write in this thread would never end.
+      // Write the rest in the background too. A synchronous write to a stuck file or terminal would
+      // keep the process from exiting.
       write(this.#fd, left, () => undefined);
       sleep(lastWriteMs);
       return;
@@ -133,7 +136,8 @@ export class LogWriter {
       try {
         left = left.subarray(writeSync(this.#fd, left));
       } catch (error) {
-        // The reader has ended. There is no place left to report this.
+        // EAGAIN only means that the pipe is full. After any other error, give up: there is nowhere
+        // left to report it.
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
         sleep(retryMs);
       }

@@ -1,6 +1,6 @@
 /**
- * The log for people: JSON lines for systemd, and short lines on a terminal. The log is not
- * complete: only the daemon's own journal has all decisions.
+ * The human-readable log: JSON lines under systemd, short lines on a terminal. It does not contain
+ * every decision. The daemon's journal, in the state directory, does.
  */
 
 import {pino} from 'pino';
@@ -44,8 +44,8 @@ export function stepLevel(log: Log, step: 1 | -1): LogLevel {
 }
 
 /**
- * Formats a line as OpenSVC does. The reason id comes before the message, so that the user can look
- * it up in the manual.
+ * Converts a JSON log line to OpenSVC's log format. The code of the reason, if any, is put before
+ * the message, so that the user can look it up in the manual.
  */
 export function pretty(line: string): string {
   const fields = JSON.parse(line) as Readonly<Record<string, unknown>>;

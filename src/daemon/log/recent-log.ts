@@ -1,8 +1,7 @@
 /**
- * Stores the last log lines of this node's services, so that other nodes can read them. When a
- * service moves, it stops on one node and starts on another. The operator who moves it sees the
- * lines of both nodes.
- * Each request returns the lines that were added since the previous request.
+ * Keeps the latest log lines of this node's services, for peers to poll. This lets an operator who
+ * moves a service see both the stop on one node and the start on the other. Each request returns
+ * the lines added since the previous one.
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';

@@ -1,8 +1,9 @@
 /**
- * Passes each decision of the engine to the part of the daemon that carries it out. If a decision
- * can not be recorded in the journal, it is not carried out, and the client is informed. Decisions
- * that only make things safer need no record, because a full disk must not prevent the stop of a
- * service.
+ * Dispatches each decision of the engine to the component that carries it out.
+ *
+ * A decision that can not be written to the journal is normally dropped, and the client is told.
+ * Decisions that only reduce risk are carried out anyway: a full disk must not prevent a service
+ * from stopping.
  */
 
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
@@ -36,11 +37,11 @@ export interface EffectPorts {
   };
   readonly fencer: {
     /**
-     * Tries the fence devices of a node one after the other. The result is the input
+     * Fences a node, trying its fence devices in order. The engine gets the result as the input
      * `fence-result`.
      */
     begin(node: NodeName, attempt: number, known?: boolean): void;
-    /** Asks whether the node has power. The result is the input `power`. */
+    /** Queries the power state of a node. The engine gets the result as the input `power`. */
     look(node: NodeName, attempt: number): void;
   };
   readonly arbiter: {ask(id: number, question: ArbiterQuestion): void};
@@ -64,8 +65,8 @@ export interface EffectPorts {
 const releaseAgainMs = 100;
 
 /**
- * Carries out a decision of the engine. Never throws. If this fails, everybody who waits for the
- * end of the action is informed.
+ * Carries out a decision of the engine. Never throws: a failure is reported to whoever is waiting
+ * for the result.
  */
 export function performEffect(effect: OutwardEffect, ports: EffectPorts): void {
   within(effect, ports, () => carryOut(effect, ports));
@@ -230,7 +231,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'reply':
       ports.orders.end(effect.id, {exit: exitCodes.failed, text: why, askNode: null});
       return;
-    // This node must stop acting, so the daemon exits even if the reset of the node failed.
+    // The engine has decided that this daemon must not go on. So exit, even though the reset of the
+    // node or the orderly exit has failed.
     case 'self-fence':
     case 'exit':
       ports.exit(exitCodes.failed);
@@ -238,8 +240,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'arm-watchdog':
       ports.give({type: 'watchdog', report: {state: 'failed', detail: why}});
       return;
-    // The daemon has stopped feeding the watchdog, so the watchdog would reset this node if it
-    // stayed armed. Try again to disarm it.
+    // Retry disarming the watchdog. The daemon no longer feeds it, so it would reset the node if it
+    // stayed armed.
     case 'release-watchdog':
       setTimeout(() => performEffect(effect, ports), releaseAgainMs);
       return;
@@ -273,8 +275,9 @@ function probe(name: ServiceName, ports: EffectPorts): void {
 }
 
 /**
- * Checks in advance whether something would prevent the service from starting. If the check itself
- * fails, it reports no obstacle. Any real obstacle is then found during the start.
+ * Checks, ahead of a start, whether anything would prevent the service from starting. If the check
+ * itself fails, the result is "no obstacle". That is safe, because a real obstacle would still make
+ * the start fail.
  */
 function lookForObstacle(
   {service: name, refusedBy, isElsewhere}: Extract<Effect, {readonly type: 'look-for-obstacle'}>,

@@ -1,11 +1,13 @@
 /**
- * Carries out the engine's decisions in their order. The record of a decision must be on disk
- * BEFORE the decision is carried out. Records that wait at the same time are written together.
- * Heartbeats need no record, so they never wait for the disk: a hanging disk must not make the node
- * look dead.
+ * Carries out the engine's decisions in order, with write-ahead logging: a decision's journal
+ * record must be on disk BEFORE the decision is carried out. Pending records are written in
+ * batches.
  *
- * If the journal can not be written in time, the decisions that depend on it are dropped, and this
- * is reported. The write is tried again until it succeeds.
+ * Heartbeats have no record and never wait for the disk, so a hung disk does not make the node look
+ * dead.
+ *
+ * If a journal write fails or times out, the decisions that depend on it are dropped, and this is
+ * reported. The write is retried until it succeeds.
  */
 
 import {apart, settled} from '../../drivers/host/faults.ts';
@@ -126,9 +128,9 @@ export class Executor {
   }
 
   /**
-   * Carries out `drain` (read all queued packets) at once, and returns the other decisions. `drain`
-   * must not wait for the disk, because the engine sends no heartbeats until it is done. It changes
-   * nothing, so it needs no journal record.
+   * Carries out any `drain` (the engine's request to read all queued packets) immediately, and
+   * returns the remaining decisions. The engine sends no heartbeats until the drain is done, so it
+   * must not wait for the disk. It needs no journal record, because it changes nothing.
    */
   #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
     if (!effects.some((effect) => effect.type === 'drain')) return effects;
@@ -137,9 +139,9 @@ export class Executor {
   }
 
   /**
-   * True if the decision may be carried out ahead of earlier ones that still wait for the disk.
-   * Starts, stops, replies and `exit` must keep their place in the queue. So must the cancellation
-   * of a start or stop that is itself still in the queue.
+   * True if the decision may overtake earlier decisions that are still waiting for the disk.
+   * Starts, stops, replies and `exit` never may. A cancellation may, unless the start or stop that
+   * it cancels is still in the queue.
    */
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
@@ -194,8 +196,8 @@ export class Executor {
   }
 
   /**
-   * Writes after this turn of the event loop, so that all records of this turn are written
-   * together.
+   * Defers the write to the end of this event loop iteration, to batch all records that arrive
+   * until then.
    */
   #commitSoon(): void {
     if (this.#committing) return;
@@ -308,8 +310,9 @@ export class Executor {
       'a record that must be written to disk was passed on as an action to carry out',
     );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
-    // While the state directory can not be written, the client's command may have been dropped. So
-    // the reply goes through `dropped`, which adds the storage error to it if needed.
+    // While the state directory is failing, the command behind this reply may not have been carried
+    // out. Send the reply through `dropped`, which tells the client about the storage error if
+    // necessary.
     if (effect.type === 'reply' && this.#failure !== null) {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);

@@ -1,10 +1,11 @@
 /**
- * The main loop, which drives the engine. Other parts of the daemon queue inputs without waiting.
- * The loop processes them in order, and keeps one timer for the engine's next deadline.
- * When the deadline has passed, the engine is called BEFORE the queued inputs are processed. This
- * matters after the daemon was blocked, because the kernel then delivers packets that are seconds
- * old. The engine first learns how long the daemon was blocked. It then decides nothing until the
- * input `drained` says that all waiting packets have been read.
+ * The main loop, which drives the engine. Other components add inputs to a queue without waiting.
+ * The loop feeds them to the engine in order, and keeps one timer for the engine's next deadline.
+ *
+ * If that deadline has passed, the engine is called BEFORE it gets any queued input. This matters
+ * after a stall, when the kernel delivers packets that are seconds old. The engine thus learns of
+ * the stall first. It then makes no decisions until the input `drained` tells it that the backlog
+ * of packets has been read.
  */
 
 import type {Effect, Input} from '../../engine/state/types.ts';
@@ -14,8 +15,8 @@ import {LagMeter} from './lag.ts';
 import type {LoopLag} from './lag.ts';
 
 /**
- * The capacity of the input queue. There is always room for action results and commands, because
- * other limits keep their number small.
+ * The capacity of the input queue. Action results and commands always fit: their number is limited
+ * elsewhere, and heartbeats may only fill the queue up to `packetsMax`.
  */
 const inputsMax = 8_192;
 /**
@@ -106,10 +107,11 @@ export class Loop {
   }
 
   /**
-   * Reads all queued packets, then sends the input `drained` to the engine. libuv reads at most 32
-   * packets per socket in one turn of the event loop. So the sockets count as empty only after two
-   * turns without new input. `done` is called once the engine's response to `drained` has been
-   * carried out.
+   * Waits until the backlog of packets in the sockets has been read, then gives the engine the
+   * input `drained`. `done` is called when the resulting decisions have been carried out.
+   *
+   * One event loop iteration is not enough, because libuv reads at most 32 packets per socket in
+   * each. The sockets count as empty after two iterations in a row without new input.
    */
   drain(done?: () => void): void {
     this.#drainTurn({turns: 0, quiet: 0}, done);
@@ -171,8 +173,8 @@ export class Loop {
   }
 
   /**
-   * Sets the timer for the next call of the engine. A timer that would fire too early is left
-   * alone, because an extra wake-up does no harm.
+   * Sets the timer for the engine's next deadline. If the timer is already set for an earlier time,
+   * it is kept: calling the engine too early is harmless.
    */
   #arm(): void {
     if (!this.#running) return;

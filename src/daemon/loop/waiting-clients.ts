@@ -12,8 +12,8 @@ export interface Waiter {
 }
 
 /**
- * Maximum number of waiting clients. The engine runs at most `ordersMax` commands. The same number
- * of clients may be waiting for the reply to a command that has just finished.
+ * The maximum number of waiting clients: one for each command that the engine can run at once
+ * (`ordersMax`), and as many again for finished commands whose reply has not been sent yet.
  */
 const waitersMax = 2 * ordersMax;
 

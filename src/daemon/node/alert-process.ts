@@ -36,8 +36,8 @@ export class AlertProcess {
       flags,
       argument: JSON.stringify({node, state, run}),
       onStart: (servant) => {
-        // The settings go to the standard input of the process. They may contain secrets, and every
-        // user can read the arguments of a process.
+        // Pass the settings on standard input, not as arguments: they may contain secrets, and any
+        // user can see the arguments of a process.
         servant.tell(this.#settings);
         return (text) => {
           const lines = Buffer.from(text, 'latin1').toString('utf8').split('\n');

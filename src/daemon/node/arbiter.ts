@@ -50,8 +50,8 @@ export class Arbiter {
 
   ask(id: number, question: ArbiterQuestion): void {
     const client = this.#client;
-    // A reload may have removed the arbiter before the engine got the new configuration. The
-    // engine's request is then ignored.
+    // Ignore the request if a reload has just removed the arbiter. The engine may not have received
+    // the new configuration yet.
     if (client === null) return;
     const issuedMs = performance.now();
     const asking = settled<ArbiterAnswer>(
@@ -63,9 +63,9 @@ export class Arbiter {
   }
 
   /**
-   * Closes the connection. `#client` is cleared first, so that the old arbiter gets no more
-   * requests even if closing fails. Otherwise a lease from the old arbiter could be mistaken for
-   * one from the new arbiter.
+   * Closes the connection. `#client` is cleared first, so that no request can go to the old arbiter
+   * even if closing throws. A lease granted by the old arbiter must not be taken for one from the
+   * new arbiter.
    */
   close(): void {
     const client = this.#client;

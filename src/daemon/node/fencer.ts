@@ -27,11 +27,13 @@ export class Fencer {
   }
 
   /**
-   * Fences the node. The result is reported as soon as the node is off, even if it is then switched
-   * on again.
-   * A running power query is cancelled first, because some devices accept only one connection.
-   * A device's "off" is trusted only if that device has reported "on" before. `known` is true if
-   * the node's first fence device has done so, possibly before this daemon was restarted.
+   * Fences the node. The result is reported as soon as the node is off, without waiting for it to
+   * be powered on again. A running power query is cancelled first, because some devices accept only
+   * one connection.
+   *
+   * A device that reports "off" is only believed if it has reported "on" at some earlier time. Pass
+   * `known` = true if the node's first fence device has done that, even before the last daemon
+   * restart.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     this.#looks.get(node)?.abort();
@@ -88,8 +90,8 @@ export class Fencer {
   }
 
   /**
-   * Asks the node's backup fence devices for the power state, while the node is probably still on.
-   * A device must have reported "on" once before its "off" is trusted.
+   * Queries the node's other fence devices too, while the node is presumably still on. This
+   * prepares them for use: a device's "off" is only believed if it has reported "on" before.
    */
   async #lookFurther(node: NodeName, signal: AbortSignal): Promise<void> {
     const config = this.#ports.config();

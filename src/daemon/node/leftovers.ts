@@ -1,7 +1,7 @@
 /**
- * Terminates actions that the previous daemon left running on this node. Until an action has ended,
- * its service counts neither as running nor as stopped. If an action can not be terminated or
- * checked, the daemon retries.
+ * Kills the actions (starts, stops and task runs) that were still running when the previous daemon
+ * exited. Until such an action is gone, its service counts as neither running nor stopped. If an
+ * action can not be killed or checked, the daemon retries.
  */
 
 import type {LeftoverKind} from '../../engine/state/ports.ts';
@@ -18,8 +18,8 @@ export interface LeftoversOptions {
   readonly records: Pick<ActionRecords, 'forget'>;
   readonly found: readonly FoundAction[];
   /**
-   * The services that were being started or stopped when the previous daemon ended. An action whose
-   * record is damaged may belong to any of these services.
+   * The services that were starting or stopping when the previous daemon exited. If the record of a
+   * leftover action is corrupt, the action is assumed to belong to any of these services.
    */
   readonly underWay: readonly ServiceName[];
   readonly give: (input: Input) => void;

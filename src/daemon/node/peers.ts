@@ -68,8 +68,8 @@ export class Peers {
     if (port === this.#port) return;
     const former = this.#server;
     this.#server = null;
-    // `#port` is 0 while the old server is being closed. If closing fails, it stays 0, which makes
-    // the next reload try again to open the port.
+    // Set the port to 0 until the old server is closed. If closing throws, the next reload then
+    // sees a changed port, and tries again to listen.
     this.#port = 0;
     await former?.close();
     this.#port = port;
@@ -93,7 +93,10 @@ export class Peers {
     });
   }
 
-  /** Returns the addresses from which the node was heard, then those in the configuration. */
+  /**
+   * Returns the addresses to try for a peer: first the source addresses of its heartbeats, then the
+   * configured ones.
+   */
   #addresses(node: NodeName): readonly PeerAddress[] {
     const seen = this.#options.view().nodes.find((one) => one.name === node);
     const port = seen?.peerPort || (this.#config.peerPort.get(node) ?? 0);

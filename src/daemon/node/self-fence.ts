@@ -43,14 +43,14 @@ interface NodeEnd extends Pick<SelfFencePorts, 'watchdog'> {
 }
 
 /**
- * The watchdog settings to use if the configuration has none. This happens if a reload removes the
- * watchdog's section while services still depend on the watchdog.
+ * Fallback settings for the watchdog. They are needed if a reload has removed the watchdog from the
+ * configuration while running services still rely on it.
  */
 const orderDefault = {device: '/dev/watchdog', timeoutMs: 5_000, assume: 'nothing'} as const;
 
 /**
- * How long to wait after a self-fence method should have taken effect, ms. If the daemon is still
- * alive then, the method has failed.
+ * Extra time that a self-fence method gets beyond its expected delay, ms. If the daemon is still
+ * running after that, the method counts as failed.
  */
 const aliveMsMax = 3_000;
 /**
@@ -64,7 +64,7 @@ const rebootDefault = ['reboot', '-f', '-f'];
  * failed.
  */
 export async function selfFence(first: Method, ports: SelfFencePorts): Promise<void> {
-  // If the log fails, the node must be reset all the same.
+  // An error while logging must not prevent the reset.
   const say = (text: string): void =>
     attempt(
       'reporting the self-fence',

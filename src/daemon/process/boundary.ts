@@ -1,9 +1,11 @@
 /**
- * Handles all unexpected errors of this process. After most errors the daemon continues, because
- * services depend on it. Errors at the same place in the code are counted, and only some of them
- * are logged.
- * Only an error in the engine ends the process, because the engine's state can not be trusted any
- * more. The services continue to run, and the next daemon probes them.
+ * Handles all unexpected errors in this process.
+ *
+ * The daemon normally keeps running, because services depend on it. Errors are counted per code
+ * location, and repeated ones are logged only now and then.
+ *
+ * An error in the engine is the exception: the engine's state may be corrupt, so the process exits.
+ * The services keep running, and the restarted daemon probes them.
  */
 
 import {onFault, type Fault} from '../../drivers/host/faults.ts';
@@ -56,7 +58,8 @@ export class Boundary {
   #note({place, error}: Fault): void {
     this.#faultCount += 1;
     const text = textOf(error);
-    // The message may contain a changing number, so errors are counted by the place in the code.
+    // Group errors by stack location, not by message, because a message may contain varying
+    // numbers.
     const key = `${place} ${/^\s+at .*$/m.exec(text)?.[0] ?? text.slice(0, 200)}`;
     if (!this.#counts.has(key) && this.#counts.size >= placesMax) return;
     const count = (this.#counts.get(key) ?? 0) + 1;

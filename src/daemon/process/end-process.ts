@@ -1,6 +1,6 @@
 /**
- * Ends this process. Normally Node.js first waits for all threads that read or write files. If a
- * file system hangs, such as that of a dead NFS server, this wait would never end.
+ * Exits the process, even if file I/O is stuck. A normal exit of Node.js waits for all I/O threads,
+ * and would hang forever on a file system such as that of a dead NFS server.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -28,12 +28,14 @@ function hasFileCalls(): boolean {
 }
 
 /**
- * Kills the process with a signal, which does not wait for threads. systemd treats SIGTERM as a
- * clean exit, and restarts the daemon after SIGKILL.
+ * Exits by sending a signal to this process, which avoids the wait for I/O threads. The signal
+ * stands in for the exit code: SIGTERM for success, which systemd treats as a clean exit, and
+ * SIGKILL for failure, after which systemd restarts the daemon.
  */
 function endAtOnce(code: number): void {
   const signal = code === exitCodes.done ? 'SIGTERM' : 'SIGKILL';
-  // This runs after the listener that writes the rest of the log.
+  // Listeners run in the order they were added, so the log is flushed before this one sends the
+  // signal.
   process.on('exit', () => {
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);

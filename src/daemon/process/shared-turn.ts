@@ -1,7 +1,7 @@
 /**
- * Runs a function for several callers, one run at a time. A caller that arrives during a run gets
- * the result of the next run, because the current one may have missed the caller's change. All
- * callers that arrive during one run share the next one.
+ * Serializes calls of an async function, and merges calls that are waiting. All callers that arrive
+ * during a run share one following run. They do not get the result of the current run, because it
+ * may have started before the change that they want it to see.
  */
 export class SharedTurn<Value> {
   readonly #work: (asker: string) => Promise<Value>;

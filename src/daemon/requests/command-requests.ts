@@ -1,6 +1,6 @@
 /**
- * Passes a command to the engine of this node, to another node, or to all nodes that it concerns. A
- * client that waits gets the progress meanwhile.
+ * Routes a command to this node's engine, to one peer, or to all nodes that it affects. Progress is
+ * streamed to the client while it waits.
  */
 
 import type {Exchange} from '../../control/io/session.ts';
@@ -15,8 +15,9 @@ import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 
 /**
- * How long to wait for the passive nodes to confirm that they will not start a service, ms. A
- * cluster-wide stop goes to the passive nodes first, and only after this wait to the active node.
+ * The timeout for the passive nodes to confirm that they will not take over a service, ms. A
+ * cluster-wide stop is sent to the passive nodes first, and to the active node only after they have
+ * confirmed or this time has passed.
  */
 const keepOffMs = 2_000;
 
@@ -74,8 +75,8 @@ export class CommandRequests {
   }
 
   /**
-   * Also reads the log of the service on the other nodes, because one of them starts the service if
-   * the command moves it.
+   * Relays the service's log lines from the peers to the client too. If the command moves the
+   * service, the start happens on a peer. Returns a function that stops the relaying.
    */
   #followOthers(name: ServiceName, exchange: Exchange): () => Promise<void> {
     const {node: own} = this.#ports;

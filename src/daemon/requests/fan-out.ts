@@ -32,8 +32,8 @@ export function fanOutOf(command: Command, view: EngineView): FanOut | null {
     else missed.push({node, state});
   }
   if (command.verb !== 'stop' || service === undefined) return {groups: [present], missed};
-  // Nodes that do not run the service come first, so that none of them takes the service over when
-  // it stops.
+  // Send the command to the passive nodes first. Otherwise one of them could take over the service
+  // as soon as the active node stops it.
   const running = present.filter((node) => runsOn(service, node));
   const others = present.filter((node) => !runsOn(service, node));
   return {groups: [others, running].filter((group) => group.length > 0), missed};

@@ -21,13 +21,13 @@ type EventsRequest = Extract<Request, {readonly op: 'events'}>;
  */
 const followersMax = limits.running.followers.most;
 /**
- * Maximum number of new records that wait while the stored ones are sent. If there are more, the
- * client must repeat its request.
+ * The maximum number of new records that are buffered while the stored records are still being
+ * sent. If the buffer overflows, the client must repeat its request.
  */
 const heldMax = 4_096;
 /**
- * After each batch of this many stored records, the daemon waits for the client to catch up. This
- * also lets it send heartbeats.
+ * Stored records are sent in batches of this size. Between batches, the daemon waits for the client
+ * to catch up, and has time to send heartbeats.
  */
 const recordsPerTurn = 64;
 
@@ -71,7 +71,10 @@ export class EventFeed {
     exchange.reply({kind: 'end', exit: exitCodes.done, text, data: null});
   }
 
-  /** Subscribes the client to new records. They wait until the stored records are sent. */
+  /**
+   * Subscribes the client to new records. These are buffered until all stored records have been
+   * sent.
+   */
   #follow(request: EventsRequest, exchange: Exchange): Follower {
     this.#followerCount += 1;
     const held: JournalRecord[] = [];
@@ -116,8 +119,7 @@ export class EventFeed {
 interface Follower {
   stop(text: string): void;
   /**
-   * Sends the waiting new records whose sequence number is higher than `afterSeq`. From then on,
-   * new records are sent at once.
+   * Flushes the buffered records whose sequence number is above `afterSeq`, and stops buffering.
    */
   goLive(afterSeq: number): void;
 }

@@ -20,14 +20,14 @@ export interface PeerLogs {
 export type End = Extract<Reply, {readonly kind: 'end'}>;
 
 /**
- * The longest time that a request waits for new log lines, ms. When the command has ended, the
- * client waits at most this long for the last lines.
+ * The long-poll timeout of a request for new log lines, ms. It is also the longest that the client
+ * waits for the final lines after the command has finished.
  */
 const lineWaitMs = 1_000;
 
 /**
- * Begins at once to read the logs of the other nodes. Returns a function that reads the last lines
- * of these logs, and then stops reading.
+ * Starts polling the peers' logs. Returns a function that fetches the final lines and stops
+ * polling.
  */
 export function followPeers(logs: PeerLogs): () => Promise<void> {
   const end = new AbortController();
@@ -36,8 +36,8 @@ export function followPeers(logs: PeerLogs): () => Promise<void> {
     const seen: {last: number | null} = {last: null};
     const read = async (waitMs: number): Promise<void> => {
       const found = await part(logs, node, {after: seen.last, waitMs});
-      // The command finished while this request was waiting. Ignore the response, because a final
-      // request fetches the same lines.
+      // The command finished during this long poll. Drop the response: the final request fetches
+      // the same lines, and they must not be shown twice.
       if (signal.aborted && waitMs > 0) return;
       for (const record of found?.records ?? []) logs.tell(record);
       seen.last = found?.last ?? null;

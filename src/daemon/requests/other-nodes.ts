@@ -17,8 +17,8 @@ export class OtherNodes {
     const peer = this.#ports.peer(node);
     if (peer === null) {
       const {nodes} = this.#ports.config();
-      // A daemon that has just started can answer requests before it is connected to the other
-      // nodes.
+      // There is no client for this node. Either the name is wrong, or this daemon has only just
+      // started and has not set up its peer connections yet.
       const isKnown = nodes.includes(node) && node !== this.#ports.node;
       const text = isKnown
         ? `this node is not connected to ${node} yet: try again in a moment`

@@ -30,8 +30,8 @@ export interface PlanQuestion {
   readonly services: readonly ServiceView[];
   readonly driverFor: (resource: ResourceConfig) => Driver;
   /**
-   * Asks another node which commands it would run to start the last of `services`. That node
-   * assumes that it has already started the others in the list.
+   * Asks another node for a dry run of starting the last service in `services`. The node pretends
+   * that the earlier services in the list are already running there.
    */
   readonly startThere: (node: NodeName, services: readonly ServiceName[]) => Promise<string>;
 }
@@ -90,8 +90,8 @@ async function answerOfNode(question: PlanQuestion): Promise<PlanAnswer> {
 const plansShownMax = 50;
 
 /**
- * Returns the dry run's line for one start or stop. For a stop, the line also names the node that
- * may start the service next, or says why no node would.
+ * Returns the line of the dry run that announces one start or stop. For a stop, the line also says
+ * which node may take over the service, or why none would.
  */
 function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string {
   if (kind === 'start') return `${service} would be started here`;
@@ -123,8 +123,8 @@ async function linesOf(
   const lines = plans.map(async (plan, index) => {
     const config = configs.find(({name}) => name === plan.service);
     if (config === undefined) return [];
-    // Only a service's first action can use the last probe result. In a restart, that result is
-    // outdated by the time of the start.
+    // The last probe result only applies to the first action on a service. In a restart, for
+    // example, the stop changes the state before the start runs.
     const isFirst = plans.findIndex(({service}) => service === plan.service) === index;
     const view = services.find(({name}) => name === plan.service);
     const seen = isFirst && view !== undefined ? seenSince(view, node) : [];

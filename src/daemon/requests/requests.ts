@@ -1,7 +1,7 @@
 /**
- * Answers the requests of clients and other nodes. The answer comes from this node, from another
- * one, or from all nodes that the command concerns. A request is forwarded only once, so it can not
- * circulate.
+ * Handles requests from clients and peers. A request is answered locally, forwarded to one peer, or
+ * sent to all nodes that it affects. A forwarded request is never forwarded again, so it can not
+ * loop.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -69,8 +69,8 @@ export class Requests {
 
   #ofClient(request: Request, exchange: Exchange): Answering {
     if (peerOnly.includes(request.op)) {
-      // Only daemons may send these requests. A client's request must not be forwarded, because the
-      // other node would believe that it came from this daemon.
+      // Refuse peer-only requests from a local client. They must not be forwarded either, because
+      // the peer would take them for requests of this daemon itself.
       const text = 'only the daemon of another node may send this request';
       exchange.reply({kind: 'end', exit: exitCodes.notPermitted, text, data: null});
       return;
@@ -82,8 +82,8 @@ export class Requests {
   }
 
   /**
-   * Handles a request from another node, which has already been authenticated. If the request came
-   * from one of that node's clients, the client is not checked again here.
+   * Handles a request from an authenticated peer. If the peer is forwarding for one of its own
+   * clients, that client is trusted without a further check.
    */
   fromPeer(peer: NodeName, request: Request, exchange: Exchange): Answering {
     if (request.node !== null && request.node !== this.#ports.node) {
@@ -101,8 +101,8 @@ export class Requests {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
-      // When a peer sends `still-asked`, `still-asked.ts` handles it earlier. So here it can only
-      // come from a local client, and it is ignored.
+      // Nothing to do. A peer's `still-asked` never gets here, because `still-asked.ts` intercepts
+      // it. From a local client it has no meaning.
       case 'still-asked':
       case 'forget': // The session of the client has already handled `forget`.
       case 'hello':
@@ -116,8 +116,8 @@ export class Requests {
       case 'run-task':
         return this.#runTask(request, exchange, origin);
       case 'task-ran':
-        // `task-ran` is accepted only from other nodes. A local client could misuse it to make the
-        // scheduler skip a task.
+        // Only peers get here (see `peerOnly`). If a local client could send `task-ran`, it could
+        // make the scheduler skip a task.
         this.#ports.tasks.note(`${request.service}/${request.rid}`, request.run);
         done('', null);
         return;
@@ -180,8 +180,8 @@ export class Requests {
   }
 
   /**
-   * Probes the services that an event of the operating system concerns, such as a lost connection
-   * of a replicated disk. The answer names these services.
+   * Reacts to an operating system event, such as a replicated disk losing its connection, by
+   * probing the affected services. The response lists these services.
    */
   heed(hint: Hint): {readonly exit: number; readonly text: string} {
     const isConcerned = (resource: ResourceConfig): boolean =>
@@ -285,9 +285,9 @@ function stateHere({services, node}: DaemonView, name: ServiceName): ServiceStat
 }
 
 /**
- * Tells a client that does not want to wait that the work continues in the background. The reply is
- * sent in the next turn of the event loop, so that an immediate refusal can be sent instead. A dry
- * run always waits for the full result.
+ * If the client asked not to wait, replies that the work continues in the background. The reply is
+ * deferred by one event loop iteration, so that an immediate error reaches the client instead. This
+ * does not apply to a dry run, which always returns its full result.
  */
 function leaveSoon(
   exchange: Exchange,

@@ -1,7 +1,7 @@
 /**
- * Reads and writes `facts.json`: what a node must remember after a restart. A checksum covers the
- * whole text, so a file that was edited or is incomplete is rejected. Later changes are in a
- * separate log, see `facts-log.ts`.
+ * Reads and writes `facts.json`, the snapshot of the state that must survive a restart of the
+ * daemon. A checksum over the whole text detects a file that was edited or truncated. Changes since
+ * the snapshot are in a separate log, see `facts-log.ts`.
  */
 
 import {sha256Text} from '../../journal/io/journal-directory.ts';
@@ -34,16 +34,16 @@ export interface StoredFacts {
 export interface FactsSnapshot {
   readonly facts: StoredFacts;
   /**
-   * The number of this snapshot. The name of its log contains this number. Null for a file of
-   * version 1, which has no log.
+   * The snapshot's sequence number, which also appears in the file name of its change log. Null for
+   * format version 1, which has no change log.
    */
   readonly generation: number | null;
   readonly checksum: string;
 }
 
 /**
- * The current time on the monotonic clock (`nowMs`) and on the wall clock (`wallMs`). The end of a
- * freeze is saved as wall time. When it is read, it is converted to the monotonic clock.
+ * The current time on both the monotonic clock (`nowMs`) and the wall clock (`wallMs`). Both are
+ * needed to convert the expiry of a freeze: it is saved as wall time, but used as monotonic time.
  */
 export interface BothClocks {
   readonly nowMs: number;
@@ -65,8 +65,8 @@ const versionWithoutLog = 1;
 const bodyKey = '"facts":';
 
 /**
- * Returns the text of `facts.json` and its checksum. The checksum of the first line in the change
- * log is computed from this checksum.
+ * Returns the text of `facts.json`, and its checksum. The checksum also starts the checksum chain
+ * of the change log (`facts-log.ts`).
  */
 export function formatFacts(
   facts: StoredFacts,
@@ -162,9 +162,11 @@ export function readNodeFacts(
 }
 
 /**
- * Reads the saved fencing state of each node. Automatic fencing is blocked if a node was heard
- * after its device had reported "off" (`lied`), or if it was fenced recently (`spent`). Older files
- * lack these keys. To be safe, both then count as true.
+ * Reads the saved fencing state of each node. Two flags block automatic fencing of a node:
+ * - `lied`: a heartbeat came from the node after its fence device had reported it as off.
+ * - `spent`: the node was fenced recently.
+ *
+ * Older files lack these flags. To be safe, a missing flag counts as true.
  */
 function readFences(value: unknown): readonly FenceFact[] {
   if (!Array.isArray(value)) return [];
@@ -243,8 +245,8 @@ function readLatch(value: unknown): PeerLatch | null {
 }
 
 /**
- * Reads the data of a freeze. If its end is not a valid date, the freeze does not end, which is the
- * safe choice.
+ * Reads a saved freeze. If the expiry date is invalid, the freeze never expires, which is the safe
+ * choice.
  */
 function readFreeze(value: unknown, clocks: BothClocks): FreezeInfo | null {
   if (!isObject(value)) return null;

@@ -1,11 +1,13 @@
 /**
- * The facts are stored as a snapshot and a log of later changes. This file reads and writes the
- * log. Each write adds one line.
- * The checksum of a line also covers the checksum of the line before it, and the first line uses
- * the checksum of the snapshot. This shows whether a line was changed or is missing, and whether
- * the log belongs to another snapshot.
- * After a crash, the last line may be incomplete. The daemon has not acted on this change yet, so
- * the line is ignored. If a complete line has a wrong checksum, the log counts as damaged.
+ * Reads and writes the change log of the saved state ("facts"). The state consists of a snapshot,
+ * and this log with one line for each later write.
+ *
+ * The lines form a checksum chain: each line's checksum covers the previous checksum, starting with
+ * that of the snapshot. This detects a modified or missing line, and a log that belongs to a
+ * different snapshot.
+ *
+ * A crash may leave the last line incomplete. That line is safely ignored, because the daemon had
+ * not yet acted on the change. A complete line with a wrong checksum means that the log is corrupt.
  */
 
 import type {NodeFacts, ServiceFacts} from '../../engine/state/types.ts';

@@ -1,9 +1,12 @@
 /**
- * Stores what this node must remember after a restart, as a snapshot and a log of later changes.
- * The snapshot is replaced in one step. Each change adds only one line to the log, so the time for
- * a write does not depend on the number of services. If the log is long or could not be written,
- * the next write creates a new snapshot with an empty log.
- * The log is created before its snapshot. So if the log is missing, somebody has removed it.
+ * Stores the state that must survive a restart of the daemon, as a snapshot plus a change log.
+ *
+ * A change appends one line to the log, so its cost does not grow with the number of services. When
+ * the log gets long, or after a failed write, the snapshot is replaced atomically and a new log is
+ * begun.
+ *
+ * The new log is always created before its snapshot. So a crash can not leave a snapshot without a
+ * log: a missing log means that somebody deleted it.
  */
 
 import {constants} from 'node:fs';
@@ -192,7 +195,8 @@ export class FactsStore {
   /** Writes all changes to disk. After a failure, the next call writes them again. */
   flush(): Promise<Result<void>> {
     const result = this.#turn.then(() => this.#write());
-    // If this write fails, its caller gets the error. The next write begins nevertheless.
+    // Writes run one after the other. A failure is returned to this caller, and must not block the
+    // next write.
     this.#turn = result.catch(() => undefined);
     return result;
   }

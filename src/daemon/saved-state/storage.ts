@@ -1,6 +1,6 @@
 /**
- * Writes the journal and the facts at the same time. A takeover must wait for both, and writing one
- * after the other would take twice as long.
+ * Writes the journal and the saved state ("facts") in parallel. A takeover has to wait for both
+ * writes, so doing them in sequence would double its wait.
  */
 
 import type {Effect} from '../../engine/state/types.ts';
@@ -35,8 +35,9 @@ export interface CommitOutcome {
 export interface Storage {
   commit(effects: readonly DurableEffect[]): Promise<CommitOutcome>;
   /**
-   * Queues a change of the saved state for the next write. This is needed even if the related
-   * decision was dropped after a failed write, because the engine has already changed its state.
+   * Queues a change of the saved state for the next write. Call it even for a decision that was
+   * dropped because of a write failure: the engine's state in memory has changed anyway, and the
+   * disk must catch up.
    */
   remember(effect: DurableEffect): void;
   /**

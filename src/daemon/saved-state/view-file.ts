@@ -1,8 +1,9 @@
 /**
- * Stores the last status, for clients that ask while no daemon runs. They show it with its age. No
- * decision depends on this file.
- * The file is replaced about 2 s after a change, and every 60 s without a change. If it takes long
- * to create the status, the file is replaced less often.
+ * Saves the latest status to a file, so that clients can show it, with its age, while no daemon is
+ * running. No decision depends on this file.
+ *
+ * It is rewritten about 2 s after a change, and otherwise every 60 s. On a cluster where building
+ * the status is slow, it is rewritten less often.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -13,8 +14,8 @@ import {inGroups, jsonPieces} from '../../control/json-pieces.ts';
 export const viewFileName = 'last-view.json';
 
 /**
- * After a write, the daemon pauses this many times as long as it took to build the status. So it
- * spends at most 2 % of its time on this file.
+ * Limits the cost of this file to 2 % of the daemon's time: the pause after a write is 50 times the
+ * time that it took to build the status.
  */
 const pauseFactor = 50;
 /** The status is created and written in chunks of about this many characters. */

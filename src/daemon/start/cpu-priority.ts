@@ -1,9 +1,10 @@
 /**
- * Gives the daemon more CPU time, so that its heartbeats are on time even if the machine is busy.
- * Linux divides the CPU time between sessions (autogroup, sched(7)), and each script that the
- * daemon starts has its own session. With thirty scripts, the daemon would get only 1/31 of the CPU
- * time. So the session of the daemon gets a higher priority. The sessions of the scripts keep the
- * normal priority.
+ * Raises the daemon's CPU priority, so that heartbeats go out on time on a busy machine.
+ *
+ * Linux shares CPU time equally between sessions (autogroup, sched(7)), and each script that the
+ * daemon starts is a session of its own. With thirty busy scripts, the daemon would get only 1/31
+ * of the CPU. So the daemon raises the priority of its own session. The scripts keep normal
+ * priority.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';
@@ -29,8 +30,8 @@ export function takePrecedence(processDirectory = '/proc/self', pid = process.pi
 }
 
 /**
- * Returns the session id, which is the sixth field of /proc/PID/stat (proc(5)). The second field is
- * a name that may contain blanks and brackets.
+ * Returns the session id, the sixth field of /proc/PID/stat (proc(5)). The line can not simply be
+ * split at blanks, because the second field, the process name, may contain blanks and parentheses.
  */
 function sessionOf(stat: string): number {
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[3]);

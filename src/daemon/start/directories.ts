@@ -13,7 +13,9 @@ import type {HaError, Result} from '../../kernel/result.ts';
 
 /** A directory that contains one of these names was already used by a daemon. */
 const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];
-/** Entries that even an empty file system has. They are ignored. */
+/**
+ * Entries that a freshly formatted file system has. A directory with only these counts as empty.
+ */
 const noNames = ['lost+found'];
 
 /**

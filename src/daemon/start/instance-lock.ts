@@ -1,10 +1,12 @@
 /**
- * Allows only one daemon per state directory.
- * - Linux: the lock is an abstract socket with a name made from the device and inode of the
- * directory. The kernel removes the socket when the process ends.
- * - Other systems: the daemon does not start if another daemon answers on the control socket.
- * On Linux, every user can create an abstract socket with this name. If another user has created
- * it, the daemon uses the control socket as on other systems.
+ * Ensures that only one daemon uses a state directory.
+ *
+ * On Linux, the lock is an abstract Unix socket, named after the device and inode of the directory.
+ * The kernel releases it when the process exits.
+ *
+ * Other systems have no such lock. There, a second daemon is only stopped by finding that the
+ * control socket is in use. Linux falls back to this too if the abstract socket belongs to another
+ * user, because any user could create a socket of that name to block the daemon.
  */
 
 import {createServer} from 'node:net';

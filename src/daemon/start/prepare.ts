@@ -158,8 +158,9 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
-  // The new snapshot gets a higher number than a damaged one, so that its empty log gets a new file
-  // name. Overwriting the damaged log could hide the damage if the snapshot write then fails.
+  // Continue the snapshot numbering even if the saved state is corrupt, so that the new log gets a
+  // new file name. If the corrupt log were overwritten with an empty one, and the snapshot write
+  // then failed, the next start would take the old snapshot for intact.
   const generation = reading.kind === 'missing' ? 0 : reading.generation;
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();
@@ -214,8 +215,8 @@ function noFacts(life: Life): StoredFacts {
 }
 
 /**
- * Returns the saved facts of the services. Those of removed services are kept, because the services
- * may be added again. They are dropped only if there are more than `servicesMax` services.
+ * Returns the saved state of the services. The state of services that are no longer configured is
+ * kept too, in case they are added again, unless the total exceeds `servicesMax`.
  */
 function pruned(stored: StoredFacts | null, config: ClusterConfig): StoredFacts['services'] {
   const services = stored?.services ?? new Map();

@@ -19,8 +19,8 @@ interface Limit {
 }
 
 const limits: readonly Limit[] = [
-  // Usually `sysrc` reports the 90 s that /etc/defaults/rc.conf sets. If no file sets a value,
-  // rc.shutdown has no time limit.
+  // `sysrc` normally finds the default of 90 s in /etc/defaults/rc.conf. If it finds no value at
+  // all, rc.shutdown has no timeout, hence `Infinity`.
   {ask: ['sysrc', '-n', 'rcshutdown_timeout'], set: 'sysrc rcshutdown_timeout=', usual: Infinity},
   {
     ask: ['sysctl', '-n', 'kern.init_shutdown_timeout'],

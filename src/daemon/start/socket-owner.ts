@@ -1,8 +1,7 @@
 /**
- * Finds the user who has created an abstract socket on Linux. The daemon uses such a socket as a
- * lock. The name of the socket proves nothing, because every user can create a socket with any
- * name. So this file looks in /proc for the process that has opened the socket, and returns the
- * user of this process.
+ * Finds out which user holds an abstract Unix socket on Linux, by searching /proc for the process
+ * that has it open. The daemon uses such a socket as its lock, but any user can create a socket of
+ * any name. The owner shows whether the lock is really held by another daemon.
  */
 
 import {readdir, readFile, readlink} from 'node:fs/promises';
@@ -18,8 +17,8 @@ export async function socketOwner(name: string): Promise<number | null> {
   if (inode === undefined) return null;
   for (const pid of await readdir('/proc')) {
     if (/^\d+$/.test(pid) && (await holds(pid, `socket:[${inode}]`))) {
-      // The user id comes from `status`, because a process can make root the owner of its files in
-      // /proc.
+      // Read the user id from `status`. The owner of /proc/PID is not reliable: an unprivileged
+      // process can make it appear as root.
       const status = await readFile(`/proc/${pid}/status`, 'utf8');
       return Number(/^Uid:\s+(\d+)/m.exec(status)?.[1] ?? Number.NaN);
     }

@@ -39,7 +39,8 @@ const common: Intents = {
   update: 'update',
   resync: 'update',
   break: 'break',
-  // `verify` is a dry run of the start. With --force, it also shows which data would be lost.
+  // `ha sync verify` is implemented as a dry run of a start. With --force, it also shows which data
+  // a start would lose.
   verify: 'start',
 };
 
@@ -162,10 +163,11 @@ function refusal(
     const text = `${name} is being started or stopped on ${ports.node}: try again`;
     return {exit: exitCodes.busy, text};
   }
-  // With symclone, the service writes to the clones, and an update overwrites the clones with the
-  // source devices. So the service must be stopped on all nodes.
+  // A symclone update overwrites the clones, which are the devices that the service uses. So the
+  // service must be stopped on all nodes.
   const takesData = resource.type === 'sync.symclone' && intent === 'update';
-  // An update overwrites the data on the other array. So the service may only run on this node.
+  // An SRDF update overwrites the remote array. The service may keep running on this node, but not
+  // on any other.
   const overwrites = resource.type === 'sync.symsrdfs' && intent === 'update';
   if (intent !== 'swap' && intent !== 'revert' && !takesData && !overwrites) return null;
   const node = ports.restless(name);

@@ -1,9 +1,12 @@
 /**
- * Compares the configuration and the service files of this node with those of the other nodes, for
- * the status. It asks the other nodes for checksums after a change, and once a minute. If the
- * configurations differ, it also finds out which keys differ.
- * The answers also contain the alarms and the host id of each node. Only the host ids affect a
- * decision: a start checks them before it imports a ZFS pool.
+ * Detects differences between this node's configuration files and those of its peers, for the
+ * status.
+ *
+ * The peers are asked for checksums once a minute, and after each change. If the checksums differ,
+ * the keys that differ are looked up too.
+ *
+ * The responses also carry each peer's alarms and host id. Of all this data, only the host ids
+ * affect decisions: they are checked before a ZFS pool is imported.
  */
 
 import {changedMsOf} from '../../config/bundle.ts';
@@ -54,8 +57,8 @@ const everyMs = 60_000;
 const gatherMs = 200;
 const askMs = 5_000;
 /**
- * Limits the time spent on reading files. Their checksums are cached for this many times as long as
- * the read took, but for no longer than `everyMs`.
+ * Limits the time spent reading files. Checksums are cached for 10 times the time that it took to
+ * compute them, but at most for `everyMs`.
  */
 const keepFactor = 10;
 /** Maximum number of services whose files are read at the same time. */
@@ -131,9 +134,9 @@ export class Compare {
   }
 
   /**
-   * Answers a peer's request for this node's checksums. `seen` is a digest of the peer's own
-   * checksums. If it differs from what this node knows about the peer, a new comparison is
-   * scheduled.
+   * Returns this node's checksums to a peer. The peer sends a digest of its own checksums in
+   * `seen`. If that does not match what this node last fetched from the peer, the peer's files or
+   * alarms have changed, and a new comparison is scheduled.
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
@@ -160,10 +163,9 @@ export class Compare {
   }
 
   /**
-   * Call this after any change that the engine reports. The nodes are compared again in two cases:
-   * - A heartbeat shows that the configuration of another node now differs from ours, or does not
-   * differ any more.
-   * - An alarm has begun or ended on this node.
+   * Call this after any change that the engine reports. It schedules a new comparison if:
+   * - a peer's heartbeats have begun or ceased to show a configuration mismatch, or
+   * - an alarm was raised or cleared on this node.
    */
   heard(): void {
     const told = sumOfAlarms(this.#own?.alarms ?? []);
@@ -233,8 +235,8 @@ export class Compare {
         settled(
           'comparing this node with the others',
           () => this.#lookAtAll(),
-          // The comparison has failed, so the last checksums may be outdated. The status then shows
-          // that the files of this node are not known.
+          // The comparison failed. Forget this node's checksums, which may be stale, so that the
+          // status shows them as unknown.
           () => void (this.#own = null),
         ),
       );

@@ -77,7 +77,10 @@ interface ActorOrder extends Pick<SyncOrder, 'verb' | 'rid' | 'force' | 'dryRun'
 interface SyncActor {
   /** True for the configuration files of the service. */
   readonly isFiles: boolean;
-  /** True if the command applies to this item: it was selected, and it supports the command. */
+  /**
+   * True if the `ha sync` command should act on this item: the user selected the item, and the item
+   * supports the command.
+   */
   readonly isMeant: boolean;
   readonly run: () => Promise<End>;
 }
@@ -112,8 +115,8 @@ export class Copies {
   } | null = null;
   readonly #turns = new CopyTurns();
   /**
-   * Files that other nodes send have a separate queue. With a common queue, two nodes that send
-   * files to each other at the same time would wait for each other.
+   * A separate queue for incoming files. If they shared the queue for outgoing files, two nodes
+   * that send to each other at the same time would deadlock.
    */
   readonly #offers = new CopyTurns();
 
@@ -139,8 +142,8 @@ export class Copies {
 
   /** Call this when the daemon uses a new configuration. */
   async apply(): Promise<void> {
-    // The daemon may now use other files. Their checksums are unknown until the files are read
-    // again.
+    // Forget the checksums of the previously loaded files at once. The new ones take a moment to
+    // compute.
     this.#loaded.clear();
     const {files} = await this.#compare.own();
     for (const [service, {sum}] of Object.entries(files)) this.#loaded.set(service, sum);
@@ -162,8 +165,8 @@ export class Copies {
   }
 
   /**
-   * `peer` is the node that sent the request, or null for a local client. If the returned promise
-   * rejects, the client gets the error.
+   * Handles a replication request. `peer` is the node that sent it, or null for a local client. If
+   * the returned promise rejects, the client gets the error.
    */
   async serve(
     request: CopyRequest,
@@ -345,9 +348,9 @@ export class Copies {
       const failed = (text: string): End => ({exit: exitCodes.failed, text});
       ends.push(await settled(`a copy of ${service.name}`, () => one.run(), failed));
     }
-    // A passive node may refuse to send the configuration files, although it can still sync a
-    // storage array. That refusal should not fail the whole command. So on a passive node, the
-    // result for the files is ignored unless the files were the only thing to copy.
+    // On a passive node, leave the configuration files out of the exit code, unless they were the
+    // only item. A passive node may refuse to send them, and that should not fail a command that
+    // has successfully synced a storage array.
     const isUp = this.#ports.isUp(service.name);
     const counted = ends.filter((_end, at) => isUp || meant.length === 1 || !meant[at]!.isFiles);
     return {

@@ -1,9 +1,10 @@
 /**
- * Tells DRBD whether it may continue to write without the replica on another node. DRBD blocks all
- * writes when it loses the connection to that replica, and asks with `ha hook drbd fence-peer`. It
- * may continue in two cases:
- * - The daemon on the other node has marked its replica as outdated.
- * - There is a proof that the service does not run on the other node any more.
+ * Answers DRBD's fence-peer handler.
+ *
+ * When DRBD loses the connection to its peer, it suspends all writes and runs `ha hook drbd
+ * fence-peer`. The daemon lets DRBD resume writing in either of two cases:
+ * - The peer's daemon has marked its replica as outdated.
+ * - There is proof that the service no longer runs on the peer.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -53,9 +54,10 @@ const answerMs = 7_000;
 /** States of a service in which this node writes to its DRBD replica, or will do so soon. */
 const writing: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'];
 /**
- * The service states in which a fence-peer call means that this node is about to become primary. If
- * there is no proof yet, the daemon refuses at once instead of waiting for one. This is harmless:
- * no application is writing yet, and the start can be retried.
+ * In these service states, DRBD calls fence-peer because this node is being promoted to primary,
+ * not because a running service lost its peer. If there is no proof yet, the daemon then refuses
+ * immediately instead of waiting. That is harmless: no application is writing yet, and the start
+ * can be retried.
  */
 const promoting: readonly ServiceState[] = [
   'STARTING',
@@ -114,8 +116,8 @@ export class CopyFence {
   }
 
   /**
-   * Returns the reason why DRBD may continue at once: the lost host has no disk, or never runs the
-   * service. Returns null if the service can run on that host.
+   * Checks whether the disconnected host needs no fencing, because it is diskless or never runs the
+   * service. If so, returns that reason as text. Returns null if fencing may be needed.
    */
   async #unneeded(found: Found, peers: readonly string[]): Promise<string | null> {
     const [name, ...more] = peers;
@@ -222,9 +224,9 @@ export class CopyFence {
   }
 
   /**
-   * Looks for a proof that the service does not run on the other node. If there is none, asks that
-   * node to mark its replica as outdated. The proof comes first, because a dead node would not
-   * answer.
+   * Tries to make it safe for DRBD to continue. First looks for proof that the service does not run
+   * on the peer, which also works if the peer is dead. Without proof, asks the peer to mark its
+   * replica as outdated.
    */
   async #ask(cut: Cut): Promise<{fate: CopyFate | null; why: string}> {
     const {disk, service, other} = cut;
@@ -233,7 +235,7 @@ export class CopyFence {
     const vouched = await this.#ports.command(question, 'hook drbd');
     if (vouched.exit === exitCodes.done) return {fate: 'off', why: vouched.text};
     const client = this.#ports.peer(other);
-    // This node may ask the peer to outdate its replica only if this node is the one that writes.
+    // Only the node that is writing may ask its peer to mark the peer's replica as outdated.
     if (client?.connected !== true || !writes) {
       return {fate: null, why: vouched.text};
     }

@@ -1,8 +1,10 @@
 /**
- * Checks the conditions for a transfer, such as `sync_nodes_requires = fs#1(up)`, and runs the
- * triggers before and after it, such as `pre_sync_nodes`. OpenSVC has the same keys. The conditions
- * refer to the states of other resources, so the service is probed right before the transfer.
- * `ha sync all` has two parts, `nodes` and `drp`, each with its own conditions and triggers.
+ * Wraps a transfer in its configured conditions (`sync_nodes_requires = fs#1(up)`) and triggers
+ * (`pre_sync_nodes`). These keys are the same as in OpenSVC.
+ *
+ * Conditions depend on the states of other resources, so the service is probed just before the
+ * transfer. `ha sync all` counts as `ha sync nodes` plus `ha sync drp`, each with its own
+ * conditions and triggers.
  */
 
 import type {ActionName} from '../../config/resources/action-keys.ts';
@@ -48,7 +50,7 @@ export function copyActionOf(verb: SyncVerb): ActionName | null {
   return actions[verb] ?? null;
 }
 
-/** Splits a command into its parts. Each part has its own conditions and triggers. */
+/** Splits `all` into `nodes` and `drp`, because each has its own conditions and triggers. */
 export function partsOf(verb: SyncVerb): readonly SyncVerb[] {
   return verb === 'all' ? ['nodes', 'drp'] : [verb];
 }
@@ -81,9 +83,9 @@ export async function copyBetween(
 }
 
 /**
- * Runs the pre triggers, then `work`, then the post triggers. By default these are the service's
- * triggers. `whose` selects those of a resource instead. `ha sync all` runs the triggers of both
- * `nodes` and `drp`.
+ * Runs the pre triggers, then `work`, then the post triggers. It uses the triggers of the resource
+ * in `whose`, or those of the service if `whose` is absent. For `ha sync all`, the triggers of both
+ * `nodes` and `drp` run.
  */
 export async function orderBetween(
   order: {

@@ -1,8 +1,8 @@
 /**
  * Replicates the data of a running service to other nodes, and records the age of each replica.
- * Right before each transfer, the receiver must confirm that it is ready: the service must not run
- * there, and the target file system must be mounted. Otherwise the transfer would fill the root
- * file system. A node that does not respond is skipped.
+ * Before each transfer, the receiver must confirm that the service does not run there, and that the
+ * target file system is mounted (or the data would fill up the root file system). A node that does
+ * not respond is skipped.
  */
 
 import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
@@ -104,10 +104,9 @@ export class DataCopies {
   }
 
   /**
-   * Records that this node has the current data of the services that run here. For this, the data
-   * is marked with the service's epoch, unless it already has a mark. Without the mark, another
-   * node could start the service with different data. Call this when a service has started or the
-   * configuration has changed.
+   * Marks the data of the services that run here as current, by tagging it with the service's epoch
+   * if it has no tag yet. Without the tag, another node could start the service on different data.
+   * Call this after a service has started or the configuration has changed.
    */
   async noteUse(): Promise<void> {
     const used = this.all()
@@ -425,7 +424,7 @@ export class DataCopies {
 
   #lag(key: string, node: string, {maxDelayMs: maxMs}: DataCopyResource): CopyLag {
     const last = this.#history.lastOf(key);
-    // If the clock was set back, a replica must not look younger than it is.
+    // After the clock was set back, the age could be negative. Do not let that pass for fresh.
     const since = (asOfMs: number): number => Math.abs(this.#ports.wallMs() - asOfMs);
     const ageMs = last === null ? null : since(last.begunMs);
     const datasets = (this.#datasets.get(key) ?? []).map(({name, asOfMs}) => ({
@@ -458,9 +457,9 @@ async function unlessEnded<Answer>(
 }
 
 /**
- * Returns why the source is incomplete, or null if all its file systems are mounted. A transfer
- * deletes everything on the receiver that the source does not have. So if a file system were not
- * mounted here, a transfer would delete all its files on the receiver.
+ * Checks that all source file systems are mounted. Returns an error message, or null if they are. A
+ * transfer deletes from the receiver whatever the source lacks, so an unmounted source file system
+ * would wipe its replica.
  */
 async function sourceAway({service, resource}: DataCopy): Promise<string | null> {
   if (resource.type !== 'task.rsync') return null;

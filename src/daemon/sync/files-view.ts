@@ -1,6 +1,6 @@
 /**
- * The row `sync#i0` in the status of a service. It says whether the other nodes have the same
- * configuration files of the service. The texts are those of OpenSVC.
+ * Builds the status line of `sync#i0`, the built-in resource that stands for a service's
+ * configuration files. It shows whether the other nodes have the same files, in OpenSVC's wording.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';

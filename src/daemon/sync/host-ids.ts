@@ -1,8 +1,10 @@
 /**
- * Raises an alarm if this node has no host id, or shares a ZFS pool with a node that has the same
- * host id. ZFS needs different host ids to notice that another node uses the pool.
- * Without different host ids, a start refuses a pool that another node used last, so a takeover
- * would fail. The alarm warns the operator before this happens. Running services are not affected.
+ * Raises an alarm if this node has no host id, or has the same host id as a node with which it
+ * shares a ZFS pool.
+ *
+ * ZFS relies on distinct host ids to detect that another node is using a pool. Without them, ha
+ * refuses to import a pool that another node used last, so a takeover would fail. The alarm warns
+ * of this in advance. Running services are not affected.
  */
 
 import {poolsOn} from '../../config/pools.ts';

@@ -1,7 +1,7 @@
 /**
- * Records how old the replicas of this node were over the last days. The daemon shows these
- * records, but no decision depends on them. So they are written rarely, and after a crash the last
- * few minutes may be missing.
+ * Keeps a history of the replication lag (the age of each replica) over the last few days. It is
+ * only displayed, and no decision depends on it. So it is saved rarely, and a crash may lose the
+ * last few minutes.
  */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';

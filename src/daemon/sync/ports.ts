@@ -1,4 +1,4 @@
-/** What the copies need from other parts of the daemon. */
+/** The interface through which the replication code uses the rest of the daemon. */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../control/io/peer-client.ts';

@@ -1,7 +1,7 @@
 /**
- * Stores a checksum of a service's files after each sync from or to this node. It shows whether
- * somebody has edited the files here since then. If it is lost, the next sync compares modification
- * times, and the newer files win.
+ * Remembers the checksum that a service's configuration files had at their last sync, sent or
+ * received. A different checksum later means that somebody has edited the files on this node. If
+ * the record is lost, the next sync falls back to modification times, and the newer files win.
  */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
@@ -53,7 +53,7 @@ export class SyncRecords {
       await writeFile(`${this.#path}.tmp`, text, {mode: 0o600});
       await rename(`${this.#path}.tmp`, this.#path);
     } catch {
-      // If the checksums can not be saved, the next copy may need --force. Nothing worse happens.
+      // Ignore the error. At worst, the next sync will need --force.
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Sends the configuration files of a service (`sync#i0`) to other nodes. They are sent only if this
- * daemon accepts them itself. Each receiver then decides whether to install them.
+ * Sends the configuration files of a service (`sync#i0`) to other nodes. Only files that this
+ * daemon has itself loaded without errors are sent. Each receiver decides whether to install them.
  */
 
 import {changedMsOf} from '../../config/bundle.ts';
@@ -101,8 +101,9 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
 }
 
 /**
- * Returns why this node may not send the files, or null if it may. As in OpenSVC, the files on the
- * node that runs the service are the valid ones. If no node runs it, any of its nodes may send.
+ * Returns an error if this node may not send the files, else null. As in OpenSVC, the node that
+ * runs the service has the authoritative copy. If the service runs nowhere, any of its nodes may
+ * send.
  */
 function notFromHere({service}: FilesOrder, ports: SyncPorts): End | null {
   const {name, nodes} = service;

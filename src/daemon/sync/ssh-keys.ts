@@ -1,7 +1,7 @@
 /**
- * Reads the public SSH keys of this host and of the account that sends its copies. Another node
- * needs these keys to give this node access. The daemon sends the keys to that node, so nobody has
- * to compare fingerprints.
+ * Reads the public SSH keys of this host, and of the account that runs the transfers. A peer needs
+ * them to allow SSH access from this node. They are sent over the authenticated connection between
+ * the daemons, so nobody has to verify fingerprints by hand.
  */
 
 import {readdir, readFile, stat} from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * Sends alarms about services to other nodes, and reads theirs. So an alarm on one node is shown in
- * the status of all nodes.
+ * Exchanges service alarms with the peers, so that an alarm raised on one node appears in the
+ * status on every node.
  */
 
 import type {AlarmView} from '../../engine/state/view.ts';

@@ -28,7 +28,8 @@ import type {JobRun, TaskView} from '../../kernel/schedule/types.ts';
  */
 export const taskRunsParallelMax = limits.running.tasks.most;
 /**
- * After a takeover, tasks wait at most this long for the other nodes to report the last runs, ms.
+ * After a takeover, tasks are held back until the peers have reported when each task last ran. This
+ * is the timeout for those reports, ms.
  */
 const askPeersMs = 2_000;
 /** Changes within this time are handled together, ms. */
@@ -66,8 +67,8 @@ export class Tasks {
   readonly #closing = new AbortController();
   #tasks: readonly Task[] = [];
   /**
-   * For each service that runs here, whether this node has asked the other nodes when the service's
-   * tasks last ran. `asking` means that the responses are still outstanding.
+   * For each service that runs here, the state of the query that asks the peers when the service's
+   * tasks last ran. There is no entry until the query is sent.
    */
   readonly #learned = new Map<ServiceName, 'asking' | 'done'>();
   /** Why a due task must wait, by task id. Each reason is logged once. */
@@ -140,8 +141,8 @@ export class Tasks {
     }
     const unmet = await this.#unmet(task);
     if (unmet !== null) return {exit: exitCodes.failed, text: `${rid} can not run now: ${unmet}`};
-    // The probe took some time. Meanwhile the schedule may have started the task, or the service
-    // may have stopped.
+    // Check again after the probe. While it ran, the scheduler may have started the task, or the
+    // service may have stopped.
     const late = this.#refusalOf(task);
     if (late !== null) return late;
     this.#cleared.add(task.id);
@@ -291,8 +292,8 @@ export class Tasks {
   }
 
   /**
-   * Tells the other nodes about the run. A node that can not be reached now asks for the last runs
-   * when it takes the service over.
+   * Tells the peers that the task has run. A peer that misses this message catches up later: it
+   * asks for the last runs when it takes over the service.
    */
   #tell({service, resource}: Task, run: JobRun): void {
     const told = {...run, detail: printable(run.detail, runDetailCharsMax)};
