@@ -1,8 +1,9 @@
 /**
- * Handles a resource whose disk, address or name was changed in the configuration while it was up.
- * A probe with the new settings does not find the old disk or address. So the old one could stay up
- * on this node while another node starts the service. To prevent this, the state of the resource is
- * unknown until a stop has also stopped the old disk or address.
+ * Prevents a configuration change from leaving an old disk or address up on this node.
+ * | Example: an operator changes the address of a resource that is up. Probes now look for the new
+ * address and report "down", so another node could start the service while the old address is still
+ * in use here. To prevent this, the resource is reported as unknown until the old address is down.
+ * The next stop of the resource also removes the old address.
  */
 
 import type {ResourceConfig} from '../config/types.ts';
@@ -79,7 +80,10 @@ export class ChangedResources {
     return left ?? seen;
   }
 
-  /** Returns the state of the resource with its old settings. Null if it is down. */
+  /**
+   * Probes the resource with the settings from before a configuration change. Returns the state
+   * unknown if the old disk or address may still be up, otherwise null.
+   */
   async #leftOf(resource: ResourceConfig, context: DriverContext): Promise<ProbeOutcome | null> {
     const former = this.#formerOf(resource, context);
     if (former === null) return null;
@@ -98,9 +102,8 @@ export class ChangedResources {
     const before = this.#up.get(keyOf(resource, context));
     if (before === undefined) return null;
     const text = this.#textOf(before);
-    // If the section was only renumbered, for example from `fs#1` to `fs#2`, another resource now
-    // has the old settings. That resource manages the old disk or address, so nothing is left
-    // behind.
+    // There is nothing to clean up if any resource of the service still has the old settings. This
+    // includes a section that was only renumbered, for example from `fs#1` to `fs#2`.
     const isThere = context.service.resources.some(
       (one) => one.type === before.type && this.#textOf(one) === text,
     );
@@ -108,8 +111,8 @@ export class ChangedResources {
   }
 
   /**
-   * Returns the resource's label and start commands. If this text changes, the resource's
-   * configuration counts as changed.
+   * Returns a fingerprint for detecting configuration changes: the label and the start commands of
+   * the resource.
    */
   #textOf(resource: ResourceConfig): string {
     const driver = this.#driverOf(resource);

@@ -1,9 +1,9 @@
 /**
- * Switches a node off. A node may have several levels of fencing, each with its own device. The
- * levels are tried in order, each up to 1 + `retries` times. A try only succeeds if the device then
- * reports that the node is off. The success of the command alone is not enough, unless the
- * configuration allows a command without a status. The answer "off" does not count if the device
- * has never reported the target node as "on", because the device may control another machine.
+ * Powers a node off (fencing). A node may have several fencing levels, each with a fence device.
+ * The levels are tried in order, each up to 1 + `retries` times.
+ * | An attempt succeeds only if the device afterwards reports the node as "off". The exception is a
+ * fence command that is configured to work without a status check. A device that has never reported
+ * the node as "on" is not trusted, because it may be wired to a different machine.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -117,8 +117,9 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
 }
 
 /**
- * Checks whether an "off" from this fence device can be trusted. It can if the device has reported
- * the node as "on" before, or does so now. Returns null in that case, otherwise an error message.
+ * Guards against a fence device that is wired to the wrong machine. The device is trusted only if
+ * it has reported the node as "on", either earlier or in a status query made now. Returns null if
+ * the device is trusted, otherwise an error message.
  */
 async function whyDoubted(
   fence: FenceConfig,
@@ -175,8 +176,8 @@ type Device =
   | {readonly ok: false; readonly fault: string};
 
 /**
- * Checks the fence agent, reads its secrets, and returns a function that calls it. All calls of
- * this function share one fence timeout.
+ * Prepares a fence device for use: checks the agent and reads the secrets. Returns a function that
+ * runs an action on the device. The fence timeout starts now and covers all these actions together.
  */
 async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
   const untilMs = performance.now() + fence.timeoutMs;
@@ -192,8 +193,8 @@ async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
 }
 
 /**
- * Returns why this agent can not prove that a node is off, or null if it can. An agent that can not
- * prove it is never used for fencing.
+ * Checks in the metadata of a fence agent that the agent can prove that a node is off. Returns null
+ * if so, otherwise the reason why the agent must not be used.
  */
 async function whyUnfit(
   {method, timeoutMs}: FenceConfig,
@@ -201,7 +202,8 @@ async function whyUnfit(
 ): Promise<string | null> {
   if (method.kind === 'command') return null;
   const {agent} = method;
-  // The agent gets the whole timeout, because Python can take long to start on a busy node.
+  // The metadata query gets the full fence timeout, because most agents are Python programs, which
+  // start slowly on a busy node.
   const metadata = await fenceMetadata(agent, {deadlineMs: timeoutMs, signal: ports.signal});
   return metadata.ok ? whyNoPower(agent, metadata.value) : metadata.error;
 }
@@ -225,7 +227,8 @@ async function callOnce(order: {
     argv,
     deadlineMs,
     signal: ports.signal,
-    // Python warnings of an agent are disabled, because messages quote the last line of its output.
+    // Disable Python warnings. Our messages quote the agent's last line of output, which should not
+    // be such a warning.
     environment: {HA_FENCE_NODE: node, HA_ACTION: action, PYTHONWARNINGS: 'ignore'},
     ...(method.kind === 'agent'
       ? {input: agentInput(method.parameters, action, access.password)}

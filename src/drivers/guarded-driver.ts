@@ -1,7 +1,7 @@
 /**
- * Catches unexpected exceptions of a driver. If a probe, start or stop throws, its result is
- * `unknown`. If the driver throws while it checks whether an event concerns a resource, the
- * resource is probed.
+ * Wraps a driver to catch unexpected exceptions. If a probe, start or stop throws, the result is
+ * `unknown`. If the driver's event filter throws, the event counts as relevant and triggers a
+ * probe.
  */
 
 import type {ResourceConfig} from '../config/types.ts';

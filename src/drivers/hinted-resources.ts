@@ -5,9 +5,9 @@ import type {Driver} from '../failover/types.ts';
 import type {Hint} from '../kernel/hint.ts';
 
 /**
- * Returns true if the resource must be probed because of the event. A udev event contains the
- * kernel's name of a disk (`sdb`), but the configuration uses other names. So all disks and file
- * systems are probed after a udev event.
+ * Returns true if the event should trigger a probe of the resource. A udev event triggers a probe
+ * of every disk and file system resource, because the kernel name in the event (`sdb`) can not be
+ * matched with the device names in the configuration.
  */
 export function concerns(driver: Driver, resource: ResourceConfig, hint: Hint): boolean {
   if (resource.disabled) return false;

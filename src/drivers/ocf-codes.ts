@@ -1,7 +1,7 @@
 /**
- * The exit codes of OCF agents (OCF RA API 1.1, "exit status codes"), and the state of the resource
- * that follows from a monitor action. Code 7 means down. A failed resource does not count as down,
- * because it may still use a disk or an address.
+ * The exit codes of OCF agents (OCF RA API 1.1, "exit status codes"), and the resource state that
+ * each code means when `monitor` returns it. Code 7 ("not running") means down. A code for a failed
+ * resource does not, because the resource may still be using a disk or an address.
  */
 
 import type {ProbeOutcome} from '../failover/types.ts';
@@ -69,9 +69,9 @@ export function exitReason(stderr: string): string {
 }
 
 /**
- * Converts the result of a monitor action to the state of the resource. "Not installed" normally
- * means down: agents return it on a passive node if their software is on an unmounted file system.
- * But it means unknown if the resource was up and has not been stopped since (`wasUp`).
+ * Converts the result of `monitor` to the state of the resource. The code "not installed" normally
+ * counts as down, because it is expected on a passive node where the software's file system is not
+ * mounted. It counts as unknown if the resource was up and has not been stopped since (`wasUp`).
  */
 export function ocfVerdict(asked: {
   readonly program: string;

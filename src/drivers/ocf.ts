@@ -52,7 +52,7 @@ class OcfAgents {
    * an interval above 0, which tells the agent that it is a recurring check.
    */
   readonly #up = new Set<string>();
-  /** For the path of each agent: true if the agent has a promoted role. */
+  /** A cache, by agent path, of whether the agent supports the action `promote`. */
   readonly #roles = new Map<string, boolean>();
 
   constructor(host: DriverHost) {
@@ -66,7 +66,8 @@ class OcfAgents {
   async probe(order: Order): Promise<ProbeOutcome> {
     const key = keyOf(order);
     const sinceMs = performance.now();
-    // The metadata is read at the first probe, so that no start has to wait for it.
+    // Cache the agent's metadata during the first probe, so that a later start need not wait for
+    // it.
     if (!order.resource.unpromoted) await this.#hasRoles(order);
     const wasUp = this.#up.has(key);
     const rest = {...order, context: withRest(order.context, sinceMs)};
@@ -88,16 +89,15 @@ class OcfAgents {
 
   async stop(order: Order): Promise<StepOutcome> {
     const outcome = await this.#act(order, 'stop');
-    // After a failed stop, the resource stays in `#up`. Otherwise the next probe would take the
-    // agent's "not installed" to mean that the resource is down.
+    // Remove the resource from `#up` only after a successful stop. After a failed stop it may still
+    // be running, so a probe must not take the exit code "not installed" to mean down.
     if (outcome.kind === 'done') this.#up.delete(keyOf(order));
     return outcome;
   }
 
   /**
-   * Refuses an agent with a promoted role. Its resource may need a promotion after the start, and
-   * ha can not promote resources. If a start alone is enough, the operator can allow the agent with
-   * `unpromoted`.
+   * Refuses to start a promotable agent, because ha never calls `promote` and the resource might
+   * not work without it. The operator can override this with `unpromoted = yes`.
    */
   async #refuseRoles(order: Order): Promise<StepOutcome | null> {
     if (order.resource.unpromoted || !(await this.#hasRoles(order))) return null;
@@ -197,16 +197,16 @@ function environmentOf(
     OCF_RA_VERSION_MINOR: '1',
     OCF_RESOURCE_TYPE: resource.agent,
     OCF_RESOURCE_PROVIDER: resource.provider,
-    // Agents use this name in file names. It has no colon, because agents read the text after a
-    // colon as the number of a clone.
+    // The instance name, which agents use in file names. It must not contain a colon, because
+    // agents take the text after a colon for a clone number.
     OCF_RESOURCE_INSTANCE: `${context.service.name}.${resource.rid.replace('#', '.')}`,
     OCF_RESKEY_CRM_meta_name: action,
     OCF_RESKEY_CRM_meta_timeout: String(Math.round(context.deadlineMs)),
     OCF_RESKEY_CRM_meta_interval: String(intervalMs),
     OCF_RESKEY_CRM_meta_on_node: node,
     ...(resource.checkLevel === 0 ? {} : {OCF_CHECK_LEVEL: String(resource.checkLevel)}),
-    // HA_LOGFACILITY is not set, so agents write to standard error. This output goes to the log of
-    // the service.
+    // Switch off the agents' debug output. HA_LOGFACILITY is deliberately left unset, so that
+    // agents log to stderr, which ends up in the log of the service.
     HA_debug: '0',
     ...Object.fromEntries(parameters),
   };

@@ -1,7 +1,7 @@
 /**
- * Converts the result of a child process to the result of a step (`done`, `failed` or `unknown`),
- * with a message. The result is only certain if there is an exit code. A program that was killed
- * may have done any part of its work.
+ * Converts the result of a child process to the outcome of a step (`done`, `failed` or `unknown`),
+ * with a message. The outcome is `unknown` if the program was killed before it could exit, because
+ * it may have done any part of its work.
  */
 
 import type {StepOutcome} from '../failover/types.ts';

@@ -1,7 +1,7 @@
 /**
- * Services of FreeBSD's rc.d, called with service(8). The commands that begin with `one`, such as
- * `onestart`, work even if rc.conf does not enable the service. The service should not be enabled
- * in rc.conf, because it would start at boot on every node.
+ * The driver for FreeBSD rc.d services, called through service(8). It uses `onestart`, `onestop`
+ * and `onestatus`, which work even if the service is not enabled in rc.conf. The service should not
+ * be enabled there, or it would start on every node at boot.
  */
 
 import type {RcResource} from '../config/resources/rc.ts';

@@ -17,23 +17,23 @@ interface Sample {
 
 export class RestartLoops {
   /**
-   * For each program: the reported numbers of restarts, each with the time when the number was
-   * first seen. The oldest comes first.
+   * For each program, the history of its restart counter, oldest first. A sample holds a counter
+   * value and the time at which a probe first saw that value.
    */
   readonly #seen = new Map<string, readonly Sample[]>();
 
   /**
-   * Returns the result of a probe. If the program is in a restart loop, the result is marked as
-   * impaired.
+   * Returns the probe result `outcome`, marked as impaired if the program is in a restart loop.
+   * `count` is the current value of the program's restart counter.
    */
   judge(program: string, count: number, outcome: ProbeOutcome, nowMs: number): ProbeOutcome {
     const known = this.#seen.get(program) ?? [];
-    // If the number of restarts is lower than before, somebody has reset the counter, for example
-    // by creating the container again. Then the earlier numbers do not count.
+    // Discard the history if the counter has gone down. This means that it was reset, for example
+    // because the container was recreated.
     const same = (known.at(-1)?.count ?? 0) > count ? [] : known;
     const samples = same.at(-1)?.count === count ? same : [...same, {count, atMs: nowMs}];
-    // Keep the newest sample from before the time window too. It is the baseline from which the
-    // restarts in the window are counted.
+    // Drop the samples that are older than `loopMs`, except the newest of them. That sample is the
+    // baseline for counting the restarts within `loopMs`.
     const from = samples.findLastIndex(({atMs}) => nowMs - atMs >= loopMs);
     const recent = samples.slice(Math.max(0, from)).slice(-loopRestarts - 1);
     this.#seen.set(program, recent);

@@ -45,8 +45,8 @@ export class Runs {
   }
 
   /**
-   * Ends the task or transfer. If it can not be ended, because it hangs in the kernel, the stop of
-   * the service fails.
+   * Kills the running task or transfer. If it can not be killed because it hangs in the kernel, the
+   * stop of the service fails.
    */
   async end(key: string, context: Pick<DriverContext, 'deadlineMs'>): Promise<StepOutcome> {
     const run = this.#runs.get(key);

@@ -1,7 +1,8 @@
 /**
- * Finds the physical disks below a resource. A program such as vgs(8), mdadm(8) or zpool(8) lists
- * the devices of a volume group, array or pool, even while the resource is down. From these
- * devices, /sys leads down to the disks. A multipath disk counts as one disk.
+ * Finds the physical disks that underlie a resource, in two steps. First vgs(8), mdadm(8) or
+ * zpool(8) lists the devices of the volume group, array or pool, which works even while the
+ * resource is down. Then each device is traced through /sys to its disks. A multipath disk counts
+ * as one.
  */
 
 import {readdir, realpath} from 'node:fs/promises';
@@ -131,8 +132,8 @@ async function wholeDisks(name: string, tree: HostTree, layer = 0): Promise<read
   if (await isMultipath(name, tree)) return [name];
   const slaves = await namesIn(join(folder, 'slaves'));
   if (slaves.length > 0) return below(slaves);
-  // A program such as vgs(8) may name a single path of a multipath disk, because all paths show the
-  // same data. Then the multipath disk is returned.
+  // If this device is one path of a multipath disk, return the multipath disk instead. Programs
+  // such as vgs(8) may report a single path, because they find the same data on all paths.
   for (const holder of await namesIn(join(folder, 'holders'))) {
     if (await isMultipath(holder, tree)) return [holder];
   }

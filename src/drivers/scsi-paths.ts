@@ -74,8 +74,8 @@ function toolOf(tool: ToolName, {tools}: HostTree): Pick<Lun, 'tool' | 'program'
 }
 
 /**
- * Returns how many times the disk lists this node's key once it is registered on all paths. Most
- * disks list it once per path. A 3PAR array lists it once per host adapter.
+ * Returns how many entries with this node's key the disk should list when the key is registered on
+ * all paths. Most disks have one entry per path, but a 3PAR array has one per host adapter.
  */
 async function registrationsOf(slaves: readonly string[], tree: HostTree): Promise<number> {
   const adapters = new Set<string>();
@@ -89,8 +89,8 @@ async function registrationsOf(slaves: readonly string[], tree: HostTree): Promi
 }
 
 /**
- * True if multipath.conf has `reservation_key file`. Then mpathpersist registers the key, and
- * multipathd also registers it over each path that is added later.
+ * True if mpathpersist should be used instead of sg_persist, which is the case if multipath.conf
+ * has `reservation_key file`. multipathd then also registers our key on paths that appear later.
  */
 async function usesMpathpersist(tree: HostTree): Promise<boolean> {
   const conf = await textOf(tree.multipathConf);

@@ -1,7 +1,7 @@
 /**
- * Changes the keys and the reservation of a disk, step by step. After each step the disk is read
- * again, and only this result counts. The number of steps is limited, because two nodes could
- * otherwise take the disk from each other without end.
+ * Changes the SCSI keys and the reservation of a disk, one command at a time. After each command
+ * the keys and the reservation are read back, and the next step depends on what was read. The
+ * number of steps is limited, so that two nodes can not preempt each other forever.
  */
 
 import type {StepOutcome} from '../failover/types.ts';
@@ -20,14 +20,13 @@ export class Broken extends Error {
 }
 
 /**
- * Maximum number of commands for reserving one disk. Each command usually removes one key of
- * another node, and a service's nodes never have this many keys. So reaching the limit means that
- * something is wrong.
+ * Maximum number of commands for reserving one disk, as a guard against an endless loop. Reserving
+ * needs about one command per key of another node, which is far below this limit.
  */
 const roundsMax = 64;
 /**
- * Maximum number of "conflict" answers in a row. One conflict means that the disk has changed since
- * it was read. Several mean that another node is trying to get the disk.
+ * Maximum number of consecutive RESERVATION CONFLICT responses. A single one only means that the
+ * keys have changed since we read them. Several mean that another node is competing for the disk.
  */
 const conflictsMax = 5;
 
@@ -91,7 +90,7 @@ export interface Acquisition {
   readonly lun: Lun;
   readonly self: Self;
   readonly budget: Budget;
-  /** True if the disk must also abort the running commands of a node whose key is removed. */
+  /** True to use PREEMPT AND ABORT, which also aborts the pending I/O of the preempted node. */
   readonly abort: boolean;
 }
 

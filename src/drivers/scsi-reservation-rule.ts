@@ -40,8 +40,8 @@ export function nextStep(seen: LunSeen, self: Self): LunStep {
   if (!seen.keys.includes(own))
     return {kind: 'refuse', why: `this node's key ${own} is not registered`};
   const {holder} = seen;
-  // If another node has the reservation, the key of that node is removed first. This also gives the
-  // reservation to this node.
+  // If another node holds the reservation, preempt its key first. This one command removes the key
+  // and transfers the reservation to this node.
   if (holder !== null && holder.key !== own) return {kind: 'preempt', victim: holder.key};
   if (holder === null) return {kind: 'reserve'};
   const other = seen.keys.find((key) => key !== own);

@@ -1,7 +1,7 @@
 /**
- * Runs sg_persist or mpathpersist for one disk, and interprets the answers. After a change of its
- * reservations, a disk answers the next command with UNIT ATTENTION and does not carry out this
- * command. So the command is repeated a few times.
+ * Runs sg_persist or mpathpersist for one disk, and interprets the responses. A command is retried
+ * a few times on UNIT ATTENTION: after a change to its reservations, a disk rejects the next
+ * command with this status.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -150,8 +150,8 @@ export type Seen =
 /**
  * Reads the keys and the reservation over the first path that works. `silent` lists the paths that
  * did not work.
- * The keys are read first, then the reservation. The disk may change in between. This does no harm,
- * because a caller that changes the disk always reads it again.
+ * | These are two separate commands, so another node may change the keys or the reservation in
+ * between. That is harmless, because callers read both again after every change that they make.
  */
 export async function readLun(lun: Lun, budget: Budget): Promise<Seen> {
   const silent: string[] = [];

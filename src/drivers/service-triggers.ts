@@ -1,8 +1,7 @@
 /**
- * Runs the configured commands of a whole service, such as `pre_start` in `[DEFAULT]`, before and
- * after its actions. Commands with the same names in the section of a resource follow the same
- * rules. If a command can not be ended, the action fails, because the command may still use a
- * resource of the service.
+ * Runs the triggers of a whole service: commands such as `pre_start` in `[DEFAULT]`, which run
+ * before or after an action. They follow the same rules as the triggers of a single resource. If a
+ * trigger can not be killed, the action fails, because the trigger may still be using a resource.
  */
 
 import type {StepOutcome, TriggerCall} from '../failover/types.ts';

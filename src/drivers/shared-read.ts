@@ -1,7 +1,7 @@
 /**
- * Lets many callers share one read. For example, a thousand simultaneous probes read the mount
- * table only once. A caller that arrives during a read gets the result of the next read, because
- * the running one may miss the latest changes.
+ * Coalesces concurrent reads, so that a thousand simultaneous probes do not each read the mount
+ * table. Callers that arrive while a read is running all share the next read. They do not get the
+ * result of the running read, which may be stale for them.
  */
 export function sharedRead<Value>(look: () => Promise<Value>): () => Promise<Value> {
   let running: Promise<Value> | null = null;

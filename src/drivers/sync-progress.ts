@@ -1,7 +1,6 @@
 /**
- * Shows the progress of a resynchronization: a bar, and the estimated remaining time. A
- * resynchronization only reports how much is left to copy. The largest amount that it has reported
- * counts as the total.
+ * Formats the progress of a resynchronization as a bar and an estimated remaining time. Often only
+ * the amount left to copy is known. The largest such amount seen so far then counts as the total.
  */
 
 import {formatAge} from '../kernel/duration.ts';

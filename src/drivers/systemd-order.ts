@@ -1,7 +1,8 @@
 /**
- * Makes systemd stop the daemon before the units that its services use. By default, a system
- * shutdown would stop all of them at the same time. The order is set by a drop-in file for each
- * unit. The file is removed before the service stops the unit, and does not survive a reboot.
+ * Orders a system shutdown, so that systemd stops the ha daemon first, and only then the units that
+ * belong to ha's services. By default systemd would stop them all in parallel. Each unit gets a
+ * drop-in file for this. The file is removed before ha stops the unit, and does not survive a
+ * reboot.
  */
 
 import {mkdir, rm, rmdir, writeFile} from 'node:fs/promises';

@@ -136,8 +136,8 @@ export function unitVerdict(unit: Unit): ProbeOutcome {
 }
 
 /**
- * The state of a unit that systemd reports as stopped. With KillMode=process or none, and after a
- * kill that failed, its processes may still run.
+ * Returns the probe result for a unit that systemd reports as stopped. The unit is down only if no
+ * process is left. Processes can remain with KillMode=process or none, or after a failed kill.
  */
 function restingVerdict(unit: Unit, text: string): ProbeOutcome {
   const fault = loadFault(unit);

@@ -110,8 +110,8 @@ async function callOnce(
   const stored = await storedVariables(resource.type === 'task' ? resource : {}, order.context);
   const durationMs = performance.now() - sinceMs;
   if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
-  // A stored value that the command needs could not be read, so the command fails. The exception is
-  // `on_error`: it runs without the value, because it must report this very failure.
+  // If a stored environment variable can not be read, fail without running the command. But run an
+  // `on_error` command anyway, without the variable, because its job is to report this failure.
   if (stored.fault !== null && order.isReport !== true) {
     return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
   }

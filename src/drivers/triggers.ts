@@ -1,7 +1,7 @@
 /**
- * Runs the configured commands before and after an action: `pre_start`, `blocking_pre_sync_nodes`
- * and so on. If a command with `blocking_` fails, the action is cancelled. A stop is never
- * cancelled, because safety may depend on it.
+ * Runs triggers: configured commands that run before or after an action, such as `pre_start` or
+ * `blocking_pre_sync_nodes`. If a `blocking_` trigger fails, the action is cancelled, unless it is
+ * a stop. A stop always goes on, because safety may depend on it.
  */
 
 import type {ActionName} from '../config/resources/action-keys.ts';
@@ -34,10 +34,10 @@ export type Between = (order: Omit<Around, 'host'>, work: Work) => Promise<StepO
 const preStopShare = 1 / 2;
 
 /**
- * Returns a driver that also runs the configured commands of the resource. If there are none,
- * returns `driver` itself.
- * A resource with such commands is always probed right before its start. If it is already up, the
- * commands do not run again.
+ * Wraps a driver so that it also runs the resource's triggers. Returns `driver` itself if there are
+ * none.
+ * | A resource with triggers is always probed right before its start (`startsAgain: false`), so
+ * that the triggers do not run again if the resource is already up.
  */
 export function withTriggers(host: DriverHost, driver: Driver, resource: ResourceConfig): Driver {
   if (resource.triggers.length === 0) return driver;
@@ -125,11 +125,11 @@ export function isStuck({lingering}: StepOutcome): boolean {
 }
 
 /**
- * Runs the configured commands before or after an action, and stops at the first fatal failure.
- * Returns its result, or null if there is none. A failure is fatal in two cases:
- * - The key of the command begins with `blocking_`, and the action is not a stop.
- * - `heeds` returns true for the result.
- * Other failures are only logged.
+ * Runs the triggers for one `side` of an action, before or after. Stops at the first fatal failure
+ * and returns that trigger's outcome. Returns null if no failure was fatal. A failure is fatal if:
+ * - the trigger's name begins with `blocking_` and the action is not a stop, or
+ * - the callback `heeds` returns true for the outcome.
+ * | Other failures are only logged.
  */
 export async function runSide(
   around: Around,

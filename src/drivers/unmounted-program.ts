@@ -1,8 +1,7 @@
 /**
- * Finds out why the program of a resource is missing. The program may be on a file system of the
- * same service. If this file system is not mounted on this node, the resource certainly does not
- * run on this node. If the program is missing for another reason, the state of the resource is
- * unknown.
+ * Decides whether a missing program file proves that its resource is down. It does if the program
+ * lives on one of the service's file systems, and that file system is not mounted on this node. If
+ * the file is missing for any other reason, the state of the resource is unknown.
  */
 
 import {lstat, readlink} from 'node:fs/promises';
@@ -42,8 +41,8 @@ async function missingBelow(path: string, points: readonly string[]): Promise<st
   if (point === undefined) return null;
   const found = await lstat(place).catch((error: NodeJS.ErrnoException) => error.code ?? '');
   if (found !== 'ENOENT') return null;
-  // If the file system is mounted, the program file was removed or replaced. The program may then
-  // still be running, so the result is null.
+  // Return the mount point only if nothing is mounted there. Otherwise somebody has deleted the
+  // program file, and the program may still be running.
   const mounts = await readMounts();
   return typeof mounts !== 'string' && mountAt(mounts, point) === null ? point : null;
 }

@@ -1,6 +1,7 @@
 /**
- * Converts the exit code of a status command to up, down or unknown. Not every error means down.
- * With 126 and 127 the command did not run, so a takeover must not rely on it.
+ * Converts the exit code of a status command to up, down or unknown. Not every non-zero code means
+ * down. For example, 126 and 127 mean that the command could not be run, so a takeover must not be
+ * based on them.
  */
 
 import type {ProbeOutcome} from '../failover/types.ts';
@@ -8,15 +9,16 @@ import {sentence} from './outcome.ts';
 import type {RunResult} from './host/run.ts';
 
 /**
- * `lsb`: 0 is up, 1 and 3 are down, others are unknown. `launcher`: 0 is up, 126 and 127 are
- * unknown, others are down.
+ * How exit codes are interpreted:
+ * - `lsb`: 0 is up, 1 and 3 are down, all others are unknown.
+ * - `launcher`: 0 is up, 126 and 127 are unknown, all others are down.
  */
 export type CodeTable = 'lsb' | 'launcher';
 
 /**
- * The codes of LSB 3.1, "Init Script Actions": 1 dead with a pid file, 2 dead with a lock file, 3
- * not running, 4 unknown. Code 2 does not count as down, because with a lock file a part of the
- * program may still run.
+ * The LSB status code for "dead, but the lock file exists". It does not count as down, because the
+ * lock file suggests that a part of the program may still be running. The other codes in LSB 3.1,
+ * "Init Script Actions", are 1 (dead, but the pid file exists), 3 (not running) and 4 (unknown).
  */
 const deadCode = 2;
 const lsbTexts: Readonly<Record<number, string>> = {
@@ -25,8 +27,8 @@ const lsbTexts: Readonly<Record<number, string>> = {
 };
 
 /**
- * Recognizes a script that does not support `status`, because it prints its usage. Its exit code 1,
- * 2 or 3 then does not mean that the program is down.
+ * Matches the usage message that a script prints if it does not support `status`. The exit code of
+ * such a script (1, 2 or 3) must not be taken to mean that the program is down.
  */
 const usagePattern = /^\s*usage\b.*\b(?:start|stop)\b/im;
 

@@ -97,7 +97,10 @@ export function buildEngine(options: EngineOptions): Engine {
   return engine;
 }
 
-/** The initial state of the reporting to other nodes: nothing has been sent or requested yet. */
+/**
+ * Initial values for the fields that track what this node has sent to its peers or requested from
+ * them.
+ */
 const nothingSaid = {
   wanted: false,
   readsAgain: false,
@@ -226,7 +229,7 @@ const noFacts: ServiceFacts = {
   underWay: null,
 };
 
-/** The initial values of a service's fields for planned moves and waits: none is in progress. */
+/** Initial values for the fields of a service that track a planned move or a wait in progress. */
 const nothingPending = {
   handTo: 0,
   handUntilMs: null,
@@ -325,7 +328,10 @@ export function addService(
   return service;
 }
 
-/** Services of OpenHA are frozen when the daemon first finds them. */
+/**
+ * The initial state of a service that the daemon sees for the first time. A service from an OpenHA
+ * configuration starts frozen.
+ */
 function birthFacts(engine: Engine, service: ServiceConfig): ServiceFacts {
   if (service.origin !== 'openha') return noFacts;
   const since = new Date(engine.wallOffsetMs + engine.nowMs).toISOString();
@@ -335,8 +341,9 @@ function birthFacts(engine: Engine, service: ServiceConfig): ServiceFacts {
 }
 
 /**
- * Returns the action that the previous daemon left unfinished, or null. Its script can run until
- * its timeout at most, and does not survive a reboot.
+ * Returns the start or stop that was in progress when the daemon last exited. Its scripts may still
+ * be running until `untilMs`, which allows for the timeouts of all resources. Returns null if there
+ * was no such action, or if the machine has rebooted since.
  */
 function interruptedPlan(
   engine: Engine,

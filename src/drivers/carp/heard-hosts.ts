@@ -1,7 +1,6 @@
 /**
- * Finds out whether two hosts answer for the same CARP address. For this purpose, it receives the
- * CARP packets on the interfaces of this node. Each probe reads the packets that have arrived since
- * the last one.
+ * Detects two CARP masters for the same address, by listening to the CARP advertisements on the
+ * interfaces of this node. Each probe reads the packets that have arrived since the previous probe.
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
@@ -13,7 +12,7 @@ export class HeardHosts {
   readonly #listeners = new Map<string, Promise<CarpListener | null>>();
   /** The groups whose passwords were read, as `DEVICE/VHID`. */
   readonly #learned = new Set<string>();
-  /** For each interface, the vhids for which new packets have arrived since their last probe. */
+  /** For each interface, the CARP groups (vhids) with new packets that no probe has checked yet. */
   readonly #unread = new Map<string, Set<number>>();
 
   /**

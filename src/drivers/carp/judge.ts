@@ -1,9 +1,9 @@
 /**
- * Determines from the state of a CARP group on FreeBSD whether the service is up. The skew of the
- * group shows what the daemon last did on this host: a start sets the configured skew, and a stop
- * sets the highest one. CARP may elect a host on which the service was stopped. This host then
- * answers for the address, but its group still has the highest skew. So the service does not count
- * as up on this host.
+ * Decides whether a CARP address on FreeBSD counts as up on this host.
+ * | The state MASTER is not enough, because CARP may also elect a host on which the service is
+ * stopped. So the advskew of the CARP group is checked too: a start sets the configured advskew,
+ * and a stop sets the highest one. The address is up only if the group is MASTER and has the
+ * configured advskew.
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';

@@ -26,13 +26,13 @@ import {HeardHosts} from './heard-hosts.ts';
 /** Pause between two checks whether ucarp has become the master, ms. */
 const pauseMs = 100;
 /**
- * How many advertisement intervals ucarp waits for the master before it takes over the address.
- * With 1, ucarp would take over even though the master is sending on time.
+ * ucarp takes over the address after the master has been silent for this many advertisement
+ * intervals. A value of 1 would cause takeovers even while the master sends on time.
  */
 const deadRatio = 2;
 /**
- * The timeout for stopping ucarp, ms. SIGKILL is sent after three quarters of this time. It is
- * needed if the interface has no carrier, because ucarp then ignores all other signals.
+ * The timeout for stopping ucarp, ms. SIGKILL is sent after three quarters of this time. SIGKILL is
+ * needed because ucarp ignores all other signals while the interface has no carrier.
  */
 const endMs = 2_000;
 const scripts = fileURLToPath(new URL('../../../conf/ucarp/', import.meta.url));

@@ -1,4 +1,4 @@
-/** The functions that both implementations of CARP must have: the kernel's and ucarp's. */
+/** The interface that both CARP backends implement: the FreeBSD kernel and ucarp. */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {Driver} from '../../failover/types.ts';

@@ -37,9 +37,9 @@ export async function engineOf({
   };
   const isInDocker = await ask('docker');
   if (isInDocker !== null) return isInDocker ? 'docker' : 'podman';
-  // The docker daemon did not answer, but its containers may still be running (`live-restore`). If
-  // so, choose docker, unless podman has a container with this name. Only a detached container can
-  // be affected.
+  // The docker daemon did not respond, but with `live-restore` its detached containers keep
+  // running. If our container could be one of them, choose docker, unless podman has a container
+  // with this name.
   const mayRun = resource.detach && (await hasContainers());
   return mayRun && (await ask('podman')) !== true ? 'docker' : 'podman';
 }

@@ -1,7 +1,7 @@
 /**
- * Runs a program in a container with lxc-attach(1). Normally the exit code is that of the program.
- * If the container can not be entered or has no such program, lxc-attach exits with a code of its
- * own. Only an error message of lxc-attach shows that the program was not run.
+ * Runs a program in a container with lxc-attach(1). lxc-attach passes on the program's exit code,
+ * but also exits with an error if it can not enter the container or find the program. The two kinds
+ * of failure can only be told apart by the error message of lxc-attach.
  */
 
 import type {LxcResource} from '../../config/resources/container-lxc.ts';
@@ -28,7 +28,7 @@ export function wordsInside(
   return ['lxc-attach', ...lxcPlace(container), '--', ...words];
 }
 
-/** The arguments with which each program of LXC finds the container. */
+/** The options that select the container. All `lxc-*` commands accept them. */
 export function lxcPlace({name, folder}: Pick<LxcResource, 'name' | 'folder'>): readonly string[] {
   return ['-n', name, ...(folder === null ? [] : ['-P', folder])];
 }

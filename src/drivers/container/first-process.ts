@@ -43,8 +43,8 @@ export async function processOf(
   const result = await ask(order, argv);
   if (result.kind === 'exited' && /no such (?:container|object)/i.test(result.stderr)) return 0;
   const [name = '', pid = ''] = result.stdout.trim().split(' ');
-  // If no container has this name, the engine takes the name as the beginning of an id, and may
-  // report another container. So the name in the answer is checked.
+  // Check that the response is about our container. If no container has the requested name, docker
+  // and podman treat the name as an id prefix, which may match a different container.
   if (result.kind === 'exited' && result.code === 0 && /^\d+$/.test(pid)) {
     return name.replace(/^\//, '') === found.name ? Number(pid) : 0;
   }

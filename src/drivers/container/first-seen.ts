@@ -1,7 +1,8 @@
 /**
- * Remembers the first process of each running container. LXC reports a container as stopped as soon
- * as its own monitoring process has ended. But processes in the container may still run. The kernel
- * ends the first process of a container last. So if this process has ended, nothing is left.
+ * Tracks the first process (init) of each running container, to verify later that the container has
+ * really stopped. LXC reports "stopped" as soon as the LXC monitor process has exited, even if
+ * processes in the container still run. Init is a reliable sign, because the kernel lets init exit
+ * only after all other processes of the container.
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
@@ -34,8 +35,8 @@ export class FirstSeen {
   }
 
   /**
-   * Kills the container's first process, and with it all others, because LXC leaves them running.
-   * Then waits for it to exit.
+   * Kills a container that LXC has left running, and waits up to `endMsMax` for it to exit. Killing
+   * the first process is enough: the kernel then kills all others.
    */
   async end(container: string): Promise<void> {
     const leader = this.#seen.get(container);

@@ -1,7 +1,7 @@
 /**
- * Containers that docker or podman creates from an image. Both accept the same arguments. An
- * existing container is started again, because a new one would not have its data. Only a container
- * that is removed at each stop is created anew at each start.
+ * The driver for docker and podman containers. The two programs accept the same arguments. A start
+ * reuses an existing container, so that the data in the container is kept. If the container is
+ * configured to be removed at each stop, each start creates a new one from the image.
  */
 
 import type {ImageContainer} from '../../config/resources/container-image.ts';
@@ -133,8 +133,8 @@ async function look(order: Order): Promise<Seen> {
   const [called = '', status = '', ...rest] = result.stdout.trim().split(' ');
   const [code = '', restarted = '', made = ''] = rest;
   if (result.kind === 'exited' && result.code === 0 && status !== '') {
-    // If no container has this name, the engine takes the name as the beginning of an id, and may
-    // report another container. So the name in the answer is checked.
+    // Check that the response is about our container. If no container has the requested name,
+    // docker and podman treat the name as an id prefix, which may match a different container.
     if (called.replace(/^\//, '') !== name) return 'absent';
     const common = {isOurs: made === madeOf(order.resource), restarts: Number(restarted) || 0};
     if (!ended.includes(status)) {
@@ -227,7 +227,8 @@ async function run(order: Order): Promise<Untimed> {
 }
 
 /**
- * Returns the options that join namespaces of other containers of the service, or an error message.
+ * Returns the `run` options that make this container share namespaces with other containers of the
+ * service. Returns an error message if one of those is not a docker or podman container.
  */
 export function sharedNamespaces(
   {shared}: ImageContainer,
@@ -265,7 +266,7 @@ async function stop(order: Order): Promise<Untimed> {
     if (seen.word === 'paused') await engineCall(order, 'stop', [engine, 'unpause', name]);
     const outcome = await act(order, 'stop', stopCommand(resource, context.deadlineMs));
     if (outcome.lingering === true) return outcome;
-    // Even if the container engine reports a failure, it may have stopped the container.
+    // If the stop command has failed, try to kill the container.
     const killed =
       outcome.kind === 'done' ? outcome : await act(order, 'stop', [engine, 'kill', name]);
     if (killed.kind !== 'done') return killed;

@@ -28,8 +28,8 @@ export function insideContainer(
   return {
     ...driver,
     describe,
-    // A dry run shows the generic commands. The exact commands would depend on devices and files
-    // inside the container, and a dry run does not look there.
+    // A dry run shows only the generic commands from `describe`. Working out the exact commands
+    // would require inspecting devices and files inside the container.
     foresee: async (resource, action) => describe(resource, action),
     async probe(resource, context) {
       const sinceMs = performance.now();

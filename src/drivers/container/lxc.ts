@@ -63,7 +63,10 @@ function within(order: Order): Order {
   return {...order, context: withRest(order.context, order.sinceMs)};
 }
 
-/** States in which processes of the container may exist, with an explanation for each (lxc(7)). */
+/**
+ * The LXC states other than RUNNING and STOPPED (lxc(7)), with an explanation for the operator. In
+ * these states, processes of the container may exist.
+ */
 const between: Readonly<Record<string, string>> = {
   STARTING: 'it is starting',
   STOPPING: 'it is stopping',
@@ -85,8 +88,8 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     return answer('up', said);
   }
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
-  // LXC finds a running container even if its folder is missing. So if LXC finds no such container,
-  // the container is down here. Its folder may be on a disk that another node uses now.
+  // "Doesn't exist" is treated like STOPPED. The container's folder may be on a shared disk that is
+  // not mounted here. This is safe, because LXC finds a running container even without its folder.
   const isMissing = result.kind === 'exited' && /doesn't exist\s*$/.test(result.stderr);
   if (state !== 'STOPPED' && !isMissing) {
     return answer(

@@ -1,8 +1,8 @@
 /**
- * Runs a container for a task, and waits for its end. The daemon only starts a client such as
- * `docker run`. If this client is killed, for example at the time limit, the container continues.
- * So the daemon then kills the container itself. Otherwise the container could still write to the
- * data of the service after the service has stopped.
+ * Runs a task in a container, and waits for the container to exit. The daemon's child process is
+ * only a client such as `docker run`. Killing this client, for example on a timeout, does not stop
+ * the container. So the daemon also kills the container, which could otherwise keep writing to the
+ * service's data after the service has stopped.
  */
 
 import type {ContainerTaskResource} from '../../config/resources/task.ts';
@@ -29,7 +29,7 @@ export async function runContainer(order: Order): Promise<StepOutcome> {
   const engine = await engineOf({host, context, resource: resource.container});
   const container = {...resource.container, engine};
   const namespaces = sharedNamespaces(container, context);
-  // A daemon that was killed may have left a container of this task.
+  // First remove any container of this task that is left from before a crash of the daemon.
   const left = typeof namespaces === 'string' ? namespaces : await removeContainer(order);
   if (left !== null || typeof namespaces === 'string') {
     return {...refused(left ?? ''), durationMs: 0};
@@ -69,7 +69,8 @@ export async function removeContainer({host, resource, context}: Order): Promise
     const ids = listed.stdout.split('\n').filter((line) => line !== '');
     if (isListed && ids.length === 0) return null;
     if (isListed) await ask('kill', ...ids);
-    // The next listing of the containers shows whether the removal has succeeded.
+    // Even if `rm` succeeds, this attempt returns a fault, which causes a retry. Only an empty
+    // container list in a later attempt counts as success.
     const result = isListed ? await ask('rm', '--force', ...ids) : listed;
     const program = `${engine} ${isListed ? 'rm' : 'ps'}`;
     const fault = sentence({program, result, deadlineMs: rest.deadlineMs});

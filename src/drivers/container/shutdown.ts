@@ -4,8 +4,8 @@
  */
 
 /**
- * The share of a stop's time limit that the container gets for its shutdown. The rest is for
- * killing it.
+ * The fraction of the stop timeout that the container gets for a graceful shutdown. The rest of the
+ * time is reserved for killing the container.
  */
 const shutdownShare = 3 / 4;
 

@@ -1,4 +1,4 @@
-/** Waits for the first answer of something that was just started, such as a container. */
+/** Polls until a check succeeds, for example until a newly started container responds. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../../failover/types.ts';
@@ -16,8 +16,8 @@ export interface Unanswered {
 }
 
 /**
- * Calls `ask` again and again until it returns null, which means success. Then returns null.
- * Returns an error message after a timeout, a cancellation, or a failure that a retry can not fix.
+ * Retries `ask` until it reports success by returning null. Returns null on success, and an error
+ * message after a timeout, a cancellation or a permanent failure.
  */
 export async function untilAnswered(
   context: DriverContext,

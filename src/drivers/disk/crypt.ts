@@ -69,7 +69,9 @@ async function start(order: Order): Promise<Untimed> {
   if (typeof found === 'string') return refused(found);
   const fault = await keyFault(resource.keyFile);
   if (fault !== null) return refused(fault);
-  // An image file is opened directly, because an existing loop device may map only a part of it.
+  // For a DRBD path, use the block device that the path was resolved to. Pass any other path to
+  // cryptsetup as configured. In particular, do not replace an image file with an existing loop
+  // device, which may map only a part of the file.
   const device = drbdOfPath(resource.device) === null ? resource.device : found.path;
   const argv = openCommand(resource, device);
   const rest = withRest(context, sinceMs);

@@ -38,9 +38,10 @@ export class ArrayUuids {
   }
 
   /**
-   * Returns the array's UUID like `read`, but prefers the cached one. If the array with the cached
-   * UUID is assembled, the disks are not read, because reading a broken disk may hang. The cached
-   * UUID is also returned if the disks give none, for example because their device names are gone.
+   * Like `read`, but uses the cached UUID in two cases:
+   * - The array with that UUID is assembled. The disks are then not read at all, because reading a
+   *   broken disk may hang.
+   * - No UUID can be read from the disks, for example because their device names are gone.
    */
   async recall(asked: Asked, isAssembled: (uuid: string) => Promise<boolean>): Promise<Identified> {
     const former = this.#known.get(asked.resource.members.join(' '));
@@ -55,8 +56,8 @@ async function identifyArray(asked: Asked): Promise<Identified> {
   const found = new Map<string, string>();
   const others: string[] = [];
   let isAbsent = true;
-  // All disks together get half of the remaining time, divided among them. So one disk that hangs
-  // does not use up the time for the others.
+  // Give each disk a separate timeout, so that a hung disk does not use up the time of the others.
+  // The timeouts add up to half of the time that is left for the action.
   const sinceMs = performance.now();
   const allMs = withRest(asked.context, asked.sinceMs).deadlineMs / 2;
   for (const [index, member] of members.entries()) {
@@ -81,9 +82,9 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // A member under /dev/md/ is another array of the same service. If that array is stopped, ours
-    // can not be running. A missing ordinary disk proves nothing: our array may still use it
-    // although its device name is gone.
+    // Does the missing member prove that our array is not running? Yes, if the member is itself an
+    // array (/dev/md/...) of the service: that array is then stopped. No, for an ordinary disk: a
+    // running array can keep using a disk whose device name has disappeared.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

@@ -10,7 +10,10 @@ import type {Untimed} from '../outcome.ts';
 const tries = 3;
 const pauseMs = 1_000;
 
-/** Returns the last result. Tries again only if the stop has certainly failed. */
+/**
+ * Calls `once` to stop the resource, and retries if the outcome is `failed`. An uncertain outcome
+ * is not retried. Returns the outcome of the last attempt.
+ */
 export async function untilFree(
   {signal}: Pick<DriverContext, 'signal'>,
   once: () => Promise<Untimed>,

@@ -98,8 +98,8 @@ export function activeVolumes(devices: readonly MappedDevice[], group: string): 
   return devices
     .filter(({name, uuid}) => {
       const isOurs = name.startsWith(prefix) && uuid.startsWith('LVM-');
-      // A double dash belongs to the group's name: `a--b-c` is volume c of group a-b. It must not
-      // be taken for a volume of group a.
+      // Skip other groups whose names begin with ours. The device-mapper doubles each dash inside a
+      // name, so `a--b-c` is volume `c` of group `a-b`, and not a volume of group `a`.
       return isOurs && !name.startsWith('-', prefix.length);
     })
     .map(({name}) => name.slice(prefix.length).replaceAll('--', '-'));
@@ -139,13 +139,13 @@ export function changesFor(
   ];
 }
 
-/** This tag is not the name of a host. It marks volume groups of the system itself. */
+/** The LVM tag that marks the operating system's volume groups. It does not name a host. */
 const localTag = 'local';
 
 /**
- * Sorts the tags by their owners: this node, another node of the service, or somebody else. LVM
- * stores the host tag `@NAME` as `NAME`, so it looks like any other tag. Therefore any unknown tag
- * may be the name of a host.
+ * Classifies LVM tags by owner: this node, another node of the service, or an unknown host. Every
+ * unknown tag is assumed to be a host name, because host tags can not be told from other tags: LVM
+ * stores `@NAME` without the `@`.
  */
 export function judgeTags(
   tags: readonly string[],

@@ -17,7 +17,7 @@ export async function devicePath(path: string): Promise<string> {
   for (const link of [path, dirname(path)]) {
     if (await isDevice(link)) return link;
   }
-  // There is no link, for example because udev does not run.
+  // Neither link exists, for example because udev is not running. Ask drbdadm for the device.
   const argv = ['drbdadm', 'sh-dev', resource];
   const result = await run({argv, deadlineMs: toolMsMax});
   if (result.kind !== 'exited' || result.code !== 0) return path;

@@ -141,8 +141,8 @@ function factsOf({resource, context, host}: DrbdOrder): PromotionFacts {
     isProved: proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data),
     isGone({name}: DrbdPeer) {
       const meant = others.filter((node) => isSameHost(node, name));
-      // DRBD 8.4 does not report the peer's host name. In that case, all other nodes of the service
-      // must have stopped writing.
+      // If the peer's name matches no node (DRBD 8.4 does not report host names), the peer could be
+      // any of them. So all other nodes of the service must be proven to have stopped writing.
       return (meant.length > 0 ? meant : others).every((node) => gone.includes(node));
     },
     isBehind: behind,

@@ -103,8 +103,8 @@ export async function command(
   const result = await call({...within(order), action, argv});
   const {deadlineMs} = order.context;
   const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
-  // drbdadm prints the reason before its last line. The last line only says that drbdsetup has
-  // failed.
+  // Search all of stderr for DRBD's error number and reason. The last line is of no use, because it
+  // only says that drbdsetup has failed.
   const [, number = '', told] = /State change failed: \((-\d+)\) (.*)/.exec(result.stderr) ?? [];
   if (told === undefined) return outcome;
   const [fault, hint] = [faults[number], hints[number]];

@@ -9,7 +9,10 @@ import type {CopyFate} from '../../kernel/copy-fate.ts';
 import {call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 
-/** Exit codes of `drbdadm outdate`. After any other code the state of the copy is unknown. */
+/**
+ * The state of the local replica for each exit code of `drbdadm outdate`. With any other exit code,
+ * the state is unknown.
+ */
 const fates: Readonly<Record<number, CopyFate>> = {0: 'outdated', 5: 'inconsistent', 17: 'primary'};
 
 export interface CopyMark {

@@ -1,10 +1,9 @@
 /**
- * Decides whether the local copy may become primary. An unknown state prevents the promotion. An
- * operator can force it and accept the loss of data, but never for an incomplete copy. Without
- * force, there are two conditions:
- * - The data of this copy is up to date.
- * - Every other copy is connected and secondary, or there is a proof that its node has stopped
- * writing to it.
+ * Decides whether the local DRBD replica may become primary. Two conditions must hold:
+ * - The local data is up to date.
+ * - Every peer is connected and secondary, or is proven to have stopped writing.
+ * | An unknown state blocks the promotion. An operator can force a promotion and accept the loss of
+ * data, except if the local replica is incomplete.
  */
 
 import {describeDrbd, isConnected} from './judge.ts';
@@ -15,8 +14,8 @@ export interface PromotionFacts {
   /** True if there is a proof that no other node writes to the data. */
   readonly isProved: boolean;
   /**
-   * True if there is a proof that the node of the copy `peer` has stopped writing to it. Silence is
-   * no proof.
+   * True if the node `peer` is proven to have stopped writing to its replica. Missing heartbeats
+   * alone are not a proof.
    */
   readonly isGone: (peer: DrbdPeer) => boolean;
   /**
@@ -131,8 +130,9 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   // worth waiting.
   const isNews = reading.peers.some((peer) => peer.part !== 'client' && isConnected(peer));
   if (disk === 'Consistent') {
-    // The disk was up to date when it was last connected to another copy. But DRBD does not know
-    // whether the other copy was written later.
+    // `Consistent` means that the local disk was up to date when it was last connected, but DRBD
+    // does not know whether a peer has written since. Override this with --force only if no peer
+    // with a disk is connected, and there is a proof that no other node is writing.
     if (!isNews && isProved) return forcedOn;
     return {
       kind: 'wait',

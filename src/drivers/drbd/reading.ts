@@ -67,9 +67,9 @@ export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
 }
 
 /**
- * Marks each peer that is not a node of the service as `replica`. `others` lists the service's
- * other nodes. If one of them is not among the peers, DRBD may know it by another name, so no peer
- * is marked.
+ * Sets `part` to `replica` for each DRBD peer that can not run the service, that is, whose name is
+ * not in `others` (the service's other nodes). Changes nothing if a node in `others` matches no
+ * peer: DRBD may know that node by a different name, and the node must not be taken for a replica.
  */
 export function withReplicas(reading: DrbdReading, others: readonly string[]): DrbdReading {
   const isOf = (node: string, {name}: DrbdPeer): boolean => isSameHost(node, name);

@@ -1,6 +1,7 @@
 /**
  * Parses the output of `drbdsetup status --json` of DRBD 9. Newer versions may have additional
- * keys. A missing key means that the state is unknown. The only exception is `quorum`.
+ * keys. If a key is missing, its value counts as unknown. Only a missing `quorum` key is different:
+ * it counts as "has quorum".
  */
 
 import {

@@ -50,8 +50,8 @@ type OpenPeer = Omit<DrbdPeer, 'part'> & {part: PeerPart; readonly copies: DrbdC
 type Fields = ReadonlyMap<string, string>;
 
 /**
- * Joins lines that were split. A long line continues on the next one, which is indented deeper than
- * all others.
+ * Splits the output into logical lines. drbdsetup wraps long lines, and marks a continuation line
+ * by a deeper indentation.
  */
 function linesOf(text: string): readonly Line[] {
   const whole: {indent: number; words: string[]}[] = [];

@@ -1,7 +1,8 @@
 /**
- * Finds the mount of a btrfs file system by any of its devices. The mount table shows only one
- * device. That device's name may differ from the name in the configuration: `/dev/mapper/vg1-data`
- * for `/dev/vg1/data`. While the file system is mounted, /sys lists all of its devices.
+ * Finds the mounts of a btrfs file system, given any one of its devices. The mount table alone is
+ * not enough: it shows only one of the devices, and possibly under another name than the configured
+ * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the full list of devices is read from
+ * /sys, where it exists while the file system is mounted.
  */
 
 import {readdir} from 'node:fs/promises';

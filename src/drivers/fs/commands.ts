@@ -15,9 +15,9 @@ export function checkCommand(fsType: FsType, device: string): readonly string[] 
 }
 
 /**
- * True if the file system can be mounted after the check. e2fsck exits with 0 if it was clean, and
- * with 1 if it was repaired. 32 and 33 mean the same after a cancelled check. The scan for btrfs
- * may fail because of other devices, so its result is ignored.
+ * True if the exit code of the file system check allows mounting. e2fsck exits with 0 (clean) or 1
+ * (repaired), and adds 32 if the check was cancelled. For btrfs the "check" is only a device scan.
+ * Its exit code is ignored, because an unrelated device can make the scan fail.
  */
 export function checkPassed(fsType: FsType, code: number | null): boolean {
   return fsType === 'btrfs' || (code !== null && [0, 1, 32, 33].includes(code));

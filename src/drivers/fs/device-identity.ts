@@ -35,8 +35,9 @@ export async function identify(path: string, deadlineMs: number): Promise<Identi
 }
 
 /**
- * Like `identify`, but for a device in a container. `root` is the container's root folder, as this
- * host sees it. A link in the path is not followed, because it would lead to a device of the host.
+ * Like `identify`, but for a device in a container. `root` is the host's path to the container's
+ * root folder. Symbolic links are not followed, because the host would resolve them to the host's
+ * devices instead of the container's.
  */
 export async function identifyInside(
   root: string,

@@ -1,6 +1,6 @@
 /**
- * A folder with an owner and a mode. A start creates it if it is missing. It is never removed, so
- * it is neither up nor down.
+ * The driver for a folder with a configured owner and mode. A start creates the folder if it is
+ * missing, and a stop leaves it in place. So the resource counts as neither up nor down.
  */
 
 import type {DirectoryResource} from '../../config/resources/fs-directory.ts';
@@ -50,9 +50,9 @@ function commandsOf(resource: Folder): readonly (readonly string[])[] {
 }
 
 /**
- * Checks that none of a volume's folders is a symbolic link, before their owner and mode are set. A
- * container could replace a folder with a link, and `chown` would then change a folder on the host.
- * Returns an error message or null.
+ * Protects the host from a container that has replaced one of a volume's folders with a symbolic
+ * link: `chown` would follow the link and change a folder of the host. Returns an error message if
+ * a folder is a link or the check fails, otherwise null.
  */
 async function linkFault(order: Order): Promise<string | null> {
   const {resource, context} = order;

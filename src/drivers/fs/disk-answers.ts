@@ -10,8 +10,8 @@ import {readFile} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 /**
- * The first pause between two reads of the counters, ms. On a busy disk some request ends within
- * this time.
+ * The initial interval for polling the I/O counters, ms. A busy, healthy disk completes at least
+ * one request in this time.
  */
 const pauseMs = 20;
 const pauseMsMax = 500;

@@ -66,9 +66,9 @@ class Flags {
   }
 
   /**
-   * Brings the flag files and their backups back in line. If the flag folder exists, it wins,
-   * because an operator may have removed a flag on purpose. If the folder is missing, systemd has
-   * deleted it, and the flags are restored from the backups.
+   * Reconciles the flag files with their backups. If the flag folder exists, the backups are
+   * updated to match it, because an operator may have removed a flag on purpose. If systemd has
+   * deleted the flag folder, the flags are restored from the backups.
    */
   async #mend(): Promise<void> {
     const kept = await this.#kept.path();
@@ -81,8 +81,8 @@ class Flags {
   }
 
   /**
-   * Restores all files with one rename. So either all or none are restored, even if the daemon is
-   * killed.
+   * Restores the flag files from the backup folder `kept`. They are written to a temporary folder
+   * that is then renamed, so a crash of the daemon can not leave only some of them restored.
    */
   async #putBack(kept: string): Promise<void> {
     const beside = `${this.#folder}.new`;

@@ -82,8 +82,8 @@ interface Seen {
 }
 
 /**
- * The state of a file system that is unmounted but still in use on this host. `how` describes that
- * use for the operator.
+ * A file system that is unmounted but still in use on this host. `how` is a message for the
+ * operator that says what is using it.
  */
 interface Kept {
   readonly kind: 'kept';
@@ -104,11 +104,12 @@ async function see(order: Order): Promise<Seen | string> {
 }
 
 /**
- * Corrects a probe's result with what earlier probes have found. There are two cases:
- * - The device name has vanished after a path failure, or now leads to a clone. The mount is still
- *   recognized as ours. Otherwise it would stay mounted while another node starts the service.
+ * Prevents a file system that is still in use here from being reported as down, which would let
+ * another node mount it too. Two cases need the mount that an earlier probe has recorded:
+ * - The configured device name has disappeared after a path failure, or now points to a clone. The
+ *   recorded mount is still recognized as ours.
  * - The mount is gone, but the file system is still in use, in a container or after `umount -l`.
- *   Every probe checks for this until the file system is free.
+ *   Every probe repeats this check until the file system is free.
  */
 async function recall(
   order: Order,
@@ -139,8 +140,8 @@ async function recall(
 }
 
 /**
- * Says what still uses the file system after our mount has disappeared, as text for a message. Null
- * if nothing does.
+ * Checks whether the file system is still in use although our mount has disappeared. Returns a
+ * message that describes the use, or null if the file system is free.
  */
 async function heldHow(
   resource: FsResource,
@@ -150,13 +151,14 @@ async function heldHow(
   const {numbers: disks = [], aliases = []} = identity ?? {};
   const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
   if (by !== null) return `still mounted in the mount namespace of process ${by}`;
-  // `aliases` is not empty if the same btrfs file system is still mounted. Those mounts can only be
-  // other subvolumes of this service, and their own resources report them.
+  // Skip the kernel check for a btrfs file system that is still mounted elsewhere (`aliases` is not
+  // empty). Such mounts can only be other subvolumes of this service, and the resources for those
+  // subvolumes report them.
   if (aliases.length > 0) return null;
   const used = await usedByKernel(disks);
   if (used === null) return null;
-  // For an image file, the busy loop device may by now belong to a different file. Then it is not
-  // our file system that is in use.
+  // Make sure that the busy device is still ours. The loop device of an image file may have been
+  // reused for a different file in the meantime.
   const now = await identifyAt(resource, place);
   if (typeof now !== 'string' && !disks.some((one) => now.numbers.includes(one))) return null;
   return (
@@ -326,8 +328,9 @@ async function setOwner(within: () => Order, mounted: Untimed): Promise<Untimed>
 const protectedPattern = /write-protected/;
 
 /**
- * Returns the result of the start if nothing has to be mounted or nothing can be, for example
- * because the file system is already mounted. Returns null if the start should go on to mount it.
+ * Decides whether a start ends without running `mount`. Returns success if the file system is
+ * already mounted, and a refusal if the mount point is occupied or the device is mounted elsewhere.
+ * Returns null if the start should go on.
  */
 function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | null {
   const {device, mountPoint} = resource;
@@ -385,7 +388,7 @@ async function makeMountPoint(order: Order): Promise<string | null> {
   if (resource.encap) return makeInside(order);
   let at = mountPoint;
   let found = await identify(at, statMs);
-  // The folder does not exist yet, so the path of its parent is checked.
+  // If the mount point does not exist yet, check its nearest existing parent folder instead.
   while (found === 'missing' && at !== '/') found = await identify((at = dirname(at)), statMs);
   if (found === 'hung') return `${mountPoint}: the file system of the mount point does not answer`;
   if (found === 'missing' || found.kind !== 'folder') {
@@ -430,7 +433,8 @@ async function check(order: Order, device: string): Promise<Untimed | null> {
   const resource = {...order.resource, encap: false};
   const result = await call({...order, resource, action: 'start', argv});
   if (result.kind === 'exited' && checkPassed(fsType, result.code)) return null;
-  // A write-protected disk can not be repaired. This does no harm if it is mounted read-only.
+  // The check fails on a write-protected disk. Accept this failure if the file system is going to
+  // be mounted read-only.
   const isShut = /not permitted|read-only/i.test(result.stderr);
   if (result.kind === 'exited' && isShut && order.resource.options.includes('ro')) return null;
   const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};

@@ -79,14 +79,16 @@ function matcher(
   const numbers = identity?.numbers ?? [];
   const {path = device, loops = [], aliases = []} = identity ?? {};
   const names = [device, path, ...loops.map(loopPath), ...aliases];
-  // For btrfs the mount table has no usable device number, so the source is compared.
+  // Match by device number or by device name. The name is needed for btrfs, whose entries in the
+  // mount table have no real device number.
   return (mount) => numbers.includes(mount.numbers) || names.includes(mount.source);
 }
 
 /**
- * Returns the mount points of the service's other subvolumes on the same btrfs disk. These mounts
- * are no conflict for this resource. Disabled, neutral and standby resources are not included: the
- * service could be reported as down while one of them still has the disk mounted.
+ * A service may mount several btrfs subvolumes of one disk. Returns the mount points of the other
+ * subvolumes, so that `resource` does not take them for a conflicting mount of its disk.
+ * | Mounts of disabled, neutral and standby resources still count as conflicts. Such a resource
+ * could keep the disk mounted while the service is reported as down.
  */
 export function subvolumesBeside(
   resource: FsResource,

@@ -90,8 +90,8 @@ export function isWithin(path: string, folder: string): boolean {
 }
 
 /**
- * Predicts how a bind mount of `path` would appear in the mount table: returns its fields `root`
- * and `numbers`.
+ * Returns the values of `root` and `numbers` by which a bind mount of `path` can be recognized in
+ * the mount table.
  */
 export function bindIdentity(
   mounts: readonly Mount[],

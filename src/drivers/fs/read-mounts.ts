@@ -24,8 +24,8 @@ export async function mountsOf(process: string): Promise<MountsRead> {
 }
 
 /**
- * Returns false if the file system at a mount point reports an error, or does not answer in time.
- * After an error, XFS still answers statfs(2), but not stat(2). So both are called.
+ * Returns false if the file system at a mount point reports an error or times out. statfs(2) alone
+ * is not enough: after an XFS error it still succeeds, whereas stat(2) fails.
  */
 export async function mountAnswers(path: string, deadlineMs: number): Promise<boolean> {
   const ask = (): Promise<boolean> =>

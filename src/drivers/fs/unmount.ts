@@ -42,14 +42,14 @@ const patienceMs: Readonly<Record<'SIGTERM' | 'SIGKILL', number>> = {
 };
 const pauseMs = 50;
 /**
- * The pause between two tries to unmount if no process uses the mount, ms. Something else then uses
- * the mount, such as an NFS export, a swap file or a loop device.
+ * The pause before retrying `umount` if no process is using the mount, ms. In that case the mount
+ * is kept busy by something like an NFS export, a swap file or a loop device.
  */
 const unheldPauseMs = 1_000;
 /** Shortest and longest timeout for a response from the NFS server, ms. */
 const answerMsMin = 1_000;
 const answerMsMax = 5_000;
-/** Maximum number of normal tries while the NFS server does not respond. */
+/** Maximum number of `umount` attempts without -f while the NFS server does not respond. */
 const silentTriesMax = 3;
 /** The minimum time between two log lines about SIGTERM, ms. Each SIGKILL is logged. */
 const namedEveryMs = 10_000;
@@ -93,13 +93,14 @@ export async function unmount(descent: Descent): Promise<Standing | null> {
     if (!(await isSilent())) return unmountOnce(within());
     silentTries += 1;
     const {context, ...rest} = within();
-    // This try gets a quarter of the remaining time, so that enough is left for `umount -f`.
+    // The server does not respond, so `umount` may hang. Limit it to a quarter of the remaining
+    // time, to leave enough for `umount -f`.
     return unmountOnce({...rest, context: {...context, deadlineMs: context.deadlineMs / 4}});
   };
   let fault = await tryOnce();
-  // If the server of a network share does not answer, waiting does not help. So after a few tries
-  // the share is unmounted by force. If the server answers, force is never used, because it could
-  // lose data.
+  // Signal the processes that use the mount and retry, until the timeout. Give up early if the
+  // server of a network share does not respond, and use `umount -f` after the loop. `umount -f` can
+  // lose data, so it is never used while the server responds.
   for (;;) {
     const leftMs = due - (performance.now() - sinceMs);
     if (fault === null || fault.lingering || leftMs <= 0) break;
@@ -143,8 +144,9 @@ async function unmountBelow(descent: Descent): Promise<Standing | null> {
 }
 
 /**
- * Runs `umount` once. Returns null if the file system is not mounted any more. This waits for the
- * end of `umount`, because a mount disappears from the mount table before all its data is written.
+ * Runs `umount` once. Returns null if the file system is unmounted afterwards. The mount table is
+ * trusted only after `umount` has exited, because a mount disappears from the table before all its
+ * data is flushed.
  */
 async function unmountOnce(
   descent: Descent,
@@ -210,7 +212,7 @@ class Holders {
 }
 
 function sendSignal(pid: number, signal: NodeJS.Signals): void {
-  // Process 1 is never ended, because this would end the whole system.
+  // Never kill process 1, because that would bring down the whole system.
   if (pid <= 1) return;
   try {
     process.kill(pid, signal);

@@ -1,8 +1,8 @@
 /**
- * Remembers for each primary HAST resource whether the other node has a complete copy. hastd does
- * not report this: its status `complete` only means that the nodes are connected. So a copy counts
- * as up to date as soon as the nodes are connected and almost no data is missing. The copy stays up
- * to date until the connection is lost.
+ * Tracks for each primary HAST resource whether the peer's replica is up to date. hastd does not
+ * report this: its status `complete` only means that the nodes are connected. A replica counts as
+ * up to date from the moment the nodes are connected and almost no data is left to send, until the
+ * connection is lost.
  */
 
 import type {Hint} from '../../kernel/hint.ts';
@@ -16,8 +16,8 @@ export class CaughtUp {
   readonly #names = new Set<string>();
 
   /**
-   * Records a lost connection at once, because the nodes may be connected again before the next
-   * probe.
+   * Marks the peer's replica as outdated when hastd reports one of the events in `cuts`. Probes
+   * alone would miss a short disconnect.
    */
   heed({source, words: [event = '', name = '']}: Hint): void {
     if (source === 'hast' && cuts.has(event)) this.#names.delete(name);

@@ -1,12 +1,10 @@
 /**
- * HAST of FreeBSD.
- *
- * A start first waits until the processes of the secondary role have ended. Only then is all
- * received data on the local disk. The start is complete when every resource is primary and has its
- * device. The command `hastctl role primary` reports success too early.
- *
- * A stop makes all resources secondary. It is refused while a file system or a pool still uses one
- * of them.
+ * The driver for HAST, the disk replication of FreeBSD.
+ * | A start first waits for hastd's secondary worker processes to exit, because only then is all
+ * received data on the local disk. It then runs `hastctl role primary`. That command returns too
+ * early, so the start also waits until every HAST resource is primary and has its device.
+ * | A stop makes all HAST resources secondary. The stop is refused while a file system or a ZFS
+ * pool still uses one of them.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -91,8 +89,8 @@ async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
     ...answer(state, text),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
-    // `adrift` makes the daemon set the role `secondary`. It is not reported during a split brain,
-    // because the operator needs the role `init` for the repair.
+    // If a probe reports `adrift`, the daemon sets the HAST role to `secondary`. Suppress this
+    // during a split brain, because the operator's repair needs the role `init`.
     ...(adrift && split === null ? {adrift: true} : {}),
   };
 }
@@ -129,15 +127,15 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   const faults = await setRoles(order, 'primary', names);
   if (faults !== null) return {kind: 'failed', detail: faults};
   const {behind = false, forced = false} = order.context;
-  // If the other node has newer data, the start also waits for the two nodes to connect. Once they
-  // are connected, hastd reads blocks that are not synchronized yet from the other node.
+  // If the peer has newer data, the start must also wait until the peer is connected. A full resync
+  // is not needed: hastd fetches outdated blocks from the connected peer when they are read.
   const needsOther = behind && !forced;
   const isJoined = (now: readonly HastSight[]): boolean =>
     now.every(({reading}) => reading?.status === 'complete');
   return untilAll(order, {
     isDone: (now) => judgeSights(now).state === 'up' && (!needsOther || isJoined(now)),
-    // If the process of a primary ends, hastd sets the role back to `init`. So there is no reason
-    // to wait longer.
+    // Stop waiting if the role is back at `init`. hastd does this when the primary's worker process
+    // has exited.
     isLost: (now) => now.some(({reading}) => reading?.role === 'init'),
     lost: 'hastd reset the role from primary to init (its log says why)',
     ...(needsOther ? {late: 'the other node has newer data, but its hastd has not connected'} : {}),

@@ -75,7 +75,7 @@ function wordOf(text: string | undefined): string | null {
   return text === undefined || !/^\S{1,1024}$/.test(text) ? null : text;
 }
 
-/** Reads the number, and ignores the text in brackets after it. */
+/** Parses the number at the beginning of a value, and ignores any text in brackets after it. */
 function leadingNumber(text: string | undefined): number | null {
   const digits = /^(\d{1,18})(?:\s|$)/.exec(text ?? '')?.[1];
   return digits === undefined ? null : Number(digits);

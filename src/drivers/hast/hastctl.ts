@@ -61,8 +61,8 @@ async function readList(order: HastOrder): Promise<ReadonlyMap<string, HastReadi
     return new Map(names.map((name) => [name, withoutDaemon(name)]));
   }
   const readings = parseHastList(result.stdout);
-  // An exit code other than 0 may concern only one resource. The output about the others is still
-  // valid.
+  // Use the output even after a non-zero exit code. hastctl also fails if just one resource has an
+  // error, and the output for the other resources is still valid.
   if (result.kind === 'exited' && readings.size > 0) return readings;
   return explain(order, result);
 }

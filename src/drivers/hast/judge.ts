@@ -17,16 +17,17 @@ export interface HastVerdict {
   /** True if the resources are up, but a copy on the other node is outdated or not connected. */
   readonly impaired: boolean;
   /**
-   * True if the resources are down and one of them has no role, although hastd runs. This resource
-   * receives no data until it gets a role.
+   * True if the HAST resources are down, and one of them has the role `init` although hastd is
+   * running. That resource receives no data from the peer until it is made secondary.
    */
   readonly adrift: boolean;
 }
 
 /**
- * The state is `up` if all resources are primary and have a device. It is `down` if no resource is
- * primary and none has a device. Otherwise it is `unknown`. For example, if only some of the
- * devices are left, a pool on them may still be in use.
+ * Combines the states of the HAST resources:
+ * - `up`: all are primary and have a device in /dev/hast.
+ * - `down`: none is primary and none has a device.
+ * - `unknown`: anything else. For example, a device that remains may still be used by a ZFS pool.
  */
 export function judgeSights(sights: readonly HastSight[]): HastVerdict {
   const detail = sights.map(sentenceOf).join(', ');
@@ -54,8 +55,8 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
 }
 
 /**
- * True if hastd runs, but the resource has no role. If hastd does not run, `local` is null, and the
- * resource can not get a role.
+ * True if the resource has the role `init` while hastd is running. (`local` is null if hastd is not
+ * running. No role could be set in that case.)
  */
 function isAdrift(reading: HastReading | null): boolean {
   return reading !== null && reading.role === 'init' && reading.local !== null;

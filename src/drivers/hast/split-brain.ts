@@ -1,7 +1,7 @@
 /**
- * Remembers split brains: both copies of a disk were written while the nodes were not connected.
- * hastd reports a split brain only as an event, each time the nodes try to connect. When both nodes
- * are connected again, the split brain has ended.
+ * Tracks which HAST resources have a split brain, that is, both replicas were written while the
+ * nodes were disconnected. hastd reports this only as an event, at each attempt to connect. The
+ * split brain counts as resolved once the nodes are connected again.
  */
 
 import type {Hint} from '../../kernel/hint.ts';
@@ -18,7 +18,7 @@ export class SplitBrains {
       if (event === 'split-brain') this.#names.add(name);
       return true;
     }
-    // An event of CARP does not concern the copies, but an additional probe does no harm.
+    // A CARP event says nothing about the HAST replicas, but an extra probe does no harm.
     if (source === 'carp' || (source === 'devd' && event === 'CARP')) return true;
     return source === 'devd' && words.some((word) => /^(?:cdev=)?hast\//.test(word));
   }

@@ -31,8 +31,8 @@ type GetAttribute = (path: string, name: string, into: Buffer) => Promise<number
 let loading: Promise<GetAttribute | null> | null = null;
 
 /**
- * Returns the users and groups that the access list of `path` allows to write. The list only has an
- * effect if the mode of the file allows its group to write.
+ * Returns the users and groups to which the ACL of `path` grants write access. The caller must also
+ * check the file mode: these grants only apply if the group write bit is set.
  */
 export async function listedWriters(path: string): Promise<ListedWriters> {
   loading ??= loadGetAttribute();

@@ -1,6 +1,7 @@
 /**
- * Reads the files in which a daemon records its actions: starts, stops and tasks. Each line adds
- * data about one action. The last line of an action says that it has ended.
+ * Reads the files in which a daemon records its actions: starts, stops and tasks. An action has
+ * several lines with the same id, each of which adds fields. A final line marks the action as
+ * finished.
  */
 
 import {readdir, readFile} from 'node:fs/promises';
@@ -41,8 +42,8 @@ export interface FoundAction {
 export type ActionLine = {readonly id: string} & Readonly<Record<string, unknown>>;
 
 /**
- * Maximum number of files in the directory. If there are more, they can not all be ours, and none
- * is read. The limit is high because older versions wrote one file per action.
+ * A sanity limit for the number of files in the directory. A daemon never writes more, so above
+ * this limit no file is read. The limit is high because older versions wrote one file per action.
  */
 const filesMax = 4 * servicesMax;
 const namePattern = /^[0-9a-f-]{36}$/;
@@ -91,8 +92,8 @@ function asLine(name: string, line: string): ActionLine | null {
 }
 
 /**
- * Returns null if the action was started before the last boot. Then none of its processes can still
- * run.
+ * Converts a record to a `FoundAction`. Returns null if the action was started before the last
+ * boot, because none of its processes can still be running.
  */
 export function foundIn(line: ActionLine, bootId: string): FoundAction | null {
   const facts = factsOf(line);

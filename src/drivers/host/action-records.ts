@@ -1,8 +1,8 @@
 /**
- * Records the actions of this daemon, so that the next daemon finds those that still run. Each
- * action gets a line before its process is created, one with the pid, and one at its end. If the
- * line for the end is missing, the action may still run. The data need not be synced to disk: after
- * a power failure, none of the recorded processes runs any more.
+ * Records the actions of this daemon on disk, so that after a restart the daemon can find actions
+ * that are still running. An action gets one line before its process is spawned, one with the pid,
+ * and one when it has finished. Without the last line, the action may still be running. The file
+ * needs no fsync, because no recorded process survives a power failure.
  */
 
 import {randomUUID} from 'node:crypto';
@@ -26,8 +26,8 @@ export interface ActionRecord {
 }
 
 /**
- * If the file would become larger than this, a new one is written that has only the unfinished
- * actions.
+ * The size limit of the file. At this size it is compacted: a new file is written with only the
+ * unfinished actions.
  */
 const fileBytesMax = 1_024 * 1_024;
 /** If an action runs longer than this, the start time of its process is recorded too, ms. */
@@ -50,8 +50,8 @@ export class ActionRecords {
   /** The scheduled write of `#waiting`. Null if none is scheduled. */
   #next: Promise<boolean> | null = null;
   /**
-   * The latest write. Only one write runs at a time, because a disk that hangs must not block more
-   * than one thread.
+   * The last write in the queue. Writes run one at a time, so that a hung disk blocks only one
+   * thread.
    */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -86,9 +86,9 @@ export class ActionRecords {
   }
 
   /**
-   * Records an action before its process is created. Returns null if the write fails or takes
-   * longer than `boundMs`. In that case only a stop may go ahead, because the next daemon might not
-   * find the process.
+   * Records an action before its process is spawned. Returns null if the write fails or takes
+   * longer than `boundMs`. The caller must then not run the action, unless it is a stop, because a
+   * restarted daemon might not find the process.
    */
   async begin(facts: ActionFacts, boundMs: number): Promise<ActionRecord | null> {
     const mark = randomUUID();
@@ -97,9 +97,8 @@ export class ActionRecords {
       mark,
       spawned: (pid) => {
         this.#add({id: mark, pid});
-        // If an action runs longer than `datedAfterMs`, the start time of its process is recorded
-        // too. With this time, the next daemon can check whether the pid still belongs to the same
-        // process.
+        // For a long action, also record the start time of its process. This lets a restarted
+        // daemon detect that the pid has been reused.
         dating = setTimeout(() => {
           void startedOf(pid).then((started) => this.#add({id: mark, pid, started}));
         }, datedAfterMs);
@@ -171,8 +170,8 @@ export class ActionRecords {
   }
 
   /**
-   * Begins a new file that has only the unfinished actions. The new file is complete before the old
-   * one is removed. A line that is in both files does no harm.
+   * Compacts the records: writes the unfinished actions to a new file, and only then removes the
+   * old file. A crash in between leaves duplicate lines, which do no harm.
    */
   async #renew(): Promise<void> {
     const bytes = Buffer.from([...this.#open.values()].map(textOf).join(''));

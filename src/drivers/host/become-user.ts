@@ -7,8 +7,8 @@ import {run} from './run.ts';
 const lookUpMs = 5_000;
 
 /**
- * Returns the groups of the user, the primary group first, or the reason why they are unknown. Call
- * this before reading anything from clients, because it runs a program as root.
+ * Returns the group ids of the user, the primary group first, or an error message. This runs a
+ * program as root, so call it before accepting any input from clients.
  */
 export async function groupsOf(user: string): Promise<readonly number[] | string> {
   return numbersOf('-G', user);

@@ -1,6 +1,6 @@
 /**
- * Identifies the current boot of the machine. The result of an action, such as a mount, is only
- * valid until the next boot.
+ * Reads an id that changes with each boot of the machine. It is used to recognize records that a
+ * reboot has made obsolete, for example that a file system was mounted.
  */
 
 import {readFile} from 'node:fs/promises';

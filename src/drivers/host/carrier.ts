@@ -35,8 +35,8 @@ export class Carrier {
       // If the interface is down, its file exists but can not be read.
       if (code === 'EINVAL') return `${iface} is down`;
       this.close();
-      // If the interface was removed and created again, the open file belongs to the old one. So
-      // the file is opened again.
+      // The file that we kept open becomes stale if the interface is removed and created again.
+      // Retry once with a freshly opened file.
       if (isKept) return this.look(iface);
       return code === 'ENOENT' ? `no interface ${iface}` : undefined;
     }

@@ -24,9 +24,9 @@ const headBytes = 256;
 const pathCharsMax = 4_096;
 
 /**
- * Checks that the system can run a program, and that no other user can change it. Never rejects.
- * The check has no timeout, so the caller needs one in case a file system hangs. `oneAtATime` keeps
- * hung checks from using up all threads.
+ * Checks that a program is executable, and that no other user can modify it. Never rejects. The
+ * caller must apply a timeout, because the check can block on a hung file system. `oneAtATime` only
+ * limits how many threads such checks can block.
  */
 export async function checkProgram(name: string): Promise<ProgramCheck> {
   if (name === '' || name.includes('\0') || name.length > pathCharsMax) {
@@ -91,8 +91,8 @@ function fileFault(path: string, stats: Stats): string | null {
 }
 
 /**
- * access(2) detects everything that prevents a start, including a file system that is mounted
- * noexec.
+ * Returns an error message if we may not execute the file. This uses access(2) instead of the mode
+ * bits, so that a file system that is mounted noexec is detected too.
  */
 async function permissionFault(path: string): Promise<string | null> {
   if (await isExecutable(path)) return null;

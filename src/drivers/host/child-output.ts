@@ -1,7 +1,7 @@
 /**
- * Reads the output of a child process. Most of these processes write little and end soon. Then one
- * read gets everything. A stream of Node.js would need much more CPU time. So a stream is only
- * created if the process runs for longer, or if another process still has its output open.
+ * Reads the output of a child process with little CPU time. Most children write little and exit
+ * quickly, so a single read gets all their output. A Node.js stream costs much more. It is created
+ * only if the child runs for longer, or if another process keeps the child's output pipe open.
  */
 
 import {closeSync} from 'node:fs';
@@ -40,9 +40,9 @@ const scratch = Buffer.alloc(readBytesMax);
 export type ReadPipe = (fd: number, into: Buffer, bytesMax: number) => number;
 
 /**
- * The output of a child through a pipe. `read` must call read(2) directly and return at once
- * (O_NONBLOCK). The read function of Node.js is not used, because it throws an error if there is no
- * data yet, which costs CPU time.
+ * Reads a child's output from the non-blocking pipe `fd`. `read` must be a direct call of read(2).
+ * The read function of Node.js is avoided, because it throws an expensive exception whenever the
+ * pipe is empty.
  */
 export function pipeOutput(fd: number, read: ReadPipe): ChildOutput {
   let isOpen = true;
@@ -55,8 +55,8 @@ export function pipeOutput(fd: number, read: ReadPipe): ChildOutput {
     readNow(take) {
       for (let readBytes = 0; readBytes < readBytesMax;) {
         const count = read(fd, scratch, scratch.length);
-        // There is no data yet, or reading has failed. After a failure, the stream will report the
-        // error.
+        // The pipe is empty, or the read has failed. There is no need to tell these cases apart:
+        // the stream that the caller creates later will report a failure.
         if (count < 0) return 'open';
         if (count === 0) {
           close();

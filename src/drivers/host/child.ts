@@ -14,8 +14,8 @@ export interface ChildOrder {
 }
 
 /**
- * How a child process ended. All fields are null if the exit status is lost, because other code in
- * this process collected it first.
+ * How a child process exited. All fields are null if the exit status is unknown, because other code
+ * in this process has already reaped the child.
  */
 export interface Exit {
   readonly code: number | null;
@@ -34,7 +34,7 @@ export interface Child {
   readonly exited: Promise<Exit>;
   /** The value of `exited`, or null while the child runs. */
   exit(): Exit | null;
-  /** Allows this process to end while the child still runs. */
+  /** Lets our own process exit without waiting for the child. */
   unref(): void;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Finds out whether an action of the previous daemon is still running, and ends it. Only the
- * process group of the action is ended. If the action has started a program in another process
- * group, this program belongs to the service and continues to run.
+ * Kills an action (start, stop or task) that is still running from before a restart of the daemon.
+ * Only the action's process group is killed. A program that the action has started in another
+ * process group is part of the service, and keeps running.
  */
 
 import {basename} from 'node:path';
@@ -37,8 +37,8 @@ export interface EndingPorts {
 type Judged = 'gone' | {readonly pid: number} | {readonly why: string};
 
 /**
- * Ends the action if it still runs. Never rejects. Takes at most the time for reading the process
- * table, plus the waits after SIGTERM and after SIGKILL.
+ * Kills the action if it is still running. Never rejects. The duration is bounded: one read of the
+ * process table, one wait after SIGTERM and one after SIGKILL.
  */
 export async function endLeftover(
   found: FoundAction,
@@ -83,8 +83,9 @@ function judge(
 }
 
 /**
- * Determines whether the process with the recorded pid is still that of the action. If another
- * process has the pid now, its start time is different.
+ * Checks whether the process `seen`, which has the recorded pid, really is the action, or whether
+ * the pid was reused. Compares the start times if both are known, and otherwise looks for the
+ * action id in the environment of the process.
  */
 function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
   const isLeader = seen.pgid === seen.pid;

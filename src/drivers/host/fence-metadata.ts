@@ -61,7 +61,7 @@ async function stampOf(agent: string): Promise<string | null> {
     const {dev, ino, size, mtimeMs, ctimeMs} = await oneAtATime(`stat ${path}`, () => stat(path));
     return [dev, ino, size, mtimeMs, ctimeMs].join(' ');
   } catch {
-    // This error is ignored, because the start of the agent reports it.
+    // Do not report the error here. Running the agent will fail too, and that is reported.
     return null;
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Finds out whether another user can change a file. This is checked for everything that the daemon
- * reads or runs as root. Only root, the daemon's own user and their groups may have write access to
- * the file, to each folder above it, and to each link in its path. The access lists of the file and
- * the folders are checked too.
+ * Checks that no untrusted user can modify a file that the daemon reads or runs as root. Only root,
+ * the daemon's user and their groups may have write access. The check covers the file, its parent
+ * folders and all symbolic links in its path, including the ACLs of the file and the folders.
  */
 
 import type {Stats} from 'node:fs';
@@ -94,8 +93,8 @@ async function writerOf(
     const why = `it belongs to the user ${stats.uid}, who could change it`;
     return {at, why, command: `chown ${ownName()}`};
   }
-  // Devices are not checked, because the system itself sets their modes, and the daemon does not
-  // rely on their contents.
+  // Skip the permission check for special files such as devices. The system sets their modes, and
+  // the daemon does not trust their contents.
   if (!stats.isDirectory() && !stats.isFile()) return null;
   // A sticky folder such as /tmp is safe as a parent folder: only an entry's owner can replace the
   // entry, and that owner is checked next. It is not safe as the last part of the path, because
@@ -111,7 +110,7 @@ async function writerOf(
   return group === undefined ? null : writableBy(at, `the group ${group} (ACL)`);
 }
 
-/** `chmod go-w` also removes the write access that an access list gives. */
+/** Builds the finding, with the command that fixes it. `chmod go-w` works for ACL entries too. */
 function writableBy(at: string, who: string): ForeignWriter {
   return {at, why: `it is writable by ${who}`, command: 'chmod go-w'};
 }

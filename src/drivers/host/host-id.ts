@@ -15,8 +15,8 @@ export function hostIdHere(root = '', platform: string = process.platform): Prom
 }
 
 /**
- * A parameter of the ZFS module has priority over /etc/hostid. The program `hostid` is not used,
- * because it invents an id if there is none.
+ * Reads the host id as ZFS does: from the module parameter `spl_hostid` if it is set, otherwise
+ * from /etc/hostid. The program `hostid` is not used, because it invents an id if there is none.
  */
 async function hostIdOfLinux(root: string): Promise<HostId> {
   const parameters = `${root}/sys/module/spl/parameters`;

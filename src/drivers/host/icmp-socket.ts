@@ -17,8 +17,8 @@ const afInet = 2;
 const sockRaw = 3;
 const protocolIcmp = 1;
 /**
- * The level, the name and the value of the socket option for the ICMP filter of Linux (raw(7)).
- * With this filter, the socket receives only echo replies (type 0).
+ * The setsockopt(2) arguments for the ICMP filter of Linux (raw(7)): level, option and value. The
+ * value blocks all ICMP types except echo replies (type 0).
  */
 const solRaw = 255;
 const icmpFilter = 1;

@@ -1,8 +1,8 @@
 /**
- * Limits how many threads can hang in calls to file systems. A call to a mount that hangs never
- * returns, and Node.js has only a few threads. So at most two checks of programs and mounts run at
- * the same time. If a check hangs, another one may begin, but all checks together use at most half
- * of the threads. So a dead NFS server does not block other services and the journal.
+ * Keeps a hung mount, such as that of a dead NFS server, from blocking other services and the
+ * journal. Each call to a hung mount blocks one of the few threads of Node.js indefinitely. So at
+ * most two checks of programs or mounts run at a time. A hung check gives up its place to the next
+ * one, but all checks together never occupy more than half of the threads.
  */
 
 import {Places} from '../../kernel/places.ts';

@@ -40,10 +40,7 @@ export class KeptServant {
     this.#servant?.tell(text);
   }
 
-  /**
-   * Call this if the output of the process is invalid. Ends the process, which is then started
-   * again.
-   */
+  /** Kills the helper process, which is then restarted. Call this if its output is invalid. */
   refuse(why: string): void {
     this.#servant?.kill();
     this.#ended(why, performance.now());

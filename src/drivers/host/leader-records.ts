@@ -1,6 +1,6 @@
 /**
- * Records the main process of each program that runs independently of the daemon, so that the next
- * daemon finds it. Each record is a small file that is valid until the next boot.
+ * Records the main process of each program that outlives the daemon, so that a restarted daemon can
+ * find the program again. Each record is a small file that is valid until the next boot.
  */
 
 import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';

@@ -1,8 +1,9 @@
 /**
- * A script may start a program in the background and then end. Such a program often still writes to
- * the output of the script. If the daemon closed this output, SIGPIPE would kill the program when
- * it writes the next line. So a separate `cat` process reads the output until the program ends,
- * even if the daemon restarts.
+ * Protects programs that a script has started in the background from SIGPIPE. Such a program
+ * inherits the script's stdout and stderr, which are pipes to the daemon. If the daemon closed the
+ * pipes, the program's next write would kill it. So each pipe is handed to a detached `cat`
+ * process, which discards the output until the program exits, and which survives a restart of the
+ * daemon.
  */
 
 import {spawn} from 'node:child_process';
@@ -16,7 +17,8 @@ const drainersMax = 2 * servicesMax;
 let drainerCount = 0;
 
 /**
- * Takes over an output to which another process may still write. Do not use the stream after this.
+ * Keeps reading and discarding the output in `stream`, because a background process may still write
+ * to it. The caller must not use the stream afterwards.
  */
 export function drainForever(stream: Readable): void {
   if (drainerCount >= drainersMax) {
@@ -25,7 +27,7 @@ export function drainForever(stream: Readable): void {
   }
   stream.pause();
   drainerCount += 1;
-  // Nobody waits for this function. It never rejects, because every failure ends in `discard`.
+  // The promise can be ignored safely: `startDrainer` handles every failure with `discard`.
   void spawnTurn().then(() => startDrainer(stream));
 }
 
@@ -48,16 +50,14 @@ function startDrainer(stream: Readable): void {
     });
     drainer.unref();
   } catch {
-    // No process can be created now. So the output stays open in this process, and the program can
-    // write to it until the daemon ends.
+    // `cat` could not be started. Read the pipe in this process instead, which protects the writer
+    // at least until the daemon exits.
     release();
     discard(stream);
   }
 }
 
-/**
- * Reads the stream and ignores the data. The open stream does not prevent this process from ending.
- */
+/** Reads the stream and discards the data, without keeping the event loop alive. */
 function discard(stream: Readable): void {
   stream.removeAllListeners('data');
   stream.resume();

@@ -1,9 +1,9 @@
 /**
- * Starts child processes with posix_spawn(3) of the C library, through koffi. Unlike fork(2),
- * posix_spawn does not copy the memory tables of this process. A call can still take more than a
- * millisecond, so it runs in another thread. The heartbeats are then on time even if a thousand
- * services start at once. With musl, and with glibc before 2.34, the call must run in the event
- * loop. This file works on Linux only, because it uses constants of glibc and musl.
+ * Starts child processes with posix_spawn(3), called through koffi, so that heartbeats stay on time
+ * even if a thousand services start at once. Unlike fork(2), posix_spawn does not copy the page
+ * tables of this process. A call can still take more than a millisecond, so it runs in a worker
+ * thread. The exceptions are musl and glibc before 2.34, where it must run in the main thread. This
+ * file works on Linux only, because it uses constants of glibc and musl.
  */
 
 import {constants} from 'node:os';
@@ -53,8 +53,8 @@ const setFlags = 4;
 const nonBlocking = 0o4000;
 const noHang = 1;
 /**
- * Arguments of waitid(2), from wait.h: any child, only children that have ended, and keep their
- * exit status for a later call.
+ * Constants for waitid(2) from wait.h: P_ALL (any child), WEXITED (report children that have
+ * exited) and WNOWAIT (do not reap the child, so that its exit status can be read later).
  */
 const anyChild = 0;
 const hasEnded = 4;
@@ -138,11 +138,12 @@ function bindAll(bind: (prototype: string) => Call): LibcSpawn {
       const argv = [...order.argv, null];
       const variables = [...order.variables, null];
       const args = [pid, order.path, actions, attributes, argv, variables];
-      // A new child inherits all open files of the daemon, including the output pipes of other
-      // children. Until it closes them, the daemon sees no end of file on those pipes. So
-      // posix_spawn is told to close them, and can then run in another thread. If the C library can
-      // not do that, posix_spawn runs in the event loop. It returns only after the exec, which
-      // closes the files.
+      // A new child briefly inherits the output pipes of other children, which delays the end of
+      // file on those pipes. Two ways keep this from confusing the daemon:
+      // - With `closeFrom`, posix_spawn closes the inherited files itself, and can run in a worker
+      //   thread.
+      // - Without it, posix_spawn runs in the main thread. It blocks the event loop until the
+      //   child's exec has closed the files.
       if (libc.closeFrom === null) await spawnTurn();
       const result = await (libc.closeFrom === null
         ? libc.spawn(...args)
@@ -220,7 +221,7 @@ function makeAttributes(bind: (prototype: string) => Call): Buffer {
     bind('int sigfillset(void *)')(allSignals) ||
     bind('int posix_spawnattr_init(void *)')(attributes) ||
     bind('int posix_spawnattr_setflags(void *, short)')(attributes, flags) ||
-    // Node.js ignores SIGPIPE. A child would also ignore it, so the default is restored.
+    // Reset all signals to their defaults. Otherwise the child would ignore SIGPIPE like Node.js.
     bind('int posix_spawnattr_setsigdefault(void *, const void *)')(attributes, allSignals) ||
     bind('int posix_spawnattr_setsigmask(void *, const void *)')(
       attributes,

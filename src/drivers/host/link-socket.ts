@@ -90,8 +90,8 @@ export async function openIcmpv6(
   if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
-  // Sets the hop limit to 255. Receivers ignore an advertisement with a lower hop limit, because it
-  // must have passed a router (RFC 4861, 7.1.2).
+  // Set the hop limit to 255, as neighbour discovery requires. Receivers drop advertisements with a
+  // lower value, which shows that the packet has crossed a router (RFC 4861, 7.1.2).
   calls.setsockopt(fd, ipprotoIpv6, multicastHops, int32(255), 4);
   calls.setsockopt(fd, ipprotoIpv6, multicastInterface, int32(interfaceIndex), 4);
   const own = ipv6Address(source, interfaceIndex);
@@ -124,9 +124,9 @@ function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {
 }
 
 /**
- * struct sockaddr_ll: family, protocol, index, hardware type, packet type, length and address. The
- * kernel accepts an address that is longer than the 8 bytes of the struct, such as that of
- * InfiniBand.
+ * Builds a struct sockaddr_ll: family, protocol, interface index, hardware type, packet type,
+ * address length and address. The address field nominally has 8 bytes, but the kernel accepts
+ * longer addresses, which InfiniBand needs.
  */
 function packetAddress(
   interfaceIndex: number,

@@ -1,6 +1,6 @@
 /**
- * Reads the output of a child process and keeps its beginning and its end. Also handles the case
- * that another process still has the output open.
+ * Captures stdout or stderr of a child process. Of a long output, only the first and the last part
+ * are kept. Also handles a background process that keeps the pipe open after the child has exited.
  */
 
 import type {Readable} from 'node:stream';
@@ -44,8 +44,8 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     stream = output.stream();
     stream.on('data', (chunk: Buffer) => keeper.push(chunk));
     stream.once('end', close);
-    // An error of the pipe counts as the end of the output. It does not change the result, which
-    // depends on how the child ends.
+    // Treat a pipe error as the end of the output. Whether the run has succeeded depends only on
+    // the child's exit status.
     stream.on('error', close);
   };
   const readNow = (): void => {
@@ -53,9 +53,10 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
-    // Find out whether another process still has this pipe open. A child that is just being created
-    // briefly inherits the pipe, so wait until no child is being created. Then wait two turns of
-    // the event loop, which a stream needs to notice the end of file.
+    // If a background process still has the pipe open, hand the pipe to `drainForever`. Two waits
+    // avoid a false positive: until no spawn is in progress, because a new child briefly inherits
+    // the pipe, and then two turns of the event loop, which a stream needs to notice the end of
+    // file.
     await spawnsSettled();
     await nextTurn().then(nextTurn);
     readNow();

@@ -57,7 +57,7 @@ export function socketAddress(path: string): Buffer {
 function throughProgram(path: string): Notify {
   return (text) => {
     const argv = ['systemd-notify', ...text.split('\n').filter((line) => line !== '')];
-    // Nobody waits for the result, because systemd has its own time limit.
+    // Do not wait for the result. If the message is lost, systemd's timeout handles that.
     void run({argv, deadlineMs: spawnDeadlineMs, environment: {NOTIFY_SOCKET: path}});
   };
 }

@@ -1,8 +1,9 @@
 /**
  * Finds the processes of a program that is not a child of this daemon, for example after a restart
- * of the daemon. They are found by variables in their environment (proc(5)). Some programs, such as
- * nginx, overwrite their environment. So the first process of the program is also recorded, and the
- * other processes are found by its session.
+ * of the daemon. A process is recognized in one of two ways (proc(5)):
+ * - By marker variables in its environment.
+ * - By being in the session of the program's recorded first process. This is needed for programs
+ *   that overwrite their environment, such as nginx.
  */
 
 import {readdir, readFile, readlink} from 'node:fs/promises';
@@ -22,7 +23,7 @@ export interface OwnProcess {
 export interface Leader {
   readonly pid: number;
   readonly started: number;
-  /** The program that this process was running when it was last checked. */
+  /** The path of the executable that the process was running when it was last checked. */
   readonly exe: string;
 }
 
@@ -64,12 +65,13 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
 }
 
 /**
- * Returns a function that tests whether a process belongs to the session of `leader`. The session
- * id is the leader's pid, which the kernel may reuse. There are three cases:
- * - The leader still runs: all processes in the session match.
- * - A different process has the pid: nothing matches, because the kernel reuses a pid only after
- *   its session is empty.
- * - No process has the pid: only processes that run the leader's executable match.
+ * Returns a function that tests whether a process belongs to the session of `leader`. Comparing
+ * session ids is not enough, because a session id is the leader's pid, and pids are reused. The
+ * test depends on who has that pid now:
+ * - Still the leader: all processes in the session match.
+ * - A different process: nothing matches. The kernel reuses a pid only after its session is empty.
+ * - Nobody: the session may be that of a later process with the same pid. So a process in the
+ *   session matches only if it runs the same executable as the leader did.
  */
 async function sessionOf(leader: Leader | null): Promise<(pid: number) => Promise<boolean>> {
   if (leader === null) return async () => false;
@@ -133,8 +135,8 @@ export function firstOf(processes: readonly OwnProcess[]): readonly OwnProcess[]
 }
 
 /**
- * Sends a signal to the process that was found, never to a later one with the same pid. Returns
- * false if it has ended.
+ * Sends a signal to a process, after checking that its pid has not been reused. Returns false if
+ * the process has exited.
  */
 export async function signalOwn(
   one: Pick<OwnProcess, 'pid' | 'started'>,

@@ -1,6 +1,6 @@
 /**
- * Runs several processes, each of which reads the output of the previous one, without a shell. The
- * data does not pass through the daemon, because terabytes of it would delay the heartbeats.
+ * Connects processes with pipes, like `a | b` but without a shell. The data flows directly from
+ * process to process. Passing terabytes through the daemon would delay the heartbeats.
  */
 
 import type {Writable} from 'node:stream';
@@ -16,13 +16,15 @@ export interface Joint {
 
 export interface JointOptions {
   /**
-   * The process that reads the output of this one. It must already exist. Absent if the daemon
-   * reads the output.
+   * The next process in the pipeline, which reads this process's output and must already be
+   * running. If absent, the daemon reads the output.
    */
   readonly to?: Joint & Pick<JointEnd, 'take'>;
   /** True if this process reads the output of another one. */
   readonly reads: boolean;
-  /** Called with each piece of the standard error output. This output is also kept. */
+  /**
+   * Called with each chunk of stderr. The chunks also appear in the result of the run, as usual.
+   */
   readonly onComplaint?: (text: string) => void;
 }
 
@@ -70,8 +72,8 @@ export function joint({to, reads, onComplaint}: JointOptions): Joint & JointEnd 
         }
         return childOf(child);
       } finally {
-        // Closes the daemon's copy of the pipe. Otherwise the process that reads from the pipe
-        // would never notice its end.
+        // Close the daemon's copy of the pipe's write end. Otherwise the next process in the
+        // pipeline would never see the end of file.
         if (output !== 'pipe') output.destroy();
       }
     },

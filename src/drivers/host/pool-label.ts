@@ -20,8 +20,8 @@ export interface PoolPlace {
 }
 
 /**
- * Maximum number of labels that are read in parallel. If blkid has found the pool's disks, no more
- * than this many are read at all, because any active disk has the current label.
+ * Maximum number of disk labels that are read in parallel. If blkid has listed the pool's disks,
+ * only the first batch is read: one active disk is enough, because each has the current label.
  */
 const labelsMax = 32;
 /** Maximum number of disks that are searched for the pool. */
@@ -45,8 +45,8 @@ export async function lastUser({name, devices}: PoolPlace, ask: Ask): Promise<Po
 }
 
 /**
- * The command that lists the disks of a pool. For blkid, the name of the pool is the file system
- * label of each disk.
+ * The blkid command that lists the disks of a ZFS pool. blkid reports the pool's name as the LABEL
+ * of each of its disks.
  */
 export function taggedCommand(name: string): readonly string[] {
   return ['blkid', '-c', '/dev/null', '-o', 'export', '-t', `LABEL=${name}`];
@@ -61,8 +61,8 @@ export function parseTagged(text: string): readonly string[] {
 }
 
 /**
- * Selects the newest label in the output of `zdb -l`, because a disk that was removed still has an
- * old one.
+ * Returns the pool's last user according to the newest label in the output of `zdb -l`. Labels can
+ * differ, because a disk that was removed from the pool keeps its old label.
  */
 export function newestUser(text: string, pool: string): PoolUser | null {
   let newest: (PoolUser & {readonly txg: bigint}) | null = null;
@@ -95,15 +95,19 @@ async function entriesOf(paths: readonly string[]): Promise<readonly string[]> {
   return [...found];
 }
 
-/** The disks of FreeBSD, which are character devices, and the folders of their other names. */
+/**
+ * The paths of disks on FreeBSD: by driver name, and by alias such as /dev/gpt/NAME. Disks are
+ * character devices there, so only the path tells them from other devices.
+ */
 const freebsdDisks = [
   /^\/dev\/(?:ada|da|nda|nvd|vtbd|xbd|mmcsd|mfid|mfisyspd|aacd|md)\d/,
   /^\/dev\/(?:gpt|gptid|diskid|label|hast|mirror|multipath|concat|stripe|raid3?|zvol)\/./,
 ];
 
 /**
- * True for a disk, and for a file that may be one. Other devices must not be opened: after
- * /dev/watchdog is closed, some hosts reset.
+ * True if `path` is safe to search for a label: a disk, or a regular file that may be a disk image.
+ * Other devices must not be opened. For example, opening and closing /dev/watchdog resets some
+ * hosts.
  */
 export function isDisk(
   path: string,

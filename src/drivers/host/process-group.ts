@@ -1,7 +1,7 @@
 /**
- * Ends a process group: sends SIGTERM, then SIGKILL to all of it, and checks that no process is
- * left. Use this only for groups that the daemon has created, and only while the group id can not
- * have been reused.
+ * Kills a process group: sends SIGTERM, later SIGKILL, and checks that no process is left. Use this
+ * only for a group that the daemon has created, and only if its id is certain not to have been
+ * reused.
  */
 
 import {readdir, readFile} from 'node:fs/promises';
@@ -78,9 +78,8 @@ function isGone(options: EndGroupOptions): boolean {
 }
 
 /**
- * True if only zombies are left of the group. Zombies count as ended, because in many containers
- * process 1 does not remove them. False if there is no /proc, because the processes can not be
- * checked without it.
+ * True if all remaining processes of the group are zombies. Zombies count as exited, because in
+ * many containers process 1 never reaps them. False if the system has no /proc to check this.
  */
 async function isOnlyZombies(pgid: number): Promise<boolean> {
   const members = await groupMembers(pgid);

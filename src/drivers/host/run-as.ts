@@ -55,9 +55,9 @@ async function firstGroup(
 }
 
 /**
- * Returns the error if `env`, `prlimit` or `setpriv` has failed before the command was started.
- * Otherwise returns null. The exit code of these programs must not count as the result of the
- * command.
+ * Detects that one of the wrappers `env`, `prlimit` or `setpriv` has failed, so that its exit code
+ * is not mistaken for that of the wrapped command. Returns an error message in that case, otherwise
+ * null.
  */
 export function launchFault(result: RunResult): string | null {
   if (result.kind !== 'exited' || result.code === 0) return null;
@@ -68,9 +68,9 @@ export function launchFault(result: RunResult): string | null {
 }
 
 /**
- * Returns an error message if the program can not be started with this user and these limits. Null
- * if it can, or if this is unknown. To find out, runs `test -x PROGRAM` with the same user and
- * limits.
+ * Checks in advance whether the program can be started with the configured user and limits, by
+ * running `test -x PROGRAM` with these settings. Returns an error message if it can not. Returns
+ * null if it can, or if the check is inconclusive.
  */
 export async function launchRefusal(
   {runAs, program}: {readonly runAs: RunAs; readonly program: string},
@@ -82,7 +82,8 @@ export async function launchRefusal(
   const result = await run({argv: ['test', '-x', program], before: before.value, ...limits});
   const fault = launchFault(result);
   if (fault !== null) return fault;
-  // If the program is missing, another check reports this.
+  // Repeat the test as the daemon's user, to tell a permission problem from a missing program. A
+  // missing program is reported by another check.
   const isThere = (await run({argv: ['test', '-x', program], ...limits})).code === 0;
   if (result.kind !== 'exited' || result.code !== 1 || !isThere) return null;
   return `${program} may not be executed by ${runAs.user ?? `the group ${runAs.group}`}`;

@@ -24,8 +24,8 @@ export interface RunOptions {
    */
   readonly argv: readonly string[];
   /**
-   * A wrapper program with its arguments, such as setpriv(1). It must exec the program in `argv`.
-   * Both programs are checked before the first one starts.
+   * A wrapper command to put before `argv`, such as setpriv(1) with its options. The wrapper must
+   * exec `argv`. Both the wrapper and the program must pass `checkProgram` before anything runs.
    */
   readonly before?: readonly string[];
   /**
@@ -129,8 +129,9 @@ export async function run(options: RunOptions): Promise<RunResult> {
 }
 
 /**
- * Checks the programs in `argv` and `before`. Returns the path and the arguments of the program
- * that is started first. The first argument is the name of the program.
+ * Runs the safety check on the program in `argv` and on its wrapper in `before`, if any. Returns
+ * what to spawn: the path of the wrapper, or else of the program, and the complete argument list
+ * including argv[0].
  */
 async function checkBoth({
   argv,
@@ -193,9 +194,10 @@ function watch(options: RunOptions, startedMs: number): Deadline {
 }
 
 /**
- * Creates the child process. Returns `timed-out` or `aborted` if the deadline passed or the run was
- * cancelled before the attempt began. Returns `hangs` if the attempt began but did not finish in
- * time. A process that appears after that is killed at once.
+ * Spawns the child process, with a timeout. Instead of the child, it may return:
+ * - `timed-out` or `aborted`: the run timed out or was cancelled before the spawn began.
+ * - `hangs`: the spawn began but did not return in time. If the process appears later, it is killed
+ *   at once.
  */
 async function startInTime(
   path: string,
@@ -216,8 +218,8 @@ async function startInTime(
   }
   const late = await within(starting, killGraceMs(options.deadlineMs));
   if (late !== null) return late;
-  // If the process is created later, it is ended at once, because the caller already has its
-  // answer.
+  // The caller is told that the spawn hangs and will not supervise the process. So kill the process
+  // if it still appears.
   starting.then(endLate, () => undefined);
   return 'hangs';
 }
@@ -244,7 +246,8 @@ function endLate(child: Child | string): void {
 
 async function startChild(path: string, options: RunOptions): Promise<Child> {
   const {input} = options;
-  // The faster way to start a process does not support input.
+  // Prefer posix_spawn, which is faster. Our use of it can not feed stdin, so fork if there is
+  // input.
   const quick = input === undefined ? await spawnChildIfAny() : null;
   const start = options.startChild ?? quick ?? forkChild;
   if (start === forkChild) await spawnTurn();
@@ -261,8 +264,8 @@ async function supervise(
   options: RunOptions,
   deadline: Deadline,
 ): Promise<Partial<RunResult> & Pick<RunResult, 'kind'>> {
-  // If the process began only after the time limit, it gets SIGTERM and SIGKILL without a pause
-  // between them.
+  // If the timeout has already passed during the spawn, SIGKILL follows SIGTERM without a grace
+  // period.
   const graceMs = deadline.state() === 'timed-out' ? 0 : killGraceMs(options.deadlineMs);
   const bytesMax = options.outputBytesMax ?? outputBytesMax;
   const outputs = [child.stdout, child.stderr].map((output) => listen(output, bytesMax));
@@ -272,8 +275,8 @@ async function supervise(
   const attaching = setTimeout(attach, attachAfterMs);
   const ending = await firstEnding(child, deadline);
   clearTimeout(attaching);
-  // While the child is being ended, it may write more than fits into the pipe. So the output is
-  // read now.
+  // Start reading the output before killing the child. Otherwise the child could block on a full
+  // pipe while it handles SIGTERM.
   if (ending !== 'exit') attach();
   const error = child.exit()?.error ?? null;
   if (error !== null) {
@@ -281,7 +284,7 @@ async function supervise(
     return {kind: 'spawn-failed', fault: faultOf(options.argv, error)};
   }
   const ended = ending === 'exit' || (await endChild(child, options, graceMs));
-  // A child that can not be killed must not prevent the end of the daemon.
+  // Let the daemon exit even if this child can not be killed.
   if (!ended) child.unref();
   for (const output of outputs) output.finish();
   await drain(outputs);
@@ -303,9 +306,9 @@ async function supervise(
 }
 
 /**
- * Waits for the child to exit or for the timeout. If the machine was paused, the timer may fire
- * before the daemon sees an exit that happened in time. So after a timeout, the exit gets two more
- * turns of the event loop to show up.
+ * Waits until the child exits or the timeout expires. After a timeout, it waits two more turns of
+ * the event loop for the exit. This avoids a false timeout after the machine was paused, when the
+ * timer can fire before the daemon learns of an exit that was in time.
  */
 async function firstEnding(child: Child, deadline: Deadline): Promise<Ending> {
   const exited = child.exited.then(() => 'exit' as const);

@@ -1,7 +1,7 @@
 /**
- * Starts children with posix_spawn. They have the same interface as the children that Node.js
- * starts. The kernel reports the end of both kinds with SIGCHLD. This file only reads the exit
- * status of the children that it has started, and leaves the others to Node.js.
+ * Starts children with posix_spawn, behind the same interface as children that Node.js starts.
+ * SIGCHLD arrives for both kinds of children. This module reaps only those that it has started, and
+ * leaves the others to Node.js.
  */
 
 import {constants} from 'node:os';
@@ -31,7 +31,7 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
     running.delete(pid);
     settle(exitOf(status));
   };
-  // Several signals may arrive as one, so several children may have ended.
+  // Signals are coalesced, so one SIGCHLD may stand for several exited children.
   process.on('SIGCHLD', () => {
     for (;;) {
       const pid = libc.ended();
@@ -40,9 +40,9 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       if (settle === undefined) break;
       reap(pid, settle);
     }
-    // The loop above can not get past an exited child that is not in `running`, such as one that
-    // Node.js started. The kernel keeps reporting that child until its status is collected. So also
-    // check each of our own children directly.
+    // We get here if the kernel reports an exited child that is not in `running`, for example one
+    // that Node.js started. We must not reap that child, so the kernel would report it again and
+    // again. Poll each of our children by pid instead.
     for (const [pid, settle] of running) reap(pid, settle);
   });
   return async ({path, args, environment}): Promise<Child> => {
@@ -56,8 +56,8 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
         resolve(exit);
       };
       running.set(pid, settle);
-      // The child may have ended before it was registered here. Then there will be no further
-      // signal.
+      // Check once now, because the child's SIGCHLD may have arrived before it was added to
+      // `running`.
       reap(pid, settle);
     });
     return {
@@ -66,8 +66,8 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       stderr: pipeOutput(stderrFd, libc.read),
       exited,
       exit: () => seen,
-      // Nothing to do: such a child does not keep Node.js running. Only its open pipes do, and the
-      // caller closes them.
+      // Nothing to do: Node.js does not know this child, so it does not keep the event loop alive.
+      // Its open pipes do, but the caller closes those.
       unref: () => {},
     };
   };

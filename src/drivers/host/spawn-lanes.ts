@@ -5,13 +5,19 @@
 
 import {Places} from '../../kernel/places.ts';
 
-/** The daemon has sixteen threads. Four are used here, and two more for checks of programs. */
+/**
+ * At most four spawns run at a time. The daemon has sixteen threads, so enough remain for other
+ * work.
+ */
 const lanes = new Places(4);
 const underWay = new Set<Promise<unknown>>();
 /** The longest time to wait for processes that are being created, ms. */
 const settleMsMax = 250;
 
-/** Runs `make` as soon as possible. `make` itself must check whether its deadline has passed. */
+/**
+ * Runs the spawn function `make` as soon as a slot is free. The wait has no timeout, so `make` must
+ * check whether its deadline has passed meanwhile.
+ */
 export function inSpawnLane<Value>(make: () => Promise<Value>): Promise<Value> {
   return lanes.within(() => {
     const making = make();
@@ -24,9 +30,9 @@ export function inSpawnLane<Value>(make: () => Promise<Value>): Promise<Value> {
 }
 
 /**
- * Waits until no process is being created any more, but at most `settleMsMax`. A new process has
- * copies of the daemon's open files until it starts its program. These copies include the outputs
- * of other children, and keep them open after these children have ended.
+ * Waits until no spawn is in progress, but at most `settleMsMax`. Call this before checking whether
+ * a child's output pipe is still open. Until its exec, a new process holds copies of all the
+ * daemon's open files, so it can keep the pipe of an exited child open.
  */
 export async function spawnsSettled(): Promise<void> {
   if (underWay.size === 0) return;

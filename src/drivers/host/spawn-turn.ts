@@ -1,6 +1,6 @@
 /**
- * Allows only one creation of a process per turn of the event loop, because each creation blocks
- * the event loop for milliseconds. So heartbeats are sent in between, even if a thousand services
+ * Allows only one spawn per turn of the event loop. Each spawn blocks the event loop for
+ * milliseconds, and this limit lets heartbeats go out between spawns even if a thousand services
  * start at once.
  */
 

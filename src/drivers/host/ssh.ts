@@ -179,7 +179,10 @@ function configOf(
   };
 }
 
-/** A host may have several keys, so this requests the type that was saved. */
+/**
+ * Returns the host key algorithms to offer. A server may have keys of several types, so we ask for
+ * the type of the key that we know. If we know none, all types are offered.
+ */
 function hostKeyTypes({
   hostKey,
   legacy,
@@ -229,8 +232,8 @@ function faultText(error: unknown): string {
 }
 
 /**
- * Calls `ended` after the time limit, or when the signal aborts. Returns a function that cancels
- * both.
+ * Calls `ended` on a timeout or when the signal aborts. Returns a function that removes the timer
+ * and the abort listener.
  */
 function guard(
   {deadlineMs, signal}: Pick<SshBounds, 'deadlineMs' | 'signal'>,

@@ -15,17 +15,17 @@ export interface ProgramOptions {
   /** The file to which the output is appended. */
   readonly outputFile: string;
   /**
-   * Called with the pid before the program starts, so that the caller can record the process. To
-   * prevent the start, this function returns an error message. The program also does not start if
-   * the daemon ends meanwhile.
+   * Lets the caller record the pid before the program runs. The process already exists, but is held
+   * back until this callback returns null. If the callback returns an error message, or if the
+   * daemon exits first, the program never runs.
    */
   readonly admit?: (pid: number) => Promise<string | null>;
 }
 
 /**
- * A shell that waits for a line of input before it runs the program. So the daemon can first record
- * the pid. If the input ends without a line, the program does not start: `admit` has refused it, or
- * the daemon has ended.
+ * A shell wrapper that holds the program back until the daemon has recorded the pid. The shell
+ * execs the program after reading a line from file descriptor 3. It exits instead if the pipe is
+ * closed without a line, which means that `admit` has refused the start or the daemon has exited.
  */
 const gate = ['/bin/sh', '-c', 'read -r word <&3 && exec "$@" 3<&-', 'sh'];
 

@@ -64,8 +64,8 @@ export class SystemEvents {
       const {lines, close} = source.open(over);
       this.#ends.set(source, close);
       const reader = createInterface({input: lines});
-      // Errors of the input also arrive here. They are ignored, because `over` is called when the
-      // input ends.
+      // readline re-emits the errors of its input stream. Ignore them: `over` is called anyway when
+      // the source closes.
       reader.on('error', () => undefined);
       reader.on('line', (line) => {
         const hint = source.hintOf(line);
@@ -98,9 +98,9 @@ const devd = (path: string): Source => ({
 });
 
 /**
- * Makes the program end together with the daemon, even if the daemon is killed. The shell runs the
- * program, and kills it when the input of the shell ends. Without the shell, the program would
- * notice the end of the daemon only at the next event, perhaps days later.
+ * A shell wrapper that kills the monitor program when the daemon exits or is killed. The shell's
+ * stdin is a pipe from the daemon, and on end of file the shell kills the monitor. Otherwise the
+ * monitor would linger until it next writes an event, perhaps days later.
  */
 const untilInputEnds = '"$@" & exec >&-; read -r _; kill -9 $!';
 
@@ -117,8 +117,7 @@ const monitor = (hintOf: Source['hintOf'], words: readonly string[]): Source => 
     child.on('error', over).on('exit', over);
     // Errors of the pipe are ignored, because 'exit' reports the end of the process.
     child.stdin.on('error', () => undefined);
-    // When the program has ended, the shell still waits for the end of its own input. So the daemon
-    // closes this input.
+    // If the monitor program exits, close the wrapper shell's stdin, so that the shell exits too.
     child.stdout.on('end', () => child.stdin.destroy());
     return {lines: child.stdout, close: () => child.stdin.destroy()};
   },

@@ -13,8 +13,8 @@ export interface IdentityFiles {
   readonly certificate: string;
   readonly key: string;
   /**
-   * A server that was started as root changes to this user after it has read the files. So this
-   * user may own both files.
+   * The user to which the server drops its privileges after reading the files as root. This user is
+   * allowed to own the certificate and the key file.
    */
   readonly user: string | null;
 }
@@ -26,8 +26,8 @@ export interface Identity {
 }
 
 /**
- * Refuses a certificate and a key that do not match. This can happen while somebody replaces them.
- * Also refuses files that other users can change.
+ * Reads the certificate and the key. Fails if other users can modify the files, or if the key does
+ * not match the certificate, as can happen halfway through a renewal.
  */
 export async function identityOf({
   certificate,

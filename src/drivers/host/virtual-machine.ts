@@ -1,7 +1,8 @@
 /**
- * Finds out from files of the kernel whether this host is a virtual machine. If a virtual machine
- * is paused, its watchdog stops too. So an armed watchdog does not prove that the machine was reset
- * (P3 in docs/safety.md), unless the operator states that the machine is never paused.
+ * Detects whether this host is a virtual machine, from files in /proc and /sys. This matters for
+ * takeovers, because pausing a virtual machine also pauses its watchdog. So on a virtual machine,
+ * an armed watchdog is no proof of a reset (P3 in docs/safety.md), unless the operator has declared
+ * that the machine is never paused.
  */
 
 import {textOf} from './text-of.ts';
@@ -25,7 +26,8 @@ export function isVirtual({cpu, dmi, hypervisor}: MachineTexts): boolean | null 
   const flags = cpu === null ? null : /^flags\s*:(.*)$/m.exec(cpu)?.[1];
   if (flags !== undefined && flags !== null && /\bhypervisor\b/.test(flags)) return true;
   if (dmi !== null && virtualProducts.test(dmi)) return true;
-  // Only x86 has these flags. On other machines, a missing flag `hypervisor` means nothing.
+  // There is no sign of a hypervisor. That is conclusive only on x86, where /proc/cpuinfo has a
+  // `flags` line. On other architectures the answer is unknown.
   return typeof flags === 'string' ? false : null;
 }
 

@@ -1,12 +1,12 @@
 /**
- * The watchdog of a Linux host. Opening the device arms the watchdog, and a write feeds it. Closing
- * the device disarms the watchdog if the last written character was `V`. If the driver does not
- * support this character, every close disarms it (linux/watchdog.h).
- * The timeout is set and read back with ioctl(2), which needs the package koffi. Without koffi, the
- * driver keeps its own timeout, which is read from /sys.
- * The device can also be a FIFO. Then another program reads the FIFO and controls the watchdog.
- * Any call may hang in the driver. So no call runs in the event loop, and the caller needs a time
- * limit.
+ * Controls the watchdog device of a Linux host (linux/watchdog.h). Opening the device arms the
+ * watchdog, and a write feeds it. Writing `V` and then closing the device disarms it ("magic
+ * close"). With a driver that lacks magic close, every close disarms the watchdog.
+ * | The timeout is set and read back with ioctl(2), which needs the package koffi. Without koffi,
+ * the driver's current timeout stays in effect and is read from /sys.
+ * | The device may also be a FIFO, read by another program that controls the real watchdog.
+ * | Any call may hang in the kernel driver. So none runs in the main thread, and the caller must
+ * apply a timeout.
  */
 
 import {constants} from 'node:fs';
@@ -50,11 +50,14 @@ export interface WatchdogKernel {
 
 type WatchdogHandle = Pick<FileHandle, 'fd' | 'close'> & {write(text: string): Promise<unknown>};
 
-/** _IOR('W', 0, struct watchdog_info), _IOWR('W', 6, int), _IOR('W', 7, int). */
+/**
+ * The ioctl request numbers WDIOC_GETSUPPORT, WDIOC_SETTIMEOUT and WDIOC_GETTIMEOUT: _IOR('W', 0,
+ * struct watchdog_info), _IOWR('W', 6, int) and _IOR('W', 7, int).
+ */
 const getSupport = 0x80285700;
 const setTimeoutRequest = 0xc0045706;
 const getTimeoutRequest = 0x80045707;
-/** Architectures with the standard numbers for ioctl. */
+/** The architectures on which the request numbers above are valid. */
 const genericArchitectures = ['x64', 'ia32', 'arm', 'arm64', 'riscv64', 'loong64', 's390x'];
 
 export async function openWatchdog(path: string, timeoutMs: number): Promise<WatchdogDevice> {

@@ -1,6 +1,6 @@
 /**
- * What a Linux host reports about a watchdog that is not open. Opening it would arm it. Most
- * drivers have a folder in /sys. The IPMI driver has module parameters instead.
+ * Reads the properties of a Linux watchdog without opening the device, which would arm it. Most
+ * drivers publish them in a folder in /sys. The IPMI driver has module parameters instead.
  */
 
 import {stat} from 'node:fs/promises';
@@ -24,8 +24,8 @@ export interface WatchdogFacts {
 }
 
 /**
- * The major number of /dev/watchdog. This file is another name for /dev/watchdog0, and only
- * /dev/watchdog0 has a folder in /sys.
+ * The major device number of /dev/watchdog. That device is an alias of /dev/watchdog0, so its
+ * properties must be read from the /sys folder of watchdog0.
  */
 const miscMajor = 10;
 

@@ -30,7 +30,8 @@ export class Announcer {
     if (fault !== null) return fault;
     const timers = repeatsMs.map((ms) =>
       setTimeout(() => {
-        // A failure of a later message is ignored, because the first one was sent.
+        // Repeat only while the address is still on the interface. A failed repetition is ignored,
+        // because the first announcement was sent.
         if (glimpse(address)?.device === on.name) void announceOnce(address, on);
       }, ms).unref(),
     );

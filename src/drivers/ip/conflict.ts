@@ -1,8 +1,8 @@
 /**
- * Checks whether another host already has the address that a service needs. The check uses ARP,
- * which no firewall blocks, and ping, which also reaches a host behind a router.
- * Every host in the network of the interface answers ARP. So if the address belongs to this network
- * and nobody answers ARP, the address is free. The check then does not wait for ping.
+ * Checks whether another host already uses an address that a service needs. Two methods run in
+ * parallel: ARP, which firewalls do not block, and ping, which also reaches hosts behind a router.
+ * | For an address in the interface's own subnet, ARP is conclusive, because every host there must
+ * reply to ARP. If no host replies, the address is free, and the check does not wait for ping.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -64,9 +64,9 @@ export async function findConflict(question: ConflictQuestion): Promise<Conflict
 }
 
 /**
- * Returns the first host that ARP or ping finds. Null if both find none. If `isNear` is true, every
- * host with the address answers ARP. So if nobody answers ARP, this returns null without waiting
- * for ping.
+ * Combines the results of ARP and ping. Returns the first conflicting host that either finds, or
+ * null if there is none. If the address is in the local subnet (`isNear`), an unanswered ARP
+ * request is conclusive, and ping is not waited for.
  */
 async function settle(
   byArp: Promise<Conflict | undefined>,
@@ -81,8 +81,8 @@ async function settle(
   const pingFinds = byPing.then(async (found) => {
     pinged = found;
     if (found === null) return arpSettles;
-    // A host in the same network that answers ping also answers ARP. So this waits a moment for the
-    // ARP answer, which contains the MAC address.
+    // Ping has found a host. Wait briefly for its ARP reply too, so that the error message can name
+    // its MAC address.
     const byMac = await Promise.race([byArp, sleep(probeGapMs, null)]);
     return byMac ?? found;
   });
@@ -122,8 +122,8 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
 }
 
 /**
- * Creates the ARP request. If `isLook` is true, the sender of the request must be an IPv4 address
- * of the interface. Returns null if the interface has no such address.
+ * Builds the ARP packet: a probe, or an ordinary request if `isLook` is true. An ordinary request
+ * needs an IPv4 address of the interface as its sender. Returns null if there is none.
  */
 function questionFor({address, on, isLook}: ConflictQuestion, own: Bytes): Uint8Array | null {
   if (!isLook) return arpProbe(own, address.bytes);

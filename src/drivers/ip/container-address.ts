@@ -103,8 +103,8 @@ async function start(order: Order): Promise<Untimed> {
       ? await act(within(), [...enter(pid), ...routeCommand(plug.gateway, name)])
       : added;
   if (routed.kind === 'done') return added;
-  // The address or its route could not be added, so the interface is removed. Otherwise the next
-  // start would find the address, and would not add the missing route.
+  // Adding the address or its route has failed, so roll back by removing the interface. Otherwise
+  // the next start could find the address in place, and skip the missing route.
   await act(within(), [...enter(pid), 'ip', 'link', 'del', name]);
   return {...routed, untouched: false};
 }

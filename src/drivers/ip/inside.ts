@@ -1,7 +1,7 @@
 /**
- * An address in a container. It is started and announced by a separate process, which runs in the
- * network of the container but uses the programs and files of the host. A probe does not need this
- * process, because /proc lists the addresses of every container.
+ * Manages an IP address in a container. A helper process adds, announces and removes the address.
+ * The helper runs in the container's network namespace, but with the host's programs and files. A
+ * probe needs no helper, because the host can read a container's addresses from /proc.
  */
 
 import {readFile} from 'node:fs/promises';
@@ -100,8 +100,8 @@ export async function actInside(
   if (typeof pid === 'string') return refused(pid);
   const context = withRest(order.context, sinceMs);
   const {deadlineMs, epoch} = context;
-  // The separate process already runs in the container's network. So `encap` is false, and the
-  // process adds the address like any other address of a host.
+  // The helper process runs inside the container's network namespace. Clear `encap`, so that the
+  // helper treats the resource as an ordinary address and does not enter the container again.
   const own = {...resource, encap: false};
   const service = {...context.service, resources: [own]};
   const task: InsideTask = {
@@ -145,7 +145,7 @@ function callOf(task: InsideTask, pid: number): Pick<Call, 'argv'> & Required<En
 
 type Environment = Pick<Call, 'environment'>;
 
-/** Processes that repeat the announcement for some seconds. The start does not wait for them. */
+/** The helper processes that are still repeating an announcement after their start has returned. */
 const announcing = new Map<string, AbortController>();
 const announceMsMax = 15_000;
 

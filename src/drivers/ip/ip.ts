@@ -34,8 +34,8 @@ import {Names} from './resolve.ts';
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
 /**
- * How long the result of a conflict check is reused, ms. One check covers all addresses of a
- * service.
+ * How long the result of an address conflict check is cached, ms. One check covers all addresses of
+ * a service, so the later addresses reuse the result.
  */
 const checkedMs = 5_000;
 
@@ -190,8 +190,8 @@ class IpDriver {
   }
 
   /**
-   * Returns why a start would be refused now. If the service runs on another node, its addresses
-   * are expected there, so they are no conflict.
+   * Returns why a start would be refused now, or null. The check for address conflicts is skipped
+   * while the service runs on another node, because that node has the addresses.
    */
   async obstacle(resource: IpResource, context: ObstacleContext): Promise<string | null> {
     if (resource.encap) return null;
@@ -246,9 +246,9 @@ class IpDriver {
   }
 
   /**
-   * Returns the IP address that a start should add. For a host name, the previous address is reused
-   * as long as it is still on an interface here. Otherwise the name is resolved again, because its
-   * address may have changed.
+   * Returns the IP address that a start should add. If the resource is configured with a host name,
+   * keep the address that the name had at the last start, provided that this address is still on a
+   * local interface. Otherwise resolve the name again, because its address may have changed.
    */
   async #addressToTake(
     resource: IpResource,
@@ -415,8 +415,8 @@ function ipv6Answer(address: IpAddress, line: Ipv6Line, resource: IpResource): P
 }
 
 /**
- * Says on which interface the address is, and whether the interface or the prefix differs from the
- * configuration.
+ * Builds the status text: the interface that has the address, and any difference from the
+ * configured interface or prefix.
  */
 function remarks(
   resource: IpResource,

@@ -57,9 +57,9 @@ export async function askServers(
 }
 
 /**
- * Prefers an IPv4 address. An IPv6 address is used only if the servers answer that there is no IPv4
- * address. If they do not answer, the IPv6 address is not used, because another node may get an
- * IPv4 address.
+ * Looks up the IPv4 and the IPv6 address of a name, and prefers IPv4. Falls back to IPv6 only if
+ * the servers state that there is no IPv4 address. A timeout of the IPv4 query is not enough:
+ * another node might get a response, and the two nodes would then use different addresses.
  */
 async function askBoth(resolver: Resolver, name: string): Promise<Asked> {
   // Both lookups get an error handler at once, because an unhandled error would end the process.

@@ -15,24 +15,25 @@ const hardwareTypes: ReadonlyMap<number, number> = new Map([
 ]);
 
 /**
- * Asks which host has `address`. The sender is 0.0.0.0, so that no other host stores anything from
- * this packet.
+ * Builds an ARP probe, which asks which host has `address`. Its sender address is 0.0.0.0, so that
+ * it does not change the ARP caches of other hosts.
  */
 export function arpProbe(own: Bytes, address: Bytes): Uint8Array {
   return arp({operation: request, own, sender: [0, 0, 0, 0], target: address});
 }
 
 /**
- * Builds an ordinary ARP request for `address`, with a real sender address. An ARP probe (sender
- * 0.0.0.0) would announce that this node wants the address. Another node that is adding the address
- * at that moment would take that for a conflict.
+ * Builds an ordinary ARP request for `address`, with a real sender address. Use it instead of
+ * `arpProbe` if this node does not intend to add the address. A probe signals such an intent, so
+ * another node that is just adding the address would see a conflict.
  */
 export function arpQuestion(own: Bytes, sender: Bytes, address: Bytes): Uint8Array {
   return arp({operation: request, own, sender, target: address});
 }
 
 /**
- * Claims the address with a request and a reply, because some systems accept only one of the two.
+ * Builds the gratuitous ARP packets for an address: one request and one reply, because some systems
+ * accept only one of the two forms.
  */
 export function arpAnnouncements(own: Bytes, address: Bytes): readonly Uint8Array[] {
   return [request, reply].map((operation) =>
@@ -64,8 +65,8 @@ export function claimant(packet: Uint8Array, own: Bytes, address: Bytes): string
  */
 export function neighbourAdvertisement(own: Bytes, address: Bytes): Uint8Array {
   const override = 0x20;
-  // The packet ends with an option that contains our hardware address. The length of the option is
-  // counted in units of 8 bytes, so zeros may fill the gap before the address.
+  // The packet ends with an option that contains our hardware address. An option's size must be a
+  // multiple of 8 bytes, so pad with zeros before the address.
   const length = Math.ceil((2 + own.length) / 8);
   const gap = Array.from({length: length * 8 - 2 - own.length}, () => 0);
   return Uint8Array.from([136, 0, 0, 0, override, 0, 0, 0, ...address, 2, length, ...gap, ...own]);

@@ -28,8 +28,8 @@ function interfaceOf([head = '', ...lines]: readonly string[]): Interface | null
     hardware: valueOf(lines, /^ether ([0-9a-f:]+)/),
     broadcast: null,
     isUp: flags.includes('UP'),
-    // Without a carrier, all interfaces report "no carrier", and some add the reason. With a
-    // carrier, wired and wireless ones use different words.
+    // Test for "no carrier", which is the same for all interfaces, apart from an optional reason
+    // after it. The status text for a working link differs between wired and wireless interfaces.
     hasCarrier: status === null ? null : !status.startsWith('no carrier'),
     hasNeighbours: !flags.includes('NOARP') && !flags.includes('LOOPBACK'),
     addresses: lines.flatMap((line) => addressOf(line) ?? []),

@@ -1,6 +1,6 @@
 /**
- * Parses the output of `ip -j addr show` (iproute2). If any part has an unexpected form, the whole
- * output is rejected. Otherwise an address in this part would seem to be missing on this node.
+ * Parses the output of `ip -j addr show` (iproute2). If any entry is malformed, the whole output is
+ * rejected. Skipping the entry could make an address look absent while this node still has it.
  */
 
 import {parseAddress} from '../../kernel/ip-address.ts';

@@ -41,8 +41,8 @@ export interface Glimpse {
   readonly device: string;
   readonly prefix: number | null;
   /**
-   * True if this is the primary address of its network on the interface, and there are secondary
-   * ones. Removing it may make Linux remove those too.
+   * True if this address is the primary address of its subnet on the interface, and the subnet has
+   * secondary addresses. Linux may remove the secondary addresses together with the primary one.
    */
   readonly leads: boolean;
 }

@@ -1,13 +1,10 @@
 /**
- * Creates the command that removes one address, and no other one of the same interface.
- *
- * When Linux removes the first address of a network, it also removes the others, and the routes
- * that need them. With the kernel setting `promote_secondaries`, the other addresses and their
- * routes stay. So this setting is switched on if it is needed. It is not switched off again,
- * because the next removal may need it.
- *
- * If the setting can not be changed, a separate process removes the address and adds the others
- * again at once. It completes this even if the daemon is killed meanwhile.
+ * Builds the command that removes one address without affecting the others on the interface.
+ * | When the primary address of a subnet is removed, Linux also removes the secondary addresses and
+ * the routes that depend on them, unless the sysctl `promote_secondaries` is on. So this module
+ * switches the sysctl on when needed, and leaves it on for later removals.
+ * | If the sysctl can not be changed, a single child process removes the address and at once
+ * restores the others. That process finishes the job even if the daemon is killed meanwhile.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
@@ -77,8 +74,8 @@ async function isOn(file: string): Promise<boolean> {
   try {
     return (await readFile(file, 'utf8')).trim() !== '0';
   } catch {
-    // The file can not be read, perhaps because the interface was removed. The write that follows
-    // shows the reason.
+    // Treat an unreadable setting as off. The interface may have been removed. The caller then
+    // tries to switch the setting on, and reports the error from that write.
     return false;
   }
 }

@@ -1,23 +1,20 @@
 /**
- * Finds the address for a name: first in /etc/hosts, then with the name servers. If the name
- * servers do not answer, their previous answer is used.
- * While the address of a name is on an interface of this node, the name is not looked up again. So
- * a stop removes this address, even if the name servers now give another one. The address is also
- * stored in the state directory, because the next daemon may have to remove it.
+ * Resolves a host name to an address: first in /etc/hosts, then with DNS. If the name servers do
+ * not respond, their previous response is used.
+ * | While the resolved address is on a local interface, the name stays pinned to it. So a stop
+ * removes the address that the start has added, even if DNS has changed since. The address is also
+ * saved in the state directory, so that this still works after a restart of the daemon.
  */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
 import {askServers, type Patience} from './name-servers.ts';
 
-/**
- * Maximum number of names that are stored. If there are more, a name whose address is not in use is
- * removed.
- */
+/** Maximum number of cached names. At this limit, a name whose address is not in use is evicted. */
 const namesMax = 4_096;
 /** After this time the name servers are asked again, ms. */
 const freshMs = 60_000;
-/** The name servers may use half of the time limit of an action, but never more than this, ms. */
+/** The timeout for DNS is half of the action's timeout, but at most this, ms. */
 const askMsMax = 5_000;
 
 interface Known {
@@ -66,8 +63,8 @@ export class Names {
   }
 
   /**
-   * Call this before the address is added to an interface. The address is stored on disk first, so
-   * that a stop finds it even if the daemon was restarted.
+   * Pins the name to the address, and saves that on disk, so that a stop finds the address even
+   * after a restart of the daemon. Call this before adding the address to an interface.
    */
   async take(name: string, address: IpAddress): Promise<void> {
     this.#set(name, {address, atMs: performance.now(), isTaken: true});
@@ -75,8 +72,8 @@ export class Names {
   }
 
   /**
-   * Call this when no interface has the address any more. Returns false if the address was not
-   * recorded with `take` before.
+   * Undoes `take`. Call this after the address has been removed from the interface. Returns false
+   * if the name was not pinned to an address.
    */
   release(name: string): boolean {
     const known = this.#known.get(name);
@@ -129,8 +126,8 @@ export class Names {
       await writeFile(`${file}.tmp`, lines.join(''), {mode: 0o600});
       await rename(`${file}.tmp`, file);
     } catch {
-      // The disk is full or the folder is missing. This daemon still knows the names. Only the next
-      // daemon must look them up again.
+      // Ignore a failed write, for example on a full disk. The names are still cached in memory,
+      // and only have to be resolved again after a restart of the daemon.
     }
   }
 }

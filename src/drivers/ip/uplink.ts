@@ -1,9 +1,8 @@
 /**
- * Checks whether an interface has a connection to the outside of this node. A bridge has carrier as
- * soon as one of its ports has carrier, even if this port belongs to a virtual machine. A bond that
- * is not monitored always has carrier. So the network cards below the interface are also checked,
- * and at least one of them must have carrier. If there is no card below, the carrier of the
- * interface itself is enough.
+ * Checks whether an interface is physically connected to the network. For a virtual interface, its
+ * own carrier is not enough: a bridge has carrier if any port does, even the port of a virtual
+ * machine, and a bond without link monitoring always has carrier. So at least one of the underlying
+ * network cards must have carrier too, if the interface has any.
  */
 
 import {access, readdir} from 'node:fs/promises';
@@ -12,8 +11,8 @@ import {Carrier, interfacesFolder} from '../host/carrier.ts';
 /** How long the list of network cards is valid, ms. It rarely changes. */
 const cardsKeptMs = 30_000;
 /**
- * Maximum number of levels to search: a card below a bond below a VLAN below a bridge, and one
- * more.
+ * How many levels of stacked interfaces are searched for network cards. This is enough for bridge,
+ * VLAN, bond and card, with one level to spare.
  */
 const depthMax = 5;
 

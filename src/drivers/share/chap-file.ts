@@ -11,8 +11,8 @@ import {accessFault} from '../host/secret-file.ts';
 /** Timeout for reading the file, ms. After it, the file system counts as hung. */
 const readMsMax = 5_000;
 /**
- * At least twelve characters (RFC 7143, 9.2.1). Quotes and backslashes are not allowed, because one
- * of the iSCSI servers needs the secret in quotes.
+ * A valid secret has at least twelve characters (RFC 7143, 9.2.1). It must not contain quotes or
+ * backslashes, because it is written as a quoted string for one of the supported iSCSI servers.
  */
 const pattern = /^[\x21\x23-\x5b\x5d-\x7e]{12,255}$/;
 

@@ -49,8 +49,9 @@ export const comstar: TargetServer<ComstarSeen> = {
     const {serial, vendor, product} = identity;
     const named = {guid: guidOf(share), serial, vid: vendor, pid: product};
     const words = Object.entries(named).flatMap(([key, value]) => ['-p', `${key}=${value}`]);
-    // If `import-lu` fails, the disk has no COMSTAR metadata yet, and `create-lu` must write it.
-    // This is only safe on a ZFS volume. On any other device the metadata would overwrite data.
+    // Try `import-lu` first. If that fails, the disk has no COMSTAR metadata yet, so fall back to
+    // `create-lu`, but only for a ZFS volume. On any other device, `create-lu` would write its
+    // metadata over the data.
     const isVolume = volumeOf(device) !== null;
     const create = isVolume ? {orElse: stmf('create-lu', ...words, device)} : {};
     return [
@@ -97,7 +98,7 @@ export const comstar: TargetServer<ComstarSeen> = {
       ...(hasDisk ? [{argv: stmf('delete-lu', guidOf(share))}] : []),
       ...(hasTarget ? [{argv: ['itadm', 'delete-target', '-f', iqn], mayFail: true}] : []),
       {argv: stmf('delete-tg', iqn), mayFail: true},
-      // This fails if the host group still has access to another disk. The group then stays.
+      // Deleting a host group fails if another disk still uses the group. That is intended.
       ...own.map((name) => ({argv: stmf('delete-hg', name), mayFail: true})),
     ] as readonly Command[];
   },
@@ -138,7 +139,7 @@ async function look(at: Look, share: IscsiShare): Promise<ComstarSeen> {
     naa: share.identity.naa,
     isOnline: disk?.['Operational Status'] === 'Online',
   }));
-  // Each of our targets is in a target group that has the same name.
+  // Recognize a target that ha has created: it is a member of a target group with the same name.
   const isOurs =
     !hasTarget ||
     membersOf(await at.ask(stmf('list-tg', '-v')))
@@ -150,8 +151,8 @@ async function look(at: Look, share: IscsiShare): Promise<ComstarSeen> {
 }
 
 /**
- * Parses blocks of `key: value`. Each block begins with the key `first`. Its value is the name of
- * the block.
+ * Parses `key: value` lines into blocks. A line whose key equals `first` begins a new block, and
+ * the value in that line becomes the block's name in the returned map.
  */
 function blocksOf(text: string, first: string): Map<string, Readonly<Record<string, string>>> {
   const blocks = new Map<string, Record<string, string>>();

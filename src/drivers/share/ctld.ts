@@ -10,8 +10,8 @@ import type {Look, Portal, Seen, Target, TargetServer} from './server-types.ts';
 
 interface CtldSeen extends Seen {
   /**
-   * The path of ctl.conf, and its text. If ctld does not run, the lines of our disks are left out
-   * of the text.
+   * The path and the content of ctl.conf. If ctld is not running, `text` omits the blocks that ha
+   * has written, because they are stale.
    */
   readonly file: string;
   readonly text: string;
@@ -125,8 +125,9 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
     const naa = valueOf(block, 'naa').replace(/^0x/, '').toLowerCase();
     return [{lun: Number(lun), device: valueOf(block, 'file'), naa, isOnline: true}];
   });
-  // Check for a hand-written target with the same name in ctl.conf. ctld rejects a file that
-  // defines a target twice. So report the target as existing, which makes the start fail.
+  // If ctl.conf has a hand-written target with our target's name, report a dummy disk for it, so
+  // that the start is refused. Adding our block would define the target twice, and ctld would
+  // reject the file.
   const name = share.iqn.replaceAll('.', String.raw`\.`);
   if (new RegExp(`^\\s*target\\s+"?${name}"?\\s*\\{`, 'm').test(without(written, share.iqn))) {
     units.push({

@@ -62,8 +62,8 @@ export function judgeShare(
   const otherwise: string[] = [];
   for (const {client, options} of clients) {
     const found = exports.find((one) => one.path === path && isSameClient(one.client, client));
-    // The configuration may contain an option and its opposite, each for another security type:
-    // `sec=krb5,rw,sec=sys,ro`. Then neither of them is wrong.
+    // An exported option is wrong if it is the opposite of a configured one. The exception is a
+    // configuration that has both, for different security types: `sec=krb5,rw,sec=sys,ro`.
     const wrong = options
       .map((word) => opposites[word] ?? '')
       .find((word) => !options.includes(word) && found?.options.includes(word) === true);

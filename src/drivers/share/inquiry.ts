@@ -1,6 +1,7 @@
 /**
- * Finds out what a client sees of a disk. For this it opens an iSCSI session (RFC 7143) and sends
- * INQUIRY commands (SPC-4, 6.4). So the whole connection is tested, and not only the configuration.
+ * A minimal iSCSI client that reads a disk's identity as real clients see it. It opens a session
+ * (RFC 7143) and sends INQUIRY commands (SPC-4, 6.4). This tests the export end to end, and not
+ * only its configuration.
  */
 
 import {createConnection, type Socket} from 'node:net';

@@ -1,8 +1,11 @@
 /**
- * A disk that other machines use over iSCSI. A start first creates a target to which only this
- * program can log in. This program then reads the identity of the disk. The clients get access only
- * if the disk has the configured identity. If another program has created a target with the same
- * name for another disk, this target is never changed.
+ * Exports a disk to other machines over iSCSI. Clients must never see a disk with a wrong identity
+ * (such as its serial number), so a start has three steps:
+ * - Create a target to which only the daemon can log in.
+ * - Log in, and compare the disk's identity with the configured one.
+ * - If they match, give the clients access.
+ * | A target with the same name that another program has created for a different disk is left
+ * alone.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -44,8 +47,8 @@ export function createIscsiShareDriver(host: DriverHost): Driver<IscsiShare> {
     sinceMs: performance.now(),
   });
   const change = (work: () => Promise<Untimed>) => timed(() => changing.within(work));
-  // Targets that were up and that this daemon has not removed. If one disappears, the probe reports
-  // it.
+  // The targets that have been up and that this daemon has not removed. With this set, a probe can
+  // report that a target has disappeared unexpectedly.
   const served = new Set<string>();
   return {
     type: 'share.iscsi',
@@ -106,16 +109,14 @@ function differenceOf({device, lun, identity, clients}: IscsiShare, there: Targe
 }
 
 /**
- * True if the target serves a disk other than the configured one. Somebody else must have created
- * such a target, because an interrupted start would have left only our own disk.
+ * True if somebody else has created the target, which shows in that it serves a disk other than the
+ * configured one. The remains of an interrupted start would contain only the configured disk.
  */
 function isForeign({device}: IscsiShare, {units}: Target): boolean {
   return units.some((unit) => unit.device !== device);
 }
 
-/**
- * True if the target serves a clone that `ha dr test` has made, in place of the configured disk.
- */
+/** True if the target serves a test clone from `ha dr test` instead of the configured disk. */
 function isTried({device}: IscsiShare, {units}: Target): boolean {
   return units.some((unit) => unit.device !== device && isOfTrial(unit.device));
 }
@@ -144,8 +145,8 @@ async function start(order: Order): Promise<Untimed> {
   const {iqn, device, identity} = resource;
   let found = await look(order);
   if (typeof found === 'string') return refused(found);
-  // The target serves a clone for a test (`ha dr test`). The start of the service is more
-  // important, so the test is ended.
+  // A disaster recovery test (`ha dr test`) is using the target for a clone. A real start has
+  // priority, so end the test.
   if (found.there !== null && isTried(resource, found.there)) {
     context.log(
       `${iqn} serves a test clone made by "ha dr test". Ending the test to start the service`,

@@ -16,8 +16,8 @@ export interface LioSeen extends Seen {
   readonly links: readonly string[];
   readonly folders: readonly string[];
   /**
-   * The configfs folders that contain the target's backstores, such as `core/iblock_1`. LIO calls
-   * them adapters. One can be removed only if it contains no other backstore.
+   * The parent folders of the target's disks (backstores) in configfs, such as `core/iblock_1`. LIO
+   * calls such a folder an adapter. It can be removed only after its last backstore is gone.
    */
   readonly adapters: readonly string[];
 }
@@ -25,8 +25,8 @@ export interface LioSeen extends Seen {
 const diskKinds = ['iblock', 'fileio'] as const;
 
 /**
- * The folder of a disk in configfs. Each disk has its own adapter, with a number that other
- * programs probably do not use.
+ * Returns the configfs folder for a disk. Each disk gets a separate adapter folder. Its number is a
+ * hash of the target name, which makes a collision with other programs unlikely.
  */
 export function diskPath(
   base: string,
@@ -37,7 +37,10 @@ export function diskPath(
   return `${base}/core/${kind}_${number}/${iqn.replaceAll(':', '.')}`;
 }
 
-/** The NAA that the kernel makes from the serial number (spc_parse_naa_6h_vendor_specific). */
+/**
+ * Computes the disk's NAA identifier from its serial number, in the same way as the kernel function
+ * spc_parse_naa_6h_vendor_specific.
+ */
 export function naaOf(company: string, serial: string): string {
   const digits = serial.toLowerCase().replaceAll(/[^\da-f]/g, '');
   return `6${company}${digits.slice(0, 25).padEnd(25, '0')}`;
@@ -62,8 +65,7 @@ export async function readTree(root: string, share: IscsiShare): Promise<LioSeen
     links: groups.flatMap(({links}) => links),
     folders: [...groups.flatMap(({folders}) => folders), ...others],
     adapters,
-    // If only some folders of the target are left, the target is still listed, so that a stop
-    // removes them.
+    // Report even a partly removed target as existing, so that a stop cleans up its folders.
     targets: others.length === 0 ? [] : [{iqn: share.iqn, units, clients}],
   };
 }

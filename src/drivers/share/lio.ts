@@ -122,8 +122,8 @@ function diskWrites(
     write(`${disk}/control`, control),
     write(`${disk}/udev_path`, device),
     write(`${disk}/enable`, '1'),
-    // A value that is the default of the kernel is not written, because older kernels do not have
-    // these files.
+    // Write the vendor and the company id only if they differ from the kernel's defaults. So the
+    // defaults also work on older kernels, which lack the files for these two values.
     ...(vendor === builtIn.vendor ? [] : [write(`${disk}/wwn/vendor_id`, vendor)]),
     write(`${disk}/wwn/product_id`, product),
     ...(company === builtIn.company ? [] : [write(`${disk}/wwn/company_id`, `0x${company}`)]),

@@ -1,6 +1,7 @@
 /**
- * Handles the client of an NFS export: a host, a network, a netgroup or a pattern (exports(5),
- * "Machine Name Formats"). exportfs may list a client in a different spelling than it was given.
+ * Formats and compares the client names of NFS exports. A client is a host, a network, a netgroup
+ * or a pattern (exports(5), "Machine Name Formats"). Plain string comparison is not enough, because
+ * exportfs may list a client in a different spelling than the configured one.
  */
 
 import {parseAddress, prefixOfMask} from '../../kernel/ip-address.ts';
@@ -28,9 +29,8 @@ export const isHostName = (client: string): boolean =>
   /^[\w.-]+$/.test(client) && parseAddress(client) === null;
 
 /**
- * Converts the configured and the listed client to the same form, so that they can be compared. The
- * list of exports shows an IPv6 address without `[ ]`, and spells each address as it was given to
- * exportfs.
+ * Normalizes a client for comparison: removes the brackets of an IPv6 address, writes addresses and
+ * prefix lengths in one canonical form, and converts host names to lower case.
  */
 function plain(client: string): string {
   const {address, rest} = split(client);
@@ -41,9 +41,9 @@ function plain(client: string): string {
 }
 
 /**
- * Separates the address of a network from the length of its prefix. `[fd00::]/64`, `[fd00::/64]`
- * and `fd00::/64` are the same network. But `[ab]*` is a pattern for host names, and is not
- * changed.
+ * Splits a network into its address and the `/PREFIX` part, and drops any brackets. So
+ * `[fd00::]/64`, `[fd00::/64]` and `fd00::/64` give the same result. Anything that is not an
+ * address, such as the host name pattern `[ab]*`, is returned unchanged in `rest`.
  */
 function split(client: string): {readonly address: string; readonly rest: string} {
   const bare = client.replaceAll(/[[\]]/g, '');

@@ -88,10 +88,10 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Removes the folder's exports. An error from exportfs is ignored if no configured client has the
- * export afterwards, because exportfs also fails for an export that did not exist. The resolved
- * path is tried first, then the configured one. Older versions of exportfs need the second try,
- * because they do not resolve symbolic links.
+ * Removes the folder's exports. exportfs also fails if an export did not exist, so a failure is
+ * ignored if no configured client has the export afterwards.
+ * | The first attempt uses the path with symbolic links resolved. If that fails, the path is tried
+ * as configured, because older versions of exportfs store paths without resolving them.
  */
 async function stop(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
@@ -137,8 +137,8 @@ async function callAll(order: Order, {action, sinceMs, path}: Calls): Promise<Un
       continue;
     }
     if (isLeftOut) return {kind: 'failed', detail: outcome.detail};
-    // The result may say `untouched` only if no earlier exportfs call has changed anything.
-    // Otherwise the failed start must be rolled back.
+    // Keep the flag `untouched` ("nothing to roll back") only if the earlier exportfs calls have
+    // not changed anything either.
     const {untouched, ...touched} = outcome;
     worst = untouched === true && !hasEffect ? outcome : touched;
     hasEffect ||= untouched !== true;

@@ -1,6 +1,6 @@
 /**
- * What the driver for shared disks needs to know about each iSCSI server: how to read its state,
- * and with which commands to change it. Each server has its own file.
+ * The interface between the iSCSI share driver and the supported iSCSI servers: how to read a
+ * server's state, and which commands change it. Each server implements it in a separate file.
  */
 
 import type {IscsiShare, LunIdentity} from '../../config/resources/share-iscsi.ts';
@@ -55,9 +55,9 @@ export interface Command {
 /** Lets the code for an iSCSI server run queries on this host. */
 export interface Look {
   /**
-   * Returns the output of the command. If the command fails with a message that matches `nothing`,
-   * there is nothing to list, and the result is an empty text. After any other failure, throws an
-   * error.
+   * Runs a query and returns its output. Throws if the command fails, except if its error message
+   * matches the pattern `nothing`. Such an error only means "nothing to list", and gives an empty
+   * text.
    */
   ask(argv: readonly string[], nothing?: RegExp): Promise<string>;
   /** A prefix for all paths on this host. Tests set it. */
@@ -115,7 +115,7 @@ export function portalOf(text: string): Portal {
   return {host: own[host] ?? host, port: Number(port)};
 }
 
-/** The names with which this program logs in to read the identity of a disk. */
+/** The prefix of the initiator names with which ha logs in to check the identity of a disk. */
 export const guestStem = 'iqn.2026-01.org.understudy:';
 export const guestPattern = /^iqn\.2026-01\.org\.understudy:[\da-f]{16}$/;
 

@@ -30,8 +30,8 @@ export const tgt: TargetServer<TgtSeen> = {
     if (lun === 0) return 'support for a disk at lun 0: configure another lun';
     if (portals.length > 0)
       return 'support for "portals": it can not restrict one target to certain listen addresses';
-    // `clients` can not contain both addresses and names: some versions of tgt then accept a client
-    // that matches either, others only a client that matches both.
+    // Refuse a `clients` list that mixes addresses and initiator names, because its meaning depends
+    // on the tgt version: a client must match an address OR a name in some, and both in others.
     const isMixed = clients.some(isName) && !clients.every(isName);
     return isMixed
       ? 'safe way to mix addresses and names in "clients": use only addresses, or only names'
@@ -94,10 +94,10 @@ function access(op: 'bind' | 'unbind', tid: string, client: string): readonly st
 }
 
 /**
- * Creates the account for a secret. tgt accepts a secret only as an argument, so other users of
- * this host can see it for a moment.
- * The secret of an existing account can not be changed. So the account is deleted and created
- * again, unless another disk also uses it.
+ * Returns the commands that create the CHAP account and bind it to the target. tgt can not change
+ * the secret of an account, so an existing account is deleted first, unless another target uses it.
+ * | tgt accepts the secret only on the command line, where other users of this host can briefly see
+ * it.
  */
 function accountOf(share: IscsiShare, seen: TgtSeen, secret: string | null): readonly Command[] {
   const {chap, iqn} = share;

@@ -1,8 +1,8 @@
 /**
- * Serves iSCSI disks during a disaster recovery test (`ha dr test`), which runs on a clone of the
- * replica. A cloned disk has the same name and identity as the original, so that clients find their
- * file system on it. A client that can reach both disks would confuse them. So the clone is not
- * served if there is such a client.
+ * Exports cloned disks over iSCSI during a disaster recovery test (`ha dr test`), which runs on a
+ * clone of the replica. A cloned disk has the same name and identity as the production disk, so
+ * that clients recognize their file system. A client that can reach both could mix them up, so the
+ * clone is not exported if there is such a client.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';

@@ -15,8 +15,8 @@ import {neutral} from '../verdict.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
-   * The time up to which the replica has the data, ms since 1970. A failed transfer may report it
-   * too. If a successful transfer leaves it out, the transfer's start time is used.
+   * The replica contains all writes up to this time, ms since 1970. This may be set even after a
+   * failed transfer. After a successful transfer it defaults to the time when the transfer began.
    */
   readonly asOfMs?: number | null;
   /** The time of each dataset, if there are several: see `CopyLag.datasets`. */
@@ -39,16 +39,16 @@ export type TellProgress = (progress: Progress) => void;
 export interface CopyWays<Config> {
   label(resource: Config): string;
   /**
-   * Records the service's current epoch next to the data on this node. The start normally does
-   * this, so it is only needed if replication was configured while the service was running. Drivers
-   * whose start does not depend on the replica leave this function out.
+   * Records in the local data's metadata that the service uses the data in the current epoch.
+   * Normally the start has done this already, but not if replication was configured while the
+   * service was running. Absent in drivers whose start does not depend on the replica.
    */
   noteUse?(resource: Config, context: DriverContext): Promise<void>;
   /** Called once before the transfers to the nodes begin. Absent if there is nothing to do. */
   begin?(resource: Config, context: DriverContext): Promise<StepOutcome>;
   /**
-   * Copies to `node`, or on this node if `node` is null. If `context.forced` is true, data that
-   * exists only in the copy may be deleted.
+   * Transfers the data to `node`, or to a local destination if `node` is null. If `context.forced`
+   * is true, data that exists only at the destination may be deleted.
    */
   copy(
     resource: Config,
@@ -70,8 +70,8 @@ export interface CopyWays<Config> {
     context: DriverContext,
   ): Promise<readonly string[]>;
   /**
-   * Which data a start on this node would lose. Null if none. Absent if a start does not depend on
-   * the copy.
+   * Describes which data would be lost if the service started on this node. Null if none would.
+   * Absent in drivers whose start does not depend on the replica.
    */
   lossHere?(resource: Config, context: DriverContext): Promise<string | null>;
   /**

@@ -138,9 +138,9 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
 }
 
 /**
- * Checks whether a start may send `line`, an array command that takes the volumes away from another
- * node. There must be proof that the other node is off or was reset (P3), whatever the service's
- * class is. Returns an error message, or null if the command is allowed.
+ * Guards the array command `line`, which takes the volumes away from another node. A start may send
+ * it only with proof that the other node is off or was reset (P3), regardless of the service's
+ * class. Returns an error message without such proof, otherwise null.
  */
 export function lacksProof({proof}: DriverContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;

@@ -1,4 +1,4 @@
-/** Processes on several nodes that are joined by pipes, such as a sender and its receiver. */
+/** Runs a pipeline whose processes may be on different nodes, such as a sender and its receiver. */
 
 import {joint, type Joint, type JointEnd} from '../host/pipeline.ts';
 import type {RunResult} from '../host/run.ts';

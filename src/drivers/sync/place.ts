@@ -38,8 +38,8 @@ export function nameOf({node}: DriverHost, place: Place): NodeName {
 }
 
 /**
- * Sets the variable HA_COPY for replication commands, so that the ssh configuration can choose
- * another account for them.
+ * Replication commands get the environment variable HA_COPY. The operator's ssh configuration can
+ * test it, to log in with a separate account for replication.
  */
 const environmentOf = ({resource: {type}}: PlaceJob) => ({HA_COPY: type.replace('task.', '')});
 
@@ -90,8 +90,9 @@ export async function withConnection<Job extends PlaceJob, Value>(
   const ending = new AbortController();
   const signal = AbortSignal.any([context.signal, ending.signal]);
   const argv = ['ssh', ...remoteOptions, '-M', '-N', '-S', socket, '--', place];
-  // The ssh process is registered like any other action, so that a restarted daemon can kill it.
-  // Its errors are not logged, because the commands that use the connection report them too.
+  // Start the shared ssh connection with `call`, which records it as an action, so that a restarted
+  // daemon can kill it. Do not log its errors: the commands that use the connection report the
+  // same.
   const quiet = {...context, signal, log: () => undefined};
   const master = call({
     host,

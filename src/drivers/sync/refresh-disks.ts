@@ -1,7 +1,7 @@
 /**
- * Call this when the array has changed the content of disks. The kernel then reads their size and
- * partitions again. After that, a disk may not be ready for a moment, and a mount would fail. So
- * this function waits until all disks are ready.
+ * Makes the kernel reread the size and the partitions of disks whose content a storage array has
+ * replaced. Then waits until all disks are ready, because a mount right after the rescan could
+ * fail.
  */
 
 import {writeFile} from 'node:fs/promises';
@@ -39,7 +39,8 @@ async function refresh(device: string, order: Order): Promise<string | null> {
   const rescan = `/sys/block/${basename(device)}/device/rescan`;
   await writeFile(rescan, '1', {flag: 'r+'}).catch(() => undefined);
   const fault = await untilReady(device, rest());
-  // Not every host needs the programs sg_turs and multipath, so it is no error if they are missing.
+  // Reload the multipath map and ignore the result. Like sg_turs, the program `multipath` is
+  // optional and may not be installed.
   const argv = ['multipath', '-v0', '-r', device];
   if (fault === null) await call({...rest(), action: 'status', argv});
   return fault;

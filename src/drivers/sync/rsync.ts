@@ -44,14 +44,16 @@ export function rsyncArguments(
   node: NodeName | null,
 ): readonly string[] {
   const hasShell = options.some((word) => word === '-e' || word.startsWith('--rsh'));
-  // A connection that outlives rsync would keep the snapshot mounted.
+  // With `snap`, switch off persistent ssh connections. A background ssh process would stay in
+  // rsync's mount namespace, and keep the snapshot mounted after rsync has exited.
   const shell = [...shellOptions, ...(snap ? ['-o', 'ControlPersist=no'] : [])];
   return [
     'rsync',
     ...(resetOptions ? [] : baseOptions),
     `--timeout=${silenceS}`,
     ...(bandwidth > 0 ? [`--bwlimit=${bandwidth}`] : []),
-    // The btrfs snapshots of other resources appear as empty folders.
+    // Exclude the btrfs snapshots of other resources, which appear in our snapshot as empty
+    // folders.
     ...(snap ? [`--exclude=.${namePrefix}*`] : []),
     ...exclude.map((word) => (word.startsWith('--') ? word : `--exclude=${word}`)),
     ...options,
@@ -119,11 +121,11 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
       const sinceMs = performance.now();
       const outcome = await copier.stop(resource, context);
       if (!resource.snap || outcome.kind !== 'done') return outcome;
-      // Removing leftover snapshots must not make the stop fail. So it gets only half of the
-      // remaining time.
+      // Clean up leftover snapshots. Allow only half of the remaining time for this, so that a slow
+      // cleanup can not make the stop time out.
       const deadlineMs = withRest(context, sinceMs).deadlineMs / 2;
-      // `within` keeps a new transfer from starting during the cleanup. That transfer would create
-      // a snapshot with the same name.
+      // Run the cleanup through `copier.within`, which blocks new transfers meanwhile. A new
+      // transfer would create a snapshot with the same name as the one being removed.
       await copier.within(resource, {...context, deadlineMs}, async (within) => {
         await removeLeftovers(jobOf(resource, within), resource.src);
         return outcome;
@@ -146,7 +148,8 @@ async function copySnapshots(
   if (!taken.ok) return failed(`no snapshot, so nothing was copied: ${taken.error}`);
   const outcome = await copyOnce(job, onSnapshots(job, taken.value, argv));
   if (outcome.kind === 'unknown') return outcome;
-  // Check the snapshot even if rsync succeeded. It may have run out of space during the transfer.
+  // A snapshot that fills up during the transfer becomes invalid. So check the snapshot even if
+  // rsync has reported success.
   const damage = await damageOf(job, taken.value);
   if (damage !== null) return failed(damage);
   return outcome.kind === 'done' ? {...outcome, asOfMs: taken.value.asOfMs} : outcome;

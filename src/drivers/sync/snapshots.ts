@@ -95,7 +95,8 @@ function datasetOf(job: Job, dataset: string): Source {
   const {resource, context} = job;
   const copy = {service: context.service.name, rid: resource.rid};
   const all = resource.recursive ? ['-r'] : [];
-  // Matches the end of an OpenSVC snapshot name. The name begins with the configured `word`.
+  // Also recognize snapshots that OpenSVC has taken. Their names consist of the configured `word`
+  // and a suffix that matches this pattern.
   const former = new RegExp(String.raw`^\.snap\.\d{4}-\d\d-\d\d\.\d\d:\d\d:\d\d$`);
   const {word} = resource;
   const hasFormer = word !== null && isOnlyOneWithWord(job);
@@ -169,10 +170,10 @@ function subvolumeAt(job: Job, path: string): Source {
 }
 
 /**
- * Returns the name suffixes that mark a snapshot as belonging to this section. New snapshots get
- * the first suffix. The others were used by earlier versions and by OpenSVC. OpenSVC's suffixes do
- * not identify the section, so they are left out if another section could have taken the same
- * snapshot.
+ * Returns the name suffixes by which this `[sync#N]` section recognizes its snapshots. New
+ * snapshots get the first suffix. The others are legacy suffixes, from earlier versions and from
+ * OpenSVC. OpenSVC's suffix does not name the section, so it is included only if no other section
+ * could own such a snapshot.
  */
 function endsOf(job: Job): readonly string[] {
   const {word, rid} = job.resource;
@@ -184,7 +185,8 @@ function endsOf(job: Job): readonly string[] {
 }
 
 /**
- * True unless another section takes snapshots of the same data with the same `word` in their names.
+ * True if the configured name part `word` identifies this section's snapshots: no other section
+ * uses the same `word` for overlapping sources.
  */
 function isOnlyOneWithWord({resource, context: {service}}: Job): boolean {
   const {rid, fileSystem, word, sources} = resource;

@@ -80,13 +80,14 @@ type CloneVerb = 'activate' | 'recreate' | 'restore' | 'terminate';
 function optionsOf({consistent, precopy}: SymcloneResource, verb: CloneVerb): readonly string[] {
   if (verb === 'activate') return consistent ? ['-consistent'] : [];
   if (verb === 'recreate') return precopy ? ['-precopy'] : [];
-  // With `-restored`, `terminate` only ends the restore. The two devices remain a pair.
+  // The option `-restored` makes `terminate` end only the restore session. Without it, the pairing
+  // of source and clone would be removed too.
   return verb === 'terminate' ? ['-restored'] : [];
 }
 
 /**
- * Builds a symclone command. `which` selects the pairs: the path of a file that lists them or, with
- * a device group, the names of both devices of each pair.
+ * Builds a symclone command line. `which` selects the source/clone pairs. With a device group, it
+ * holds the device names of the pairs. Otherwise it is the path of a file that lists the pairs.
  */
 function commandOf(
   resource: SymcloneResource,

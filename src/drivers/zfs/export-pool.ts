@@ -1,9 +1,10 @@
 /**
- * Exports a pool in steps. If a normal export fails because the pool is busy, its file systems are
- * unmounted and the processes that use them are killed. Then a normal export is tried again, and
- * finally a forced one.
- *
- * If an export hangs, no further one is tried, because the pool's disks are not responding.
+ * Exports a pool, escalating while the pool is busy:
+ * - First a normal export.
+ * - Then unmount the pool's file systems, kill the processes that use them, and export again.
+ * - Finally a forced export.
+ * | If an export hangs, the remaining steps are skipped, because the pool's disks are not
+ * responding.
  */
 
 import {call} from '../call.ts';

@@ -1,8 +1,8 @@
 /**
- * Checks the host id before a pool is imported. ZFS protects a pool from being imported on two
- * hosts only if their host ids differ, even with `multihost`. So a host whose id is missing or not
- * unique may import a pool only if that same host used the pool last. Otherwise the previous host
- * could import the pool again at boot, and ZFS would not notice.
+ * Refuses to move a pool between hosts that ZFS can not tell apart. ZFS prevents a double import
+ * only if the host ids differ, even with `multihost`. So a host with a missing or duplicate id may
+ * import a pool only if it was also the pool's last user. Otherwise the previous user could reboot
+ * and import the pool a second time, without ZFS noticing.
  */
 
 import {hostIdFault, newHostId} from '../../kernel/host-id.ts';

@@ -1,10 +1,10 @@
 /**
- * Imports a pool after the check of the host ids. The first try is always without force. It
- * succeeds if the host that used the pool last has exported it. If another host uses the pool now
- * and `multihost` is on, ZFS refuses the import.
- * An import is forced only if the host that used the pool last is a node of this service, and is
- * proven not to run the service any more. The pool is not written into the cache file of ZFS. So no
- * host imports it at boot.
+ * Imports a ZFS pool, after checking the host ids (host-id-guard.ts).
+ * | The first attempt never uses force. It succeeds if the pool's last user has exported the pool.
+ * A forced import follows only if the last user is a node of this service, and is proven to have
+ * stopped the service. With `multihost` on, ZFS itself refuses to import a pool that another host
+ * is using.
+ * | The pool is kept out of the ZFS cache file, so that no host imports it automatically at boot.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -95,8 +95,8 @@ function isMissing({fault}: Tried): boolean {
 }
 
 /**
- * The result of an import. Even if the command failed, the pool may be imported, and some of its
- * file systems mounted.
+ * Converts the result of `zpool import` to the outcome of the start. After a failure it checks the
+ * pool, because the command can fail with the pool imported and some file systems mounted.
  */
 async function endOf(order: ImportOrder, tried: Tried): Promise<Untimed> {
   const {argv, result, fault} = tried;

@@ -93,7 +93,8 @@ async function probe(order: ImportOrder, known: Map<string, Details>): Promise<P
   const {status, multihost} = await detailsOf(order, seen, known);
   const verdict = judgePool({name, state: seen.state, status, multihost});
   if (verdict.state !== 'up') return verdict;
-  // Only one file system is checked, because if the pool is suspended, none of them answers.
+  // Detect a hung pool by accessing one of its file systems. One is enough, because a suspended
+  // pool blocks all of them.
   const [first] = poolMounts(await readMounts(), name);
   if (first === undefined || (await mountAnswers(first.mountPoint, statMs))) return verdict;
   const hung = `${first.source} on ${first.mountPoint} is not responding to stat`;
@@ -153,8 +154,9 @@ async function start(order: ImportOrder): Promise<Untimed> {
 }
 
 /**
- * Writes this start's epoch to the pool. Returns an error message if a later start of this service
- * has already used the pool. A failed write is only logged.
+ * Guards against an outdated start. Returns an error message if the epoch stored in the pool is
+ * higher than this start's epoch. Otherwise stores this start's epoch in the pool. If that write
+ * fails, the failure is only logged.
  */
 async function claim(order: ImportOrder): Promise<string | null> {
   const {resource, context} = order;

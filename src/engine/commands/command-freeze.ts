@@ -177,16 +177,18 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 }
 
 /**
- * Called when a service is unfrozen here while another node is silent. That node has missed the
- * unfreeze, and a frozen service keeps running even after its lease has expired. So this node
- * assumes that the service still runs there, unless the service's class allows it to run twice.
+ * Updates what we assume about silent nodes when a service is unfrozen here. A silent node has not
+ * received the unfreeze, and it keeps a frozen service running even after its lease has expired. So
+ * if the service was frozen while running there, we treat it as STOP_FAILED there, which blocks a
+ * takeover. If the service's class tolerates running twice, we treat it as stopped instead.
  */
 function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
   const {peerLatch} = service;
   if (mayRunTwice) {
-    // The record of a failed stop on another node stays, because it does not come from a freeze.
+    // Forget only that the peer had the service frozen. If the peer had a failed stop, keep that
+    // record, because an unfreeze does not resolve a failed stop.
     if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;
     tellOfSilent(engine, service, ['FROZEN_START'], 'STOPPED');
     return;
@@ -234,8 +236,9 @@ export function expireNodeFreezes(engine: Engine): void {
 }
 
 /**
- * Ends a freeze or drain of this node. An operator may have moved services by hand in the meantime,
- * so all nodes must probe all services again. This need is saved to disk first.
+ * Ends a freeze or drain of this node. An operator may have moved services by hand meanwhile, so
+ * all nodes must probe all services again. The pending probes are saved to disk first (`noteLift`),
+ * so that a restart of the daemon does not lose them.
  */
 function liftFromNode(engine: Engine, facts: NodeFacts): void {
   const {frozen, drained, clusterFrozen} = engine.facts;

@@ -1,7 +1,7 @@
 /**
- * `ha drain`: a node gives its services to other nodes and accepts no new ones. The operator
- * usually wants to switch the machine off. So the answer comes when no service is moving any more,
- * and it says where each one runs.
+ * `ha drain`: a node moves its services to other nodes and accepts no new ones. The operator
+ * usually wants to switch the machine off next. So the command responds only when all moves have
+ * finished, and the response lists where each service now runs.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -16,7 +16,7 @@ import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine, Drain} from '../state/state.ts';
 
-/** The drain is complete when no service has moved for this many dead times. */
+/** The drain is complete once no service has moved for `restDeads` times the dead time. */
 const restDeads = 2;
 
 /** Moves the services that another node can take. The others continue to run here. */
@@ -57,7 +57,10 @@ export function drainServices(engine: Engine, asked: Asked): void {
   settleDrains(engine);
 }
 
-/** Services that must run beside another one come last, because they are moved together with it. */
+/**
+ * Returns the services in the order in which to move them. A service with a `hard_affinity` to
+ * another running service comes last, because moving that other service takes it along.
+ */
 function leadersFirst(engine: Engine): readonly ServiceRuntime[] {
   const isLed = ({config}: ServiceRuntime): boolean =>
     config.placement.hardAffinity.some((name) => isUpState(stateOn(engine, name, engine.node)));

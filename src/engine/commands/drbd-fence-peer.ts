@@ -1,8 +1,7 @@
 /**
- * Answers DRBD's `fence-peer` handler. DRBD calls it after losing the connection to the replica on
- * another node, to ask whether this node may write without that replica. The answer follows the
- * rules for a takeover of class `data`, whatever the service's class is. A "yes" is recorded before
- * DRBD gets it.
+ * Responds to DRBD's `fence-peer` handler. DRBD calls the handler when it has lost its peer, to ask
+ * whether this node may go on writing alone. This needs the same proof as a takeover of class
+ * `data`, regardless of the service's class. A permission is recorded before it is sent to DRBD.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -30,14 +29,14 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   const judged = new Reading(engine).judged(peer, name, 'data');
   noteJudged(engine, peer, judged);
   const {cause, decision, proof, clauses, evidence} = judged.verdict;
-  // `takeover = manual` only forbids automatic takeovers. The proof that the other node has stopped
-  // the service is still valid, so DRBD may go on.
+  // Refuse unless there is enough proof for a takeover. If only `takeover = manual` prevents the
+  // takeover, the proof exists, so DRBD may go on.
   if (decision !== 'take' && cause.reason !== 'manual-takeover') {
     reply(engine, asked.id, answer(exitCodes.noProof, cause.detail));
     return;
   }
-  // The check for outdated data is skipped if this node is already writing. Its replica is then the
-  // valid one.
+  // Refuse if the local replica may be outdated. Skip this check if this node is already the
+  // writer, because its replica then has the latest data.
   const stale = command.writes ? null : staleCopy(service, [peer]);
   if (stale !== null) {
     reply(engine, asked.id, answer(exitCodes.unsafe, stale.detail));

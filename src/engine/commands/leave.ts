@@ -82,12 +82,12 @@ export function continueLeave(engine: Engine): void {
   if (busy.length > 0 && !late) return;
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
-  // Waits until the watchdog can be disarmed, because it would otherwise reset this node after the
-  // daemon exits. It can be disarmed once no other node can take over the services that keep
-  // running here.
+  // Delay the exit until the watchdog can be disarmed, or it would reset this node afterwards. The
+  // watchdog must stay armed while a peer could still take over a service that keeps running here.
   if (holdsLeave(engine) && !late) return;
-  // Wait until the arbiter has stored that our services keep running. A node that restarts before
-  // it receives our last heartbeat can then read this from the arbiter.
+  // With `keep`, delay the exit until our record in the arbiter says that our services keep
+  // running. A peer that misses our last heartbeat because it is restarting can then read this
+  // there.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';
@@ -99,8 +99,8 @@ export function continueLeave(engine: Engine): void {
     : 'the other nodes were informed, and the daemon exits';
   const said = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
   const text = `${said}${sayLeftArmed(engine)}`;
-  // The client gets this response even if the shutdown can not be saved to disk. The record is not
-  // essential, because the next daemon probes every service anyway.
+  // Send the normal response even if the shutdown can not be recorded on disk. The record is not
+  // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
   engine.leaveOrder = null;
 }

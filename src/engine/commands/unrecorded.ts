@@ -22,7 +22,7 @@ export function unrecordedAnswer(
     const text = `refused, because the command could not be recorded: ${message}`;
     return {exit: exitCodes.failed, text, askNode: null};
   }
-  // This answer already says that the state directory can not be written.
+  // Do not add the warning if the response already contains the write error.
   if (answer.text.includes(message)) return answer;
   const exit = answer.exit === exitCodes.done ? exitCodes.failed : answer.exit;
   const text = [

@@ -29,8 +29,8 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   if (!isAlive(peer) || !peer.proven) return false;
   if (isShut(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
-  // A node in START_READY has just checked that it can start the service. So its `unable` flag is
-  // ignored.
+  // The peer must have the service stopped without reporting `unable`, or be in START_READY. In
+  // START_READY, `unable` is ignored, because the peer has just verified that it can start.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
   return able && claim.handTo === 0;
 }

@@ -1,8 +1,8 @@
 /**
- * Chooses the node on which a service should start, from the data that the nodes exchange.
- * For a moment, two nodes may have different data and choose different nodes. So this choice alone
- * never starts a service. If several nodes are ready to start it, or if the chosen node does not
- * start it, the order of `nodes` decides. This order is the same on all nodes.
+ * Chooses the preferred node for starting a service, from the data that the nodes exchange.
+ * | Two nodes may briefly have different data and choose differently, so being chosen is not enough
+ * to start the service. If several nodes are ready to start it, or if the chosen node does not
+ * start it, the configured order of `nodes` decides, which is the same everywhere.
  */
 
 import type {PlacementPolicy} from '../../config/placement.ts';
@@ -63,7 +63,7 @@ function byPolicy(question: PlacementQuestion): readonly NodeName[] {
 }
 
 /**
- * The value of a node whose load is unknown. It is higher than any load, so these nodes come last.
+ * The sort key for a node with an unknown load. It is above any real load, so the node comes last.
  */
 const unknownLast = 2 ** 32;
 
@@ -86,7 +86,10 @@ function sliceOf(service: ServiceName): number {
   return Number(/^(\d{1,9})\./.exec(service)?.[1] ?? '0');
 }
 
-/** A number that looks random, but is the same on every node. */
+/**
+ * The sort key for the policy `spread`: a hash of the service name and the node name. It spreads
+ * services over the nodes, and every node computes the same value.
+ */
 function weight(service: ServiceName, node: NodeName): number {
   return mix32(mix32(0, hashName(service)), hashName(node));
 }

@@ -39,7 +39,10 @@ export function createReach(): ReachRuntime {
  * trusted again. The time doubles with each further failure.
  */
 const beatsToRise = 3;
-/** The cap on an interface's failure count. It limits the doubling of the time in `beatsToRise`. */
+/**
+ * Failures of an interface are counted only up to this number, so that the waiting time (see
+ * `beatsToRise`) stops doubling.
+ */
 const lossesMax = 16;
 /** A node's report on whether clients can reach it expires after this many dead times. */
 const wordDeads = 2;
@@ -166,8 +169,8 @@ export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
 }
 
 /**
- * The delay before a service is moved away from an unreachable node grows with each such move. It
- * is reset when there was no such move for this long, ms.
+ * A service waits longer before each further move away from a node that clients can not reach. This
+ * backoff is reset after this time without such a move, ms.
  */
 const movesKeptMs = 24 * 3_600_000;
 
@@ -187,8 +190,8 @@ export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName)
 }
 
 /**
- * How long a report is valid, ms. If a heartbeat has no room for all services, each service is
- * reported less often, so its report is valid for longer.
+ * How long a peer's report about client reachability stays valid, ms. If the services do not fit
+ * into one heartbeat, they are reported in rotation, so the time for one rotation is added.
  */
 function wordMs({config, services}: Engine): number {
   const {deadMs, beatMs} = config.timing;

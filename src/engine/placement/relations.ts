@@ -72,8 +72,8 @@ function missingParent(engine: Engine, {parents}: Placement): string | null {
 }
 
 /**
- * Returns why the service can not run on the node `to`: one of its parents must be up on another
- * node. Null if there is no such parent.
+ * Rules out `to` as the node for a service if one of the service's parents is tied to a different
+ * node, as in `db@node1`. Returns the reason in that case, otherwise null.
  */
 export function parentElsewhere({parents}: Placement, to: NodeName): string | null {
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
@@ -130,9 +130,10 @@ function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): nu
 }
 
 /**
- * Returns an error message if a running service depends on this one and must be stopped first, or
- * null. With `moves`, this service is only being moved and will soon be up again. Then only
- * services that need it on this very node count.
+ * Checks whether a service may be stopped. Returns an error message if a running service has it as
+ * a parent and must be stopped first, otherwise null. If the stop is part of a move (`moves`), only
+ * services that require the parent on this node (`NAME@NODE`) count, because the parent will soon
+ * be up again elsewhere.
  */
 export function neededBy(
   engine: Engine,

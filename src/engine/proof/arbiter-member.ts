@@ -11,9 +11,9 @@ import type {Engine} from '../state/state.ts';
 import {attestedMs} from './watchdog.ts';
 
 /**
- * The record lists the services that keep running after this node's lease has expired, such as
- * frozen ones. This is the maximum length of that list. If there are more, the other nodes must
- * assume that all of this node's services keep running.
+ * Maximum length of the list `held` in the record. `held` names the services that keep running
+ * after this node's lease has expired, such as frozen ones. If there are more, the record instead
+ * tells the peers to assume that all services of this node keep running.
  */
 const heldMax = 64;
 
@@ -54,14 +54,14 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
 }
 
 /**
- * A dead node's lease can last up to this many TTLs, because etcd renews all leases when it elects
- * a new leader.
+ * The lease of a dead node can take up to this many TTLs to expire, because etcd restarts the TTL
+ * of every lease when it elects a new leader.
  */
 const leaseLives = 2;
 
 /**
- * True if a silent node is evidently still renewing its lease in the arbiter. The lease of a dead
- * node would have expired by now.
+ * True if a silent peer must be alive, because its lease is still in the arbiter although the peer
+ * has been silent for so long that a lease without renewals would have expired.
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;

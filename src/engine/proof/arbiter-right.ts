@@ -1,4 +1,4 @@
-/** Until when a lease in the arbiter allows this node to run services. */
+/** Computes how long this node's lease in the arbiter allows it to run services. */
 
 import type {Engine} from '../state/state.ts';
 
@@ -9,9 +9,9 @@ export function isHeld({arbiter, nowMs}: Engine): boolean {
 
 /**
  * Returns the time until which the arbiter lease lets this node run services. A daemon that has
- * just started has no lease yet. It gets one lease period to acquire one, and its services keep
- * running meanwhile. There is no such period if another node has marked this node as dead in the
- * arbiter.
+ * just started has no lease yet. So that its services can keep running, it gets a grace period of
+ * one TTL to acquire a lease. There is no grace period if a peer has marked this node as dead in
+ * the arbiter, if the arbiter has the fault `foreign`, or if `basis` is `proven`.
  */
 export function arbiterRightMs(
   {arbiter, config}: Engine,

@@ -1,9 +1,10 @@
 /**
- * Decides which requests this node sends to the arbiter (docs/safety.md). The node regularly renews
- * its own lease there. Before it takes over from a silent node, it marks that node as dead in the
- * arbiter. The code calls this a mark, and the manual a "takeover claim". A marked node can not get
- * a lease while it runs a service. Only one request is pending at a time. A missing response never
- * proves anything.
+ * Decides which requests this node sends to the arbiter (docs/safety.md). The main ones are:
+ * - Renewing this node's lease, at regular intervals.
+ * - Marking a silent peer as dead, before taking over from it. The manual calls such a mark a
+ *   "takeover claim". The marked peer can not get a new lease while it runs a service (see
+ *   `mayAcquire`).
+ * | Only one request is pending at a time. A timeout is never taken as proof of anything.
  */
 
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
@@ -79,8 +80,8 @@ export function markOf(engine: Engine, peer: NodeName): Mark | null {
 }
 
 /**
- * Schedules a request that marks `peer` as dead in the arbiter. A service needs this mark before it
- * can start here.
+ * Schedules a request that marks `peer` as dead in the arbiter. This node needs the mark before it
+ * can take over a service from `peer`.
  */
 export function wantMark(engine: Engine, peer: PeerRuntime): void {
   if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
@@ -106,16 +107,17 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const [peer] = arbiter.wanted;
   if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
-  // If several nodes are silent, they are marked as dead one after the other.
+  // Pause before the next mark only once the queue is empty, so that several silent peers are
+  // marked without a delay between them.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});
 }
 
 /**
- * Call this when no service runs here and none will start. Gives up the lease, so that the other
- * nodes do not have to wait until it expires. Returns false while the arbiter has not answered yet.
- * Returns true when there is nothing left to wait for.
+ * Releases our lease, so that the peers need not wait for it to expire. Call this only when no
+ * service runs here and none will start, and repeat the call until it returns true. It returns
+ * false while the release request is pending.
  */
 export function isLeaseGiven({arbiter, config}: Engine): boolean {
   if (config.arbiter === null || arbiter.releasing === 'over') return true;
@@ -165,10 +167,11 @@ function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
 }
 
 /**
- * True if this node may request a lease. The difficult case is that a peer has marked this node as
- * dead in the arbiter, and so may start our services. If a service may still run here, this node
- * first waits until every peer has acknowledged a heartbeat sent after we saw the mark. A peer that
- * receives such a heartbeat discards its mark.
+ * True if this node may request a lease. If a peer has marked this node as dead in the arbiter,
+ * that peer may be about to start our services. A new lease is then safe in only two cases:
+ * - No service that could fail over may be running here.
+ * - Every peer has acknowledged a heartbeat that we sent after seeing the mark. Receiving that
+ *   heartbeat has made the peer discard its mark.
  */
 function mayAcquire(engine: Engine): boolean {
   const {arbiter, peers, peerView, services} = engine;
@@ -251,7 +254,7 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
     case 'release':
       return;
     case 'read':
-      // The entries that were just read may show that this node can request its lease at once.
+      // If the entries just read allow it, request the lease now. Otherwise try again later.
       arbiter.nextMs = mayAcquire(engine) ? nowMs : nowMs + config.timeoutMs;
       return;
     case 'acquire':
@@ -325,16 +328,16 @@ function noteMarkAgainstUs(engine: Engine): void {
   if (revision === undefined) arbiter.markedUs = null;
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
-    // Sends a heartbeat at once, because the other nodes may have to confirm it before this node
-    // can request a lease.
+    // A peer has newly marked this node as dead. Send a heartbeat now, because `mayAcquire` may
+    // need the peers to acknowledge one before we can request a lease.
     engine.announce = true;
   }
 }
 
 /**
- * Handles a request that got no usable response, and schedules a retry. Our lease normally stays
- * valid until it expires by our own clock. The fault `foreign` is the exception and ends the lease
- * at once. It means, for example, that a different etcd cluster has responded.
+ * Handles a failed request, and schedules a retry. Normally our lease stays valid until it expires
+ * by our own clock. But the lease is dropped at once after the fault `foreign`, which means, for
+ * example, that the response came from a different etcd cluster.
  */
 function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;

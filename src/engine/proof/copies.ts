@@ -15,8 +15,8 @@ import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * Resource types that replicate each write to other nodes, but whose replicas do not always know
- * that they are out of date.
+ * The resource types with live replication in which a replica can be out of date without knowing
+ * it. The daemon must track that for them.
  */
 const copied: ReadonlySet<ResourceConfig['type']> = new Set(['disk.drbd', 'disk.hast']);
 
@@ -28,9 +28,9 @@ export function lacksCopy(service: ServiceRuntime): boolean {
 }
 
 /**
- * True if the probe can tell whether the other replicas are up to date. It can not while a
- * replicated resource has the state `unknown`. That happens, for example, while writes are blocked
- * by an unreachable replica.
+ * True if a probe result says reliably whether the peers' replicas are up to date. False if a
+ * replicated resource has the state `unknown`, for example because an unreachable replica is
+ * blocking its writes.
  */
 export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const isCopied = (rid: ResourceId): boolean =>
@@ -39,8 +39,8 @@ export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe)
 }
 
 /**
- * Stores whether the other node reports our replica as out of date. Returns true if this has
- * changed.
+ * Records whether the active peer reports our replica as out of date. A peer that runs the service
+ * signals this with the flag `unable`. Returns true if the recorded value has changed.
  */
 export function noteCopy(
   service: ServiceRuntime,
@@ -55,8 +55,8 @@ export function noteCopy(
 }
 
 /**
- * Returns why the service must not start on the local replica while the nodes in `gone` are
- * missing. Null if it may start.
+ * Checks whether a takeover from the silent nodes in `gone` could lose data, because the local
+ * replica is or may be out of date. Returns the reason if so, otherwise null.
  */
 export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
   const {config, ordered, startForced, ahead} = service;

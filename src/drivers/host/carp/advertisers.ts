@@ -1,8 +1,7 @@
 /**
- * Finds out which hosts are masters of each CARP group. Only a master sends advertisements. If the
- * advertisements of two hosts alternate, both are masters of the same address. When an address
- * moves, the old master may send a last advertisement after the new master has begun. This does not
- * count as a second master.
+ * Detects CARP groups that have more than one master. Only a master sends advertisements, so if the
+ * advertisements of two hosts keep alternating, both are masters. A single late advertisement from
+ * the old master during a handover is not counted.
  */
 
 import type {Advertisement} from './packet.ts';
@@ -11,18 +10,15 @@ export interface Advertiser {
   readonly from: string;
   readonly advbase: number;
   readonly advskew: number;
-  /**
-   * True if the signature of the packet is correct. Null if this host does not know the password of
-   * the group.
-   */
+  /** True if the packet's signature is correct. Null if we do not know the group's password. */
   readonly isSigned: boolean | null;
 }
 
 interface Known extends Advertiser {
-  /** The number of advertisements from other hosts since this host last sent one. */
+  /** The number of advertisements from other senders since the last one from this sender. */
   readonly others: number;
   /**
-   * How often this host has sent an advertisement again after another host had sent one in between.
+   * How often this sender has alternated with another one. The sequence A, B, A is one turn for A.
    */
   readonly turns: number;
 }
@@ -34,8 +30,8 @@ interface Known extends Advertiser {
  */
 const turnsMin = 2;
 /**
- * A host is forgotten after this many advertisements from other hosts without one of its own. The
- * value is high enough to detect a second master that sends eight times more slowly.
+ * A sender is forgotten once it has been silent while other hosts sent this many advertisements. So
+ * a second master is still detected if it sends eight times less often than the first.
  */
 const othersMax = 8;
 /**

@@ -17,8 +17,8 @@ export interface CarpLine {
 const states: readonly string[] = ['MASTER', 'BACKUP', 'INIT'] satisfies CarpState[];
 
 /**
- * Returns the lines about CARP groups. A line in an unknown format is skipped. So if a group is
- * missing in the result, it may still exist.
+ * Parses the lines about CARP groups, and skips lines in an unknown format. So a group that is
+ * missing from the result may still exist: see `isWhole`.
  */
 export function parseCarpLines(text: string): readonly CarpLine[] {
   const found: CarpLine[] = [];
@@ -40,8 +40,8 @@ export function parseCarpLines(text: string): readonly CarpLine[] {
 }
 
 /**
- * True if `text` is the complete output about the interface `device`. If a group is missing in a
- * complete output, it does not exist.
+ * True if `text` is the complete ifconfig output for the interface `device`. Only then does the
+ * absence of a CARP group from the output prove that the group does not exist.
  */
 export function isWhole(text: string, device: string): boolean {
   const [head = '', ...lines] = text.split('\n');

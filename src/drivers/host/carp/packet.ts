@@ -1,7 +1,7 @@
 /**
- * Decodes an advertisement of CARP, version 2. The master of an address sends one about once a
- * second. An advertisement shows which host claims the address, but does not prove it: a recorded
- * packet can be sent again, and the signature does not cover `advbase` and `advskew`.
+ * Decodes a CARP advertisement (version 2). The master of an address sends one about every second.
+ * An advertisement must not be used as proof of who is the master: packets can be replayed, and the
+ * signature does not cover `advbase` and `advskew`.
  */
 
 import {createHmac} from 'node:crypto';
@@ -36,8 +36,9 @@ export interface Advertisement {
 const ipHeaderBytesMin = 20;
 const advertisementBytes = 36;
 /**
- * Byte 3 of every CARP packet has this value: the length of the counter plus the digest, in 32-bit
- * words. VRRP uses the same byte for its number of addresses.
+ * The value of byte 3 in every CARP packet. It helps to tell CARP from VRRP, which stores its
+ * number of addresses there. In CARP it is the length of the counter plus the digest, in 32-bit
+ * words.
  */
 const authenticationWords = 7;
 /** CARP uses only this many bytes of the password, and ignores the others. */

@@ -1,8 +1,8 @@
 /**
- * `[sync#N]` with `type = btrfs`. Each sync takes one snapshot and sends it to the other nodes. If
- * sender and receiver share an earlier snapshot, only the changes since then are sent. A received
- * snapshot is read-only. If the service starts on the receiver, it uses a new subvolume made from
- * that snapshot. So a transfer can not harm the data that the receiver already has.
+ * The driver for `[sync#N]` with `type = btrfs`. Each sync takes one snapshot and sends it to the
+ * other nodes, incrementally if sender and receiver share an earlier snapshot. A transfer can not
+ * damage the receiver's existing data, because each received snapshot is separate and read-only.
+ * When the service starts on the receiver, it gets a new subvolume made from the latest snapshot.
  */
 
 import type {BtrfsCopyResource} from '../../../config/resources/sync-btrfs.ts';

@@ -75,9 +75,9 @@ async function promote(
 }
 
 /**
- * True if all other nodes respond, and none of them has newer data than this node. `last` is the
- * epoch of this node's data. The service's current epoch may be higher although no data is missing
- * here, because a start can fail before it writes anything.
+ * True if all other nodes respond, and none has data from an epoch after `last`, the epoch of the
+ * local data. Comparing `last` with the service's current epoch would be too strict, because a
+ * start that fails before writing anything also raises the epoch.
  */
 async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -95,9 +95,8 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. This check is needed when no node has
- * recorded an epoch yet. The service may then have written data on `node` before replication was
- * configured.
+ * True if the subvolume on `node` is missing or empty. This replaces the comparison of epochs while
+ * no node has recorded one: `node` may hold data from before replication was configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;
@@ -143,7 +142,7 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
 }
 
 /**
- * Moves the old subvolume (`former`) aside instead of deleting it. This is used if it contains
+ * Keeps the subvolume `former` under a new name instead of deleting it, because it contains
  * subvolumes of other programs, such as snapper's snapshots. Returns an error message, or null on
  * success.
  */
@@ -173,9 +172,9 @@ function handOver(job: BtrfsJob): Promise<StepOutcome> {
     if (store.run !== context.epoch) {
       return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
     }
-    // This stop is the rollback of a start with `--force`, so the local data may be outdated. No
-    // snapshot is sent if another node may have newer data, because the snapshot would replace that
-    // data.
+    // `forced` means that this stop rolls back a start with `--force`, which may have used outdated
+    // data. In that case, send a snapshot only if no other node has newer data. Otherwise our
+    // outdated snapshot would supersede that data.
     if (context.forced === true) {
       const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
       if (!(await hasNobodyMore(job, last))) return unsent('another node may have newer data');

@@ -1,6 +1,6 @@
 /**
- * Stores the epoch of the last start that used the subvolume on this node. The epoch is the target
- * of a symbolic link, because a link can not be half written.
+ * Records the epoch of the last start that used the subvolume on this node. The number is stored as
+ * the target of a symbolic link, because a link, unlike a file, can not be half written.
  */
 
 import {lookAt, order, type BtrfsJob, type Store} from './store.ts';

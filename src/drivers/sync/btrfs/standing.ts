@@ -1,4 +1,7 @@
-/** Finds out whether the data on a node is the original of its service, or a copy. */
+/**
+ * Finds out which data a start on this node would use: the local subvolume, or a snapshot that was
+ * received from another node.
+ */
 
 import {lossText} from '../../../zfs/judge-promotion.ts';
 import {lookAt, type BtrfsJob, type CopyPoint, type Store} from './store.ts';
@@ -10,8 +13,8 @@ interface Standing {
    */
   readonly copy: CopyPoint | null;
   /**
-   * The last epoch for which this node has everything that the service wrote. 0 if the service has
-   * never used the subvolume. Null if unknown.
+   * The latest epoch whose writes are all present on this node. 0 if the service has never used the
+   * subvolume. Null if unknown.
    */
   readonly last: number | null;
   /**
@@ -32,7 +35,7 @@ export function standingOf({points, run, subvolumes}: Store, path: string): Stan
   return {copy: null, last: run ?? 0, asOfMs: handed?.timeMs ?? null};
 }
 
-/** Says which data a start on this node would lose. Null if this node has the original. */
+/** Describes which data would be lost if the service started on this node. Null if none would. */
 export async function lossHere(job: BtrfsJob): Promise<string | null> {
   const {label, path} = job.resource.src;
   const store = await lookAt(job, null, job.resource.src);

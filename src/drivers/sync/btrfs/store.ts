@@ -25,7 +25,7 @@ export interface BtrfsJob extends PlaceJob {
 
 /** A complete snapshot. */
 export interface CopyPoint {
-  /** Path from the top-level subvolume of the file system. */
+  /** The snapshot's path, relative to the top-level subvolume of the file system. */
   readonly path: string;
   readonly name: string;
   /** Identifies the snapshot. All nodes that have this snapshot use the same id. */
@@ -40,9 +40,9 @@ export interface CopyPoint {
 export interface Store {
   /** The mount point of the top-level subvolume. */
   readonly top: string;
-  /** Path of the folder from the top-level subvolume. */
+  /** The folder with the snapshots and links, relative to the top-level subvolume. */
   readonly folder: string;
-  /** Paths of all subvolumes from the top-level subvolume. */
+  /** The paths of all subvolumes, relative to the top-level subvolume. */
   readonly subvolumes: ReadonlySet<string>;
   /** The complete snapshots. The oldest comes first. */
   readonly points: readonly CopyPoint[];
@@ -136,8 +136,8 @@ function readSubvolumes(text: string, folder: string): Pick<Store, 'subvolumes' 
     const id = received === '-' ? own : received;
     found.push({point: {...point, path, id}, number: Number(number)});
   }
-  // Snapshots of the same epoch are sorted by their btrfs subvolume id, not by time, because the
-  // clock may have been set back.
+  // Sort by epoch, then by btrfs subvolume id, which grows with each new snapshot. Timestamps are
+  // not used, because the clock may have been set back.
   found.sort((one, two) => one.point.epoch - two.point.epoch || one.number - two.number);
   return {subvolumes, points: found.map(({point}) => point)};
 }

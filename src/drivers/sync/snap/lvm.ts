@@ -65,8 +65,8 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
   // If the volume is tagged with this node's name, the snapshot gets that tag too. LVM would not
   // activate the snapshot without it.
   const tags = [tag, ...(origin.tags.includes(host.node) ? [host.node] : [])];
-  // A thin snapshot gets the flag "skip activation". So it stays inactive when the volume group is
-  // activated later.
+  // For a thin volume (type `V`), flag the snapshot so that a later activation of the volume group
+  // skips it, but activate it now. A thick snapshot needs a size instead.
   const kind = origin.letters.startsWith('V')
     ? ['--setactivationskip', 'y', '--ignoreactivationskip']
     : ['--extents', `${roomPercent}%ORIGIN`];

@@ -1,9 +1,9 @@
 /**
- * Lets rsync copy from snapshots (`snap = yes`). rsync runs in its own mount namespace. There the
- * snapshot of each source folder is mounted over the folder, so rsync uses the same paths as
- * without snapshots. These mounts are invisible to the host and disappear when rsync exits or is
- * killed. So a leftover snapshot is never in use, and does not prevent the deactivation of its
- * volume group.
+ * Lets rsync copy from snapshots (`snap = yes`). rsync runs in a separate mount namespace, in which
+ * each source folder is covered by a mount of its snapshot. So rsync uses the same paths as without
+ * snapshots.
+ * | These mounts are invisible to the host, and disappear when rsync exits or is killed. So a
+ * leftover snapshot is never mounted, and can not block the deactivation of its volume group.
  */
 
 import {err, ok, type Result} from '../../../kernel/result.ts';
@@ -20,7 +20,10 @@ export interface Taken {
 
 /** The time limit for creating one snapshot, ms. The file system first writes its cache. */
 const createMs = 120_000;
-/** With `slave`, an unmount on the host also applies in the namespace, but not the reverse. */
+/**
+ * The command prefix that creates rsync's mount namespace. With `slave` propagation, mounts and
+ * unmounts on the host reach the namespace, but those in the namespace do not reach the host.
+ */
 const unshare = ['unshare', '--mount', '--propagation', 'slave'];
 
 /**
@@ -72,8 +75,8 @@ export async function removeSnapshots(job: PlaceJob, volumes: readonly Volume[])
 }
 
 /**
- * Removes the snapshots that an earlier daemon has left. Only volumes that are mounted here are
- * checked, so the snapshot of a copy that runs on another node is never touched.
+ * Removes snapshots that were left behind, for example by a crash of the daemon. Only volumes that
+ * are mounted on this node are searched, so a snapshot that another node is using is never removed.
  */
 export async function removeLeftovers(job: PlaceJob, paths: readonly string[]): Promise<void> {
   const sources: Source[] = [];
@@ -117,9 +120,9 @@ function scriptOf(
 }
 
 /**
- * A shell function that fails if the path $1 is not on the snapshot that is mounted at $2. This
- * happens if the service replaces a source folder, or a link to it: rsync would then read live
- * data. The function runs before and after the transfer.
+ * A shell function that makes sure that rsync reads the snapshot and not live data. It runs before
+ * and after the transfer, and fails if the source path $1 is not on the snapshot mounted at $2.
+ * That happens if the service has replaced a source folder, or a link to one.
  */
 const checkFunction =
   'check() { [ "$(stat -L -c %d "$1" 2>&1)" = "$(stat -c %d "$2")" ] || ' +

@@ -15,7 +15,9 @@ import {looked, output, type Location, type Volume} from './volume.ts';
 export interface Source extends Location {
   /** As written in `src`. */
   readonly path: string;
-  /** The folder that is the source or, for a file, contains it. It has no symbolic links. */
+  /**
+   * The source folder, or the parent folder if the source is a file. Symbolic links are resolved.
+   */
   readonly folder: string;
 }
 
@@ -72,8 +74,8 @@ export async function findSources(
   for (const path of paths) {
     const source = await findSource(job, path);
     if (!source.ok) return source;
-    // A snapshot does not include file systems that are mounted below the folder. Their mount
-    // points would look empty, and rsync would delete their files on the receiver.
+    // Refuse a source that has other file systems mounted below it. In the snapshot their mount
+    // points would be empty, so rsync would delete their files on the receiver.
     const {folder} = source.value;
     const [below] = mountsBelow(mounts, folder);
     if (below !== undefined) {
@@ -87,9 +89,9 @@ export async function findSources(
 }
 
 /**
- * Returns an error message unless the root mount has shared propagation. rsync's mount namespace
- * inherits all mounts of the host. Without propagation, a file system that another service unmounts
- * would stay mounted in that namespace until the transfer ends.
+ * Makes sure that a transfer can not block the unmounts of other services. rsync's mount namespace
+ * gets a copy of every mount of the host, and an unmount on the host reaches these copies only if
+ * the root mount has shared propagation. Returns an error message if it does not, otherwise null.
  */
 async function propagationFault(job: PlaceJob): Promise<string | null> {
   const printed = await output(job, 'status', ['findmnt', '-n', '-o', 'PROPAGATION', '/']);

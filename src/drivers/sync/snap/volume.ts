@@ -39,7 +39,10 @@ export interface Location {
 
 export const namePrefix = 'ha_snap_';
 
-/** Every node derives the same name, so it finds a snapshot that another node has left. */
+/**
+ * Returns the name of the snapshot. The name is the same on all nodes, so that after a failover the
+ * new node can find a leftover snapshot.
+ */
 export function snapshotName({context, resource}: PlaceJob, volume: string): string {
   return `${namePrefix}${digestText(`${context.service.name} ${resource.rid} ${volume}`)}`;
 }
