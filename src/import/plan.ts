@@ -1,6 +1,6 @@
 /**
- * The result of every importer, as sections and keys of our configuration. `filesOf` creates the
- * files from it.
+ * The format in which all importers return their result: sections and keys of understudy's
+ * configuration. `filesOf` turns this result into configuration files.
  */
 
 import {definingFile, type Bundle} from '../config/bundle.ts';

@@ -19,8 +19,8 @@ export interface Imported {
   readonly services: readonly Bundle[];
   readonly notes: readonly ImportNote[];
   /**
-   * The new files as a terminal shows them, without arguments that may be passwords. Absent if the
-   * files are only copies of the old ones.
+   * The text of the new files for display on a terminal, with possible passwords left out. Absent
+   * if the new files are plain copies of the old ones.
    */
   readonly shown?: readonly {readonly name: string; readonly text: string}[];
 }

@@ -1,18 +1,19 @@
 /**
- * The code that `ha invite` shows and a person types on the other machine. It has 16 characters in
- * groups of four. 15 of them are random (67 bits). The last one is a check character, so a typing
- * error is found at once and does not count as a wrong try.
+ * The invitation code, which `ha invite` shows and the operator types on the joining machine. The
+ * code has 16 characters in groups of four: 15 random characters (67 bits) and a check character.
+ * The check character catches a typing error locally, so a typo does not use up one of the allowed
+ * attempts.
  */
 
 /**
- * The 23 characters that a code can contain, chosen so that no two look alike. Their number must be
- * prime, or the check character would miss some typing errors.
+ * The 23 characters that a code can contain, chosen so that no two look alike. The size of the
+ * alphabet must be prime, or the check character would miss some typing errors.
  */
 export const codeAlphabet = '3479ACDEFGHJKMNPQRTVWXY';
 export const codeRandomChars = 15;
 const groupPattern = /.{4}(?=.)/g;
 
-/** Returns the code. `numbers` has a random index into `codeAlphabet` for each random character. */
+/** Builds a code from random numbers. Each number is an index into `codeAlphabet`. */
 export function codeOf(numbers: readonly number[]): string {
   const text = [...numbers, checkOf(numbers)].map((number) => codeAlphabet[number]).join('');
   return text.replaceAll(groupPattern, '$&-');

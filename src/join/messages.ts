@@ -40,12 +40,12 @@ export const joinFilesMax = 40;
 export const joinLineCharsMax = 8 * limits.files.fileBytes.most;
 const textCharsMax = 500;
 /**
- * Characters that are reserved for the other fields of the message `files`, such as the name of the
- * node.
+ * Space that the `files` message needs in addition to the files, for fields such as the node name.
+ * In characters.
  */
 const introductionCharsMax = 4_096;
 
-/** Says why these files do not fit into one message. Null if they do. */
+/** Returns an error message if the files do not fit into one join message, otherwise null. */
 export function whyTooMuch(files: readonly JoinFile[]): string | null {
   if (files.length > joinFilesMax) {
     return `the configuration has ${files.length} files, but ha join sends at most ${joinFilesMax}`;

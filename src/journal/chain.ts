@@ -1,8 +1,8 @@
 /**
- * Each line of the journal has a number, and a checksum that includes the checksum of the line
- * before. So a missing, changed or incomplete line is found. An attacker who can write to the file
- * could compute all checksums again. This is only noticed if the last checksum was copied to
- * another place.
+ * The hash chain that reveals missing, changed or incomplete lines in the journal. Each line has a
+ * sequence number and a checksum, which also covers the checksum of the previous line. An attacker
+ * with write access could recompute all checksums. Such tampering can only be detected with a copy
+ * of the last checksum that was stored elsewhere.
  */
 
 import type {JournalEntry, JournalRecord} from './types.ts';
@@ -45,7 +45,10 @@ const hashKey = ',"hash":"';
 const hashChars = 16;
 const tailChars = hashKey.length + hashChars + 2;
 
-/** Returns the next record, and its line without the line feed. */
+/**
+ * Turns an entry into the next record of the hash chain. Returns the record and its text line,
+ * without the line feed.
+ */
 export function linkRecord(
   previous: ChainPoint,
   entry: JournalEntry,
@@ -86,7 +89,7 @@ function cut(text: string, charsMax: number): string {
   return text.length <= charsMax ? text : `${text.slice(0, charsMax)} [cut]`;
 }
 
-/** True if the line ends with a checksum. The end of a damaged line is usually missing. */
+/** True if the line ends with a checksum field. A line that was cut off has none. */
 export function isEnded(line: string): boolean {
   return line.length >= tailChars && line.startsWith(hashKey, line.length - tailChars);
 }

@@ -1,7 +1,7 @@
 /**
- * The records of the journal. Each line has a number and a checksum that includes the line before.
- * So a missing or changed line is found. The files have one JSON object per line. The number and
- * the size of the files are limited.
+ * The types of the journal's records. The journal is a limited number of files of limited size,
+ * with one JSON object per line. To reveal missing or changed lines, each line has a sequence
+ * number and a checksum that also covers the previous line's checksum.
  */
 
 import type {ReasonCode} from '../kernel/reasons.ts';

@@ -34,9 +34,11 @@ export interface JournalReading {
 }
 
 /**
- * Checks the text of one file. `start` has the number and checksum at the end of the previous file.
- * If it is null, the first record is accepted without a check. `last` marks the newest file. An
- * incomplete last line there comes from a crash, and is reported as `torn`.
+ * Verifies the text of one journal file. Options:
+ * - `start`: the sequence number and checksum of the last record in the previous file. If null, the
+ *   first record is trusted.
+ * - `last`: true for the newest file. An incomplete last line in that file is the result of a
+ *   crash, and is reported as `torn`.
  */
 export function verifyText(
   text: string,
@@ -64,7 +66,10 @@ interface State {
   readonly records: JournalRecord[];
   readonly faults: JournalFault[];
   point: ChainPoint | null;
-  /** False after a damaged line. The checksum of the next line can then not be verified. */
+  /**
+   * True if the previous line's checksum is known, which is needed to verify the next line. False
+   * after a damaged line.
+   */
   anchored: boolean;
 }
 

@@ -7,14 +7,14 @@ export class AssertionError extends Error {
 }
 
 /**
- * Throws if the condition is false. This also happens in production, because a wrong decision would
- * be worse than a restart.
+ * Throws if the condition is false. Assertions stay enabled in production, because a wrong decision
+ * would be worse than a restart of the daemon.
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
-/** For the default branch of a `switch`. The compiler then reports a missing case. */
+/** Call this in the default branch of a `switch`, to get a compile error if a case is missing. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unexpected value ${JSON.stringify(value)}`);
 }

@@ -47,7 +47,10 @@ export class Chance {
     return item;
   }
 
-  /** Returns an independent generator. Numbers taken from one do not change those of the other. */
+  /**
+   * Returns a new, independent generator. Drawing numbers from either generator does not affect the
+   * sequence of the other.
+   */
   fork(): Chance {
     return new Chance(this.nextUint32());
   }

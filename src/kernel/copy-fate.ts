@@ -1,8 +1,8 @@
 /**
- * Exit codes of DRBD's `fence-peer` handler (drbd.conf(5)). They tell DRBD the state of the
- * disconnected peer's replica. If the handler returns an unknown code, DRBD keeps writes blocked.
- * ha never returns 5 ("assumed dead"), because DRBD would then resume writing without proof that
- * the peer is down.
+ * Exit codes of DRBD's `fence-peer` handler (drbd.conf(5)). DRBD calls the handler when it loses
+ * its peer, and the exit code tells DRBD the state of the peer's replica. After an unknown exit
+ * code, DRBD keeps writes blocked. Code 5 ("assumed dead") is left out on purpose: DRBD would
+ * resume writing without proof that the peer is down.
  */
 
 export const copyFates = {inconsistent: 3, outdated: 4, primary: 6, off: 7} as const;
@@ -12,6 +12,6 @@ export function isCopyFate(value: unknown): value is CopyFate {
   return typeof value === 'string' && Object.hasOwn(copyFates, value);
 }
 
-/** Maximum length of the name of a DRBD resource, and of a host. */
+/** Maximum lengths of a DRBD resource name and of a host name. */
 export const diskCharsMax = 128;
 export const hostCharsMax = 255;

@@ -1,6 +1,6 @@
 /**
- * The status of a replication resource (`sync#N`), as `ha status` shows it. It comes from the
- * daemon, because such resources have no probe.
+ * The status of a replication resource (`sync#N`), as `ha status` shows it. Unlike other resources,
+ * these are not probed; the daemon supplies their status.
  */
 
 export interface CopyView {
@@ -12,9 +12,7 @@ export interface CopyView {
   readonly logs: readonly string[];
   readonly optional: boolean;
   readonly disabled: boolean;
-  /**
-   * One entry for each node that has its own copy. Absent if the age of the copies is not recorded.
-   */
+  /** The replication lag of each node that holds a replica. Absent if the lag is not recorded. */
   readonly lags?: readonly CopyLag[];
 }
 
@@ -28,8 +26,8 @@ export interface CopyLag {
   /** Why the last update of the copy has failed. Null if it succeeded. */
   readonly fault: string | null;
   /**
-   * The age of each dataset, oldest first. A long list is cut down to the oldest datasets and the
-   * newest one. Absent if the copy has only one dataset.
+   * The age of each dataset in the replica, oldest first. If there are many datasets, only the
+   * oldest few and the newest one are listed. Absent if the replica has only one dataset.
    */
   readonly datasets?: readonly DatasetLag[];
 }

@@ -7,7 +7,10 @@ export function drbdPath(resource: string): string {
   return `/dev/drbd/by-res/${resource}/0`;
 }
 
-/** The name of the DRBD resource if `path` is such a link. Otherwise null. */
+/**
+ * Returns the name of the DRBD resource if `path` has the form that `drbdPath` returns, otherwise
+ * null.
+ */
 export function drbdOfPath(path: string): string | null {
   return /^\/dev\/drbd\/by-res\/([^/]+)\/0$/.exec(path)?.[1] ?? null;
 }

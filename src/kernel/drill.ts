@@ -1,6 +1,6 @@
 /**
- * Faults that a daemon can cause on its own node for a drill (`ha drill`). The node ends each fault
- * by itself after the given time, because commands may not reach the node during the fault.
+ * Faults that `ha drill` can make a daemon inject on its own node. Each fault expires automatically
+ * after the given time, because a command to stop the fault might not reach the node.
  */
 
 /**
@@ -15,9 +15,12 @@ export type DrillFault = (typeof drillFaults)[number];
 
 export interface DrillOrder {
   readonly fault: DrillFault;
-  /** The link or disk, such as `hb#1`. Null for all links, or if the fault concerns none. */
+  /**
+   * The affected link or disk, such as `hb#1`. Null if the fault affects all links, or is not a
+   * fault of a link or disk.
+   */
   readonly medium: string | null;
-  /** The duration of the fault, ms. `kill` has none. */
+  /** The duration of the fault, ms. Does not apply to `kill`. */
   readonly forMs: number;
 }
 

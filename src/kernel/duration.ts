@@ -1,6 +1,6 @@
 /**
- * Reads and writes durations such as `500ms 10s 5m 1h30m 2d 1w`. A number without a unit has a
- * different meaning in each file format, so the caller passes the unit.
+ * Parses and formats durations such as `500ms 10s 5m 1h30m 2d 1w`. The caller passes the unit to
+ * assume for a bare number, because this default differs between file formats.
  */
 
 const unitMs: Readonly<Record<string, number>> = {
@@ -43,7 +43,10 @@ export function formatDuration(durationMs: number): string {
   return sign + text;
 }
 
-/** An age for display: `1.3 s`, `4 min`, `3 h`, `2 d`. The older it is, the more it is rounded. */
+/**
+ * Formats an age for display: `1.3 s`, `4 min`, `3 h`, `2 d`. Larger ages are rounded more
+ * coarsely.
+ */
 export function formatAge(ageMs: number): string {
   if (ageMs < 10_000) return `${(Math.max(0, ageMs) / 1_000).toFixed(1)} s`;
   if (ageMs < 120_000) return `${Math.round(ageMs / 1_000)} s`;

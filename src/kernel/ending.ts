@@ -22,8 +22,8 @@ export function killGraceMs(deadlineMs: number): number {
 }
 
 /**
- * The longest time from the beginning of an action to its result, ms: its time limit, the time
- * until SIGKILL, and the wait after it.
+ * The longest time that an action can take to return a result, ms. It is the sum of the action's
+ * timeout, the grace period between SIGTERM and SIGKILL, and the wait after SIGKILL.
  */
 export function actionMsMax(deadlineMs: number): number {
   return deadlineMs + killGraceMs(deadlineMs) + unkillableMs;

@@ -1,9 +1,10 @@
 /**
- * The families of resources, in the order in which they start. They stop in the reverse order.
- * Addresses come first: if an address already answers on another node, the service probably runs
- * there. The start then fails before it has changed anything else. After the addresses, the copy of
- * the data becomes writable. Resources that serve clients come last. `script` is for services of
- * OpenHA, which have no other resource.
+ * The resource families in start order. They stop in reverse order.
+ * - `script` is for OpenHA services, which have no other resources.
+ * - IP addresses start before all other families. If another node already answers on an address,
+ *   the service probably runs there, and the start fails before it has changed anything else.
+ * - Next, the local replica of the data is made writable.
+ * - Resources that serve clients start last.
  */
 
 export const resourceFamilies = [

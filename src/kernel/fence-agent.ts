@@ -1,7 +1,7 @@
 /**
- * Reads the metadata of a fence agent (FenceAgentAPI, `-o metadata`), and decides whether its "off"
- * proves that a node has no power. The "off" of a fabric agent is no such proof, because this agent
- * only disconnects the node from disks or networks.
+ * Parses the metadata of a fence agent (FenceAgentAPI, `-o metadata`), and decides whether a
+ * successful `off` action proves that a node is powered off. For a fabric agent it does not,
+ * because such an agent only disconnects the node from disks or networks.
  */
 
 import {err, ok, type Result} from './result.ts';
@@ -19,7 +19,7 @@ export interface FenceMetadata {
   readonly seconds: FenceSeconds;
 }
 
-/** The timeouts of an agent. Together they are the longest time that one `off` can take. */
+/** The timing parameters of a fence agent. They determine how long one `off` action can take. */
 export const fenceTimes = [
   'delay',
   'login_timeout',
@@ -118,7 +118,9 @@ const unfit: Readonly<Record<string, string>> = {
   fence_scsi: fabric,
 };
 
-/** With these parameters, "off" does not prove that the power is off. */
+/**
+ * Agent parameters that, if enabled, let `off` succeed without proof that the node is powered off.
+ */
 const unfitParameters: Readonly<Record<string, string>> = {
   missing_as_off:
     'it reports a virtual machine that it can not find as off, although the machine may run on ' +
@@ -127,8 +129,8 @@ const unfitParameters: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns why a successful "off" of this agent does not prove that a node is off. Looks only at the
- * name and the parameters of the agent. Null if they show no reason.
+ * Checks by name and parameters whether a fence agent can prove that a node is powered off. Returns
+ * an error message if it can not, or null if no problem was found.
  */
 export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>): string | null {
   const name = agentName(agent);
@@ -143,8 +145,8 @@ export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>)
 }
 
 /**
- * Returns why a successful "off" of this agent does not prove that a node is off. Looks only at the
- * metadata of the agent. Null if the metadata shows no reason.
+ * Checks by metadata whether a fence agent can prove that a node is powered off. Returns an error
+ * message if it can not, or null if no problem was found.
  */
 export function whyNoPower(agent: string, {actions, unfences}: FenceMetadata): string | null {
   const says = (why: string): string =>

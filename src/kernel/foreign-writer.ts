@@ -4,17 +4,20 @@ import {shellWord} from './shell-word.ts';
 
 export interface ForeignWriter {
   /**
-   * The path that has the unsafe permissions: the file itself, a parent directory, or a symlink on
-   * the way.
+   * The path that has the unsafe permissions: the file itself, a parent directory, or a symlink
+   * that leads to the file.
    */
   readonly at: string;
   /** The problem, worded for an error message, such as `it is writable by everybody`. */
   readonly why: string;
-  /** The command that fixes the permissions, without its last argument, which is `at`. */
+  /**
+   * The command that fixes the permissions, without the path. `remedyOf` appends the path from
+   * `at`.
+   */
   readonly command: string;
 }
 
-/** Used for a file that all users can change. */
+/** Describes the problem and its fix for a world-writable path. */
 export function openToAll(at: string): ForeignWriter {
   return {at, why: 'it is writable by everybody', command: 'chmod go-w'};
 }

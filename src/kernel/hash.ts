@@ -1,4 +1,7 @@
-/** Simple checksums. They do not protect against an attacker; heartbeats are signed for that. */
+/**
+ * Simple, non-cryptographic checksums. Protection against attackers comes from the signatures of
+ * heartbeats, not from these functions.
+ */
 
 /** The 32-bit FNV-1a checksum of a name, for heartbeats. It is never 0. */
 export function hashName(text: string): number {
@@ -27,8 +30,8 @@ export function digestText(text: string): string {
 }
 
 /**
- * Adds a number to a 32-bit checksum, and returns the new checksum. The first checksum is 0. The
- * same numbers in another order give another result.
+ * Mixes a number into a running 32-bit checksum, and returns the new checksum. Start with 0. The
+ * result depends on the order of the numbers.
  */
 export function mix32(digest: number, value: number): number {
   let mixed = Math.imul(digest ^ value, 0x9e3779b1);

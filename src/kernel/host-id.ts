@@ -22,7 +22,7 @@ export const newHostId = {
   freebsd: 'uuidgen >/etc/hostid; service hostid start',
 } as const;
 
-/** For ZFS, 0 means that there is no host id. */
+/** Converts a number to a host id. As in ZFS, 0 means that no host id is set. */
 export function hostIdOf(value: number | bigint): HostId {
   const id = BigInt.asUintN(32, BigInt(value));
   return id === 0n ? {kind: 'none'} : {kind: 'set', id: id.toString(16)};
@@ -47,8 +47,8 @@ export function hostIdFault(
 }
 
 /**
- * Reads the host id that another node has sent. Undefined if it is invalid, or if the daemon there
- * is too old to send it.
+ * Parses the host id received from a peer. Returns undefined if the value is invalid, or missing
+ * because the peer runs an older version.
  */
 export function readHostId(value: unknown): HostId | undefined {
   if (typeof value !== 'object' || value === null) return undefined;

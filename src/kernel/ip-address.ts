@@ -1,4 +1,7 @@
-/** Reads IPv4 and IPv6 addresses, so that two spellings of the same address are equal. */
+/**
+ * Parses and normalises IPv4 and IPv6 addresses, so that different spellings of an address compare
+ * equal.
+ */
 
 export interface IpAddress {
   readonly family: 4 | 6;
@@ -66,7 +69,7 @@ function ipv4Bytes(text: string): readonly number[] | null {
 function parseIpv6(text: string): IpAddress | null {
   const halves = text.split('::');
   if (halves.length > 2) return null;
-  // Only the end of the whole address may be written as an IPv4 address.
+  // Dotted IPv4 notation is allowed only at the end of an IPv6 address, so never before the `::`.
   if (halves.length === 2 && halves[0]!.includes('.')) return null;
   const groups = halves.map((half) => (half === '' ? [] : groupsOf(half.split(':'))));
   const [left, right = []] = groups;

@@ -1,7 +1,7 @@
 /**
- * Records how old a replica's data was in each hour of the last days. The age grows steadily
- * between updates, so two values per hour are enough to plot it: the peak age, and the timestamp of
- * the newest replicated data.
+ * Keeps an hourly history of a replica's age (its replication lag) for the last few days. Between
+ * updates the age grows linearly, so a plot needs only two values per hour: the peak age, and the
+ * timestamp of the newest replicated data.
  */
 
 const hourMs = 3_600_000;
@@ -42,7 +42,7 @@ export function withCopy(
   {atMs, asOfMs}: {readonly atMs: number; readonly asOfMs: number},
 ): readonly LagHour[] {
   const hour = Math.floor(atMs / hourMs);
-  // If the clock was set back, some recorded hours are in the future. They are removed.
+  // Drop the entries that lie in the future because the clock was set back.
   const past = hours.filter((one) => one.hour <= hour);
   const last = past.at(-1);
   const asOfS = Math.round(asOfMs / 1_000);
@@ -57,7 +57,7 @@ export interface LagStep {
   readonly worstMs: number | null;
 }
 
-/** The possible lengths of one step in hours. Each one divides a day evenly. */
+/** The allowed lengths of one time step of the plot, in hours. Each one divides a day evenly. */
 const spans = [1, 2, 3, 4, 6, 8, 12, 24];
 
 /**

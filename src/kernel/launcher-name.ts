@@ -8,8 +8,8 @@ const namePattern = /^([SKC])(\d{1,9})[A-Za-z0-9._@+-]*$/;
 const leftoverPattern = /(?:~|\.(?:bak|old|orig|rej|sw[op]|rpm(?:save|new|orig)|dpkg-[a-z]+))$/;
 
 /**
- * True if the name looks like that of a launcher. The folder may also contain other files, such as
- * a README, or the scripts to which the launchers link.
+ * True if the file name starts like a launcher name, with S, K or C and a digit. This tells
+ * launchers from other files in the folder, such as a README or the scripts that launchers link to.
  */
 export function isMeantAsLauncher(name: string): boolean {
   return /^[SKC]\d/.test(name);

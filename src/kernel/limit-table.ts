@@ -12,7 +12,10 @@ interface Limit {
   readonly beyond: string;
 }
 
-/** Keeps the type of `most` as `number`, not as the literal value. */
+/**
+ * Returns its argument unchanged. It exists only to give `most` the type `number` instead of a
+ * literal type.
+ */
 const table = <Name extends string>(rows: Readonly<Record<Name, Limit>>): typeof rows => rows;
 
 const tooMany = 'HA_CONF_TOO_MANY';
@@ -23,8 +26,8 @@ const mib = 1_024 * kib;
 const busy = 'Refused with exit code 109. Repeat the command later.';
 
 /**
- * A heartbeat contains what its sender has heard from each node on each link. The size of a
- * heartbeat is limited, and so is the number of nodes and links.
+ * Limits on the size of the cluster. The numbers of nodes and links are limited because a heartbeat
+ * has a maximum size, and must report what its sender has heard from each node on each link.
  */
 const cluster = table({
   nodes: {most: 8, of: 'nodes of a cluster', beyond: tooMany},

@@ -11,7 +11,8 @@ import {limits} from './limit-table.ts';
  */
 export const nodesMax = limits.cluster.nodes.most;
 /**
- * Maximum number of services. A node needs up to ten heartbeats to send the states of all of them.
+ * Maximum number of services. With this many, a node needs up to ten heartbeats to send the states
+ * of all services.
  */
 export const servicesMax = limits.cluster.services.most;
 /** Maximum number of heartbeat links and disks together. */
@@ -37,8 +38,9 @@ export const ordersMax = limits.running.orders.most;
  */
 export const plansParallelMax = limits.running.plans.most;
 /**
- * Rate limit for journal records about takeover decisions. If the decision about one peer keeps
- * changing, this many changes are recorded at once. After that, `judgedEveryMs` applies.
+ * Part of the rate limit for journal records about takeover decisions. If the decision about a peer
+ * keeps changing, this many changes are recorded without delay. Further ones are limited to one per
+ * `judgedEveryMs`.
  */
 export const judgedBurst = 12;
 /**
@@ -57,8 +59,8 @@ export const judgedNamesMax = 64;
  */
 export const outputBytesMax = limits.running.outputBytes.most;
 /**
- * Maximum size of the output that is kept from a command that lists this host's mounts, disks or
- * targets. It is higher than `outputBytesMax`, because an entry that is cut from such a list would
- * be taken as not existing.
+ * Maximum output that is kept from a command that lists this host's mounts, disks or targets. Such
+ * a list must be complete: if an entry were cut off, ha would conclude that it does not exist. So
+ * this limit is much higher than `outputBytesMax`.
  */
 export const listBytesMax = 4 * 1_024 * 1_024;

@@ -22,7 +22,7 @@ export interface LoadFigures {
 const stepsPerUnit = 2;
 const stepsMax = 0xffff;
 
-/** The load average, rounded down to a step. */
+/** Converts `steps` back to a load average, which is a multiple of 0.5. */
 export function averageOf({steps}: NodeLoad): number {
   return steps / stepsPerUnit;
 }

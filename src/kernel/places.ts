@@ -33,8 +33,8 @@ export class Places {
   }
 
   /**
-   * Starts waiting functions until the limit is reached. Each one is counted as running before it
-   * actually resumes, so that a new call can not take its place.
+   * Wakes up waiting callers until the limit is reached. The slot is reserved here, before the
+   * caller resumes, so that a newer call can not take the slot in between.
    */
   #letIn(): void {
     while (this.#takenCount < this.#placesMax && this.#waiting.length > 0) {

@@ -1,7 +1,9 @@
-/** Limits how often each address may do something per minute. */
+/** A rate limiter that counts requests per client address and minute. */
 
 const windowMs = 60_000;
-/** Maximum number of addresses that are counted separately. All others are counted together. */
+/**
+ * Maximum number of client addresses with a separate counter. Further addresses share one counter.
+ */
 const addressesMax = 4_096;
 const others = '*';
 
@@ -15,9 +17,10 @@ export class RateLimit {
   }
 
   /**
-   * Counts a request. Returns `welcome` if it is within the limit. Otherwise returns `first` for
-   * the first excess request of this address in the current minute, and `refused` for later ones.
-   * This lets the caller log only once.
+   * Counts a request and checks it against the limit. Returns:
+   * - `welcome`: the request is within the limit.
+   * - `first`: it is this address's first request over the limit in this minute, so log it.
+   * - `refused`: it is a later request over the limit, which need not be logged.
    */
   knock(address: string, nowMs: number): 'welcome' | 'first' | 'refused' {
     const count = this.count(address, nowMs) + 1;

@@ -1,7 +1,7 @@
 /**
- * The options for the ssh connection that copies data to another node. It uses the ssh
- * configuration of this host. It never asks for a password, connects to no unknown host, and
- * notices a lost connection.
+ * The ssh options for copying data to another node. With them, ssh never prompts for a password,
+ * refuses unknown hosts, and detects a dead connection. All other settings come from this host's
+ * ssh configuration.
  */
 export const remoteOptions = [
   '-o',

@@ -1,14 +1,14 @@
 /**
- * Keys for SCSI persistent reservations. A key contains the cluster, the node, and the epoch of the
- * service, which grows with each start. So the keys on a disk show which node uses it, and whether
- * it belongs to another cluster.
+ * Keys for SCSI persistent reservations. A key encodes the cluster, the node, and the service's
+ * epoch, which grows with each start. So the keys registered on a disk show which node uses the
+ * disk, and whether another cluster uses it.
  */
 
 import {hashName, hex32} from './hash.ts';
 
 /**
- * Everything needed to compute the reservation key of each node. A node listed in `fixed` has its
- * key set in the configuration instead.
+ * The inputs for computing each node's reservation key. For a node listed in `fixed`, the key is
+ * not computed but taken from the configuration.
  */
 export interface KeyScheme {
   readonly cluster: string;
@@ -18,8 +18,8 @@ export interface KeyScheme {
 }
 
 /**
- * The node to which a key belongs, and the lower 16 bits of the epoch in the key. `epoch` is null
- * for a configured key.
+ * The information that a key encodes: the node that owns it, and the lower 16 bits of the epoch.
+ * `epoch` is null if the key was set in the configuration.
  */
 export interface KeyOwner {
   readonly node: string;
@@ -27,8 +27,8 @@ export interface KeyOwner {
 }
 
 /**
- * Converts a key to `0x` and 1 to 16 lower-case digits without a leading zero, as tools print it.
- * Null if the text is not a key.
+ * Normalises a key to the form that tools print: `0x` and 1 to 16 lower-case hexadecimal digits
+ * without leading zeros. Returns null if the text is not a key.
  */
 export function parseKey(text: string): string | null {
   const digits = /^(?:0x)?0*([0-9a-f]{1,16})$/i.exec(text.trim())?.[1];
@@ -73,8 +73,8 @@ export function keyTwins(scheme: KeyScheme): readonly [string, string] | null {
 }
 
 /**
- * True if the epoch `left` is later than the epoch `right`. Only the lower 16 bits of both are
- * known. So they are compared as in RFC 1982, where 0 comes after 65,535.
+ * True if the epoch `left` is later than the epoch `right`. Keys hold only the lower 16 bits of an
+ * epoch, so the comparison handles wrap-around as in RFC 1982: 0 comes after 65,535.
  */
 export function isLater(left: number, right: number): boolean {
   const ahead = (left - right) & 0xffff;

@@ -1,8 +1,8 @@
 /**
- * The rules for which snapshots are kept. A rule keeps the first snapshot of each period, for a
- * number of periods. It can be written as in sanoid (`hourly=24 daily=30`), zrepl (`24x1h | 30x1d`)
- * or znapzend (`1d=>1h,30d=>1d`). Periods without a snapshot do not count. So if no new snapshots
- * are made, the old ones are kept.
+ * Snapshot retention rules. A rule such as "24 of 1h" keeps the first snapshot of each hour, for 24
+ * hours. Periods without a snapshot are not counted, so old snapshots survive if no new ones are
+ * taken. Three notations are accepted: sanoid (`hourly=24 daily=30`), zrepl (`24x1h | 30x1d`) and
+ * znapzend (`1d=>1h,30d=>1d`).
  */
 
 import {parseDuration} from './duration.ts';
@@ -72,16 +72,16 @@ function named(text: string): Rules {
 }
 
 /**
- * Parses a zrepl retention grid. The unit `m` is ambiguous: zrepl reads it as minutes, but users
- * also write `12x1m` for twelve months. If both make sense, the result has the rules for both, so
- * that no wanted snapshot is deleted.
+ * Parses a retention grid in zrepl's notation. The unit `m` is ambiguous: zrepl reads it as
+ * minutes, but users also write `12x1m` for twelve months. If both readings are plausible, the
+ * rules of both are returned, so that no snapshot that the user wanted is deleted.
  */
 function grid(text: string): Rules {
   const parts = text.split('|');
   const rules = steps(parts, 'minutes');
   if (typeof rules === 'string') return rules;
-  // Also parse the grid with `m` as months, but only up to the first interval that must be minutes,
-  // such as `15m`.
+  // Second reading: parse the grid again with `m` meaning months. Stop before the first interval
+  // that is not plausible as months, such as `15m`.
   const end = parts.findIndex((part) => {
     const [, span] = /x(\d+m)\b/.exec(part.replaceAll(' ', '')) ?? [];
     return span !== undefined && !mayBeMonths(span);
@@ -93,23 +93,27 @@ function grid(text: string): Rules {
 }
 
 /**
- * True if an interval such as `3m` could mean months. That is assumed for 1, 2, 3, 4, 6 and 12,
- * which divide a year evenly.
+ * True if an interval such as `3m` plausibly means months. Only 1, 2, 3, 4, 6 and 12 are plausible,
+ * because they divide a year evenly.
  */
 const mayBeMonths = (span: string): boolean => /^(?:[12346]|12)m$/.test(span);
 
 const spanMs = ({period}: KeepRule): number => (period.unit === 'span' ? period.ms : Number.NaN);
 
 /**
- * True if the rule `one` is redundant because `other` keeps at least the same snapshots. If the
- * rules are equal, `one` is redundant only if `other` comes first in the list (`isFirst`).
+ * True if the rule `one` can be dropped because the rule `other` keeps all of its snapshots anyway.
+ * Of two identical rules, only the later one is dropped: `isFirst` is true if `other` comes earlier
+ * in the list.
  */
 const isIn = (one: KeepRule, other: KeepRule, isFirst: boolean): boolean =>
   spanMs(one) === spanMs(other) &&
   one.all === other.all &&
   (one.count < other.count || (one.count === other.count && isFirst));
 
-/** Reads the steps of a grid. Each step begins where the previous one ends. */
+/**
+ * Converts the steps of a zrepl grid, such as `24x1h`, to rules. Each step covers the time before
+ * the previous step. `meaning` says how to read the unit `m`.
+ */
 function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
   let [endMs, longestMs] = [0, 0];
   return each(parts, (part) => {
@@ -127,8 +131,9 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
     if (keep !== 'all') longestMs = Math.max(longestMs, ms);
     endMs += Number(times) * ms;
     const needed = Math.ceil(endMs / ms);
-    // `needed` is the number of periods from now back to the end of this step. With periods of
-    // minutes, it can exceed `countMax` even for a valid grid, so it is capped.
+    // A rule counts its periods from now, so it needs `needed` periods to reach the oldest time
+    // that this step covers. With periods of minutes, that number can exceed `countMax` even in a
+    // valid grid. Cap the number in that case.
     const count = isMinutes ? Math.min(needed, Math.max(Number(times), countMax)) : needed;
     const name = meaning === 'months' ? span.replace(/m$/, 'mon') : span;
     return {text: `${count} of ${name}`, period: {unit: 'span', ms}, count, all: keep === 'all'};
@@ -145,7 +150,7 @@ function planned(text: string): Rules {
   });
 }
 
-/** The units of znapzend. There `m` means a month and not a minute. */
+/** The time units of znapzend, in which `m` means months, not minutes. */
 const longUnits: Readonly<Record<string, number>> = {
   min: minuteMs,
   hour: hourMs,

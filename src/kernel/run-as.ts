@@ -15,8 +15,9 @@ export interface RunAs {
 }
 
 /**
- * Returns a key that is equal for commands that run the same program with the same user and limits.
- * `ha check` tests only one command for each key.
+ * Returns a key for finding duplicates: commands have the same key if they run the same program
+ * with the same user, group, directory, umask and limits. `ha check` tests only one command per
+ * key.
  */
 export function launchKey({user, group, cwd, umask, limits}: RunAs, program: string): string {
   return JSON.stringify([user, group, cwd, umask, [...limits], program]);

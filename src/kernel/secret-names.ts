@@ -1,27 +1,31 @@
-/** Names whose values are secret. These values never appear in a log, a journal or a checksum. */
+/**
+ * Matches the names of settings that hold secrets. Their values never appear in a log, the journal
+ * or a checksum.
+ */
 
 const pattern = /pass|secret|token|key|community/;
 
 /**
- * True if a setting with this name holds a secret. Do not change which names match: secrets are
- * left out of the configuration checksum, so nodes with different versions would get different
- * checksums.
+ * True if a setting with this name holds a secret.
+ * Never change which names match. The configuration checksum leaves out secrets, so after such a
+ * change, old and new versions would compute different checksums for the same configuration.
  */
 export function isSecretName(name: string): boolean {
   return pattern.test(name.toLowerCase());
 }
 
 /**
- * Further names whose values are masked in output. A `uuid` works as a password for a storage
- * array's proxy. A `webhook` URL lets anyone post to its channel.
+ * Additional setting names whose values are masked in output. `uuid` is included because a storage
+ * array's proxy uses it as a password, and `webhook` because anyone who knows the URL can post to
+ * the channel.
  */
 const alsoHidden = /pwd|credential|uuid|webhook/;
 /** Names that contain the word `key`, but whose values are public. */
 const isPublic = /^(?:host_?key|pr_?key|key_?id)$/;
 
 /**
- * True if the value of a setting with this name must be masked in human-readable output, which
- * people often pass on by mail.
+ * True if the value of this setting must be masked in human-readable output. Users often share such
+ * output by mail.
  */
 export function isHiddenName(name: string): boolean {
   const word = name.toLowerCase();
@@ -29,22 +33,24 @@ export function isHiddenName(name: string): boolean {
 }
 
 /**
- * True if the value is a path. The path of a secret file is not hidden, because it reveals nothing.
+ * True if the value is an absolute path. Paths are not masked, because the path of a secret file
+ * does not reveal the secret.
  */
 export const isPath = (value: string): boolean => value.startsWith('/');
 
 /**
- * Replaces secrets in a text by `instead`: the values in `PGPASSWORD=...` or `--token ...`, and
- * passwords in URLs.
+ * Masks the secrets in a text with the placeholder `instead`. It finds values as in
+ * `PGPASSWORD=...` or `--token ...`, and passwords in URLs.
  */
 export function hideSecretWords(text: string, instead: string): string {
   const hide = (word: string, name: string, between: string, value: string): string =>
     isHiddenName(name) && !isPath(value) ? `${name}${between}${instead}` : word;
-  // The pattern below limits the length of a name, because a very long name would make the search
-  // slow.
+  // Masks the value in a pair that is quoted as a whole, such as `"PASSWORD=a b"`. The regular
+  // expression that finds these pairs limits the length of the name, to keep the search fast.
   const hideWhole = (word: string, quote: string, name: string): string =>
     isHiddenName(name) ? `${quote}${name}=${instead}${quote}` : word;
-  // A comma or semicolon belongs to the value, unless the next NAME=VALUE follows.
+  // Matches NAME=VALUE. An unquoted value may contain commas and semicolons, but ends at one that
+  // is followed by another `NAME=`.
   const pair =
     /(?<![\w.-])([\w.-]+)(=)("[^"]*"|'[^']*'|[^\s"',;]+(?:[,;](?![\w.-]+=)[^\s"',;]*)*)/g;
   return text

@@ -1,6 +1,6 @@
 /**
- * Quotes a word for a POSIX shell (section 2.2, Quoting). Used for generated scripts, and for
- * commands that are shown to the user to copy. ha itself does not run commands through a shell.
+ * Quotes a word for a POSIX shell (section 2.2, Quoting). This is needed only for generated scripts
+ * and for commands that the user is meant to copy, because ha runs commands without a shell.
  */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : singleQuoted(text);

@@ -23,8 +23,8 @@ export const syncVerbs = [
 export type SyncVerb = (typeof syncVerbs)[number];
 
 /**
- * The resource that copies the configuration files of a service to its other nodes. Every service
- * with its own files has this resource.
+ * The id of the built-in resource that copies a service's configuration files to the other nodes of
+ * the service. Every service that has configuration files of its own gets this resource.
  */
 export const filesRid = 'sync#i0';
 

@@ -1,7 +1,7 @@
 /**
  * The supported iSCSI target implementations for each operating system. Each entry has the name
- * used in service files, and a program whose presence shows that it is installed. The first
- * installed one is used.
+ * used in service files, and a program to look for to detect whether the implementation is
+ * installed. ha uses the first implementation that is installed.
  */
 
 const known = {

@@ -45,8 +45,8 @@ export class VirtualClock {
   }
 
   /**
-   * Runs all timers up to `endMs`, then sets the time to `endMs`. Before each timer it calls
-   * `onTimer` with the time and the number of waiting timers. `onTimer` can throw an error to end
+   * Advances the clock to `endMs`, and runs all timers that become due. `onTimer` is called before
+   * each timer, with the timer's due time and the number of pending timers. It may throw to abort
    * the run.
    */
   runUntil(endMs: number, onTimer?: (dueMs: number, waiting: number) => void): void {

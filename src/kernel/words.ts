@@ -6,8 +6,8 @@
 import type {ReasonCode} from './reasons.ts';
 
 /**
- * A heartbeat contains each state as its position in this list. So new states may only be added at
- * the end.
+ * The states of a service. Add new states only at the end, because heartbeats encode a state as its
+ * index in this list.
  */
 export const serviceStates = [
   'UNKNOWN',
@@ -23,7 +23,7 @@ export const serviceStates = [
 ] as const;
 export type ServiceState = (typeof serviceStates)[number];
 
-/** The result of a probe. If there is no answer, it is `unknown`, and never `down`. */
+/** The result of a probe. A probe that does not respond counts as `unknown`, never as `down`. */
 export type ProbeState = 'up' | 'down' | 'unknown';
 
 /**

@@ -15,8 +15,8 @@ export interface XmlElement {
 }
 
 /**
- * These limits are far above the largest document of Debian's agents, which has 13 kB and 300
- * elements on four levels.
+ * Size limits for a document. They leave ample room: the largest metadata of any agent in Debian
+ * has 13 kB, 300 elements and four levels.
  */
 const charsMax = 262_144;
 const elementsMax = 4_096;
@@ -32,7 +32,7 @@ interface Open {
 
 const quotedText = /(?:"[^"<]*"|'[^'<]*')/.source;
 const nameText = /[A-Za-z_][\w.:-]*/.source;
-/** Matches the next part: markup that is skipped, CDATA, a tag with its attributes, or text. */
+/** Matches the next token: markup to skip, a CDATA section, a tag with its attributes, or text. */
 const token = new RegExp(
   [
     /<!--[\s\S]*?-->|<\?[\s\S]*?\?>|<!DOCTYPE[^>[]*>/.source,

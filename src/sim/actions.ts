@@ -1,6 +1,7 @@
 /**
- * All actions on a simulated cluster, as data and as text. Random runs use them, and scenarios
- * contain them. If a run fails, its actions are printed as a scenario.
+ * The actions that can be applied to a simulated cluster, such as faults and repairs, and their
+ * text form. Both random runs and hand-written scenarios consist of actions. The actions of a
+ * failed run are printed as a scenario.
  */
 
 import type {ArbiterMode} from './arbiter.ts';
@@ -35,8 +36,8 @@ export type Action =
       readonly jitterMs: number;
     }
   /**
-   * `unplug`: the node loses its connection to a link, and notices this. `plug`: the connection
-   * works again.
+   * `unplug` disconnects the node from a link in a way that the node can detect, like a pulled
+   * cable. `plug` reconnects the node.
    */
   | {readonly verb: 'unplug' | 'plug'; readonly node: string; readonly link: string}
   | {
@@ -70,8 +71,8 @@ export type Action =
   | {readonly verb: 'state-tear'; readonly node: string}
   | {readonly verb: 'state-back'; readonly node: string; readonly ageMs: number}
   /**
-   * From now on, the node sends and reads heartbeats like the given version of understudy, such as
-   * the previous or the next one.
+   * Makes the node send and parse heartbeats as another version of understudy would, such as the
+   * previous or the next release.
    */
   | {readonly verb: 'speaks'; readonly node: string; readonly version: Version}
   | {readonly verb: 'rollback'; readonly disk: string; readonly ageMs: number}

@@ -27,8 +27,8 @@ export const arbiterModes = ['ok', 'slow', 'lossy', 'hang'] as const;
 export type ArbiterMode = (typeof arbiterModes)[number];
 
 /**
- * The longest time from the end of a lease until etcd removes it, ms. etcd checks only from time to
- * time.
+ * The longest delay between the expiry of a lease and its removal, ms. etcd checks for expired
+ * leases only periodically.
  */
 const expiryMsMax = 1_000;
 /** The normal time from a request to its answer, ms. */

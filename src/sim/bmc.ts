@@ -1,7 +1,7 @@
 /**
- * The fence device of a simulated node. It may work, be slow, not answer, refuse a request, or give
- * false answers. It may depend on its node's power or network. A request that was sent is executed
- * even if its sender fails.
+ * The fence device of a simulated node. Depending on its mode, the device works normally, is slow,
+ * hangs, refuses requests or gives false answers. It may also depend on the power or network of the
+ * node. Once a request is sent, it is executed even if the sender then crashes.
  */
 
 import type {Chance} from '../kernel/chance.ts';
@@ -10,13 +10,13 @@ import type {VirtualClock} from '../kernel/virtual-clock.ts';
 
 /**
  * How a simulated fence device can misbehave:
- * - `hang`: it does not respond.
- * - `fed`: it shares its node's power supply, and so dies with the node.
- * - `inband`: it can only be reached over its node's first network link.
- * - `lie`: it reports "off" but leaves the node running. The daemons can not detect this, so a
- *   resulting split brain does not fail the run.
- * - `stranger`: like `lie`, but the device never controlled this node. The daemons must detect
- *   this, so a split brain fails the run.
+ * - `hang`: the device does not respond.
+ * - `fed`: the device shares the node's power supply, so it is dead whenever the node has no power.
+ * - `inband`: the device can only be reached over the node's first network link.
+ * - `lie`: the device reports "off" but leaves the node running. The daemons can not detect this,
+ *   so a resulting split brain does not fail the run.
+ * - `stranger`: the device is not connected to this node at all, and reports "off" while the node
+ *   keeps running. The daemons must detect this, so a split brain fails the run.
  */
 export const bmcModes = [
   ...(['ok', 'slow', 'hang', 'refuse', 'lie', 'fed', 'inband'] as const),
@@ -38,8 +38,8 @@ export interface BmcPorts {
   powerOff(): void;
   powerOn(): void;
   /**
-   * True if packets pass in both directions over the first link between `from` and the node of this
-   * device.
+   * True if the first network link works in both directions between the node `from` and the node
+   * that this device controls.
    */
   hasLink(from: NodeName): boolean;
 }

@@ -32,7 +32,7 @@ export interface DaemonPorts {
   readonly step: StepFunction;
   /** Random delays for timers. Null if all timers run on time. */
   readonly lateness: Chance | null;
-  /** Random numbers that make rare events frequent. Null if rare events stay rare. */
+  /** The random generator for provoking rare events (see rough.ts). Null if none are provoked. */
   readonly rough: Chance | null;
   readonly send: (link: LinkId, bytes: Uint8Array) => void;
   readonly onReply: (id: number, answer: Answer) => void;

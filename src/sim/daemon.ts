@@ -1,6 +1,7 @@
 /**
- * A simulated daemon with a real engine, from its start to its exit. After a pause, overdue timers
- * run first, and then the inputs that arrived during the pause. Node.js does the same.
+ * One run of a simulated daemon, from start to exit. It uses the real engine. When the daemon
+ * resumes after a pause, it behaves like Node.js: overdue timers run first, then the inputs that
+ * arrived during the pause.
  */
 
 import {createEngine, nextDueMs} from '../engine/index.ts';
@@ -27,8 +28,8 @@ export class Daemon implements ShellProcess {
   readonly #executor: SimExecutor;
   readonly #shell: SimShell;
   /**
-   * Call this to unblock starts. After a pause they are blocked until the daemon has read the
-   * waiting packets and acted on them.
+   * Unblocks service starts. After a pause, starts are blocked until the daemon has read and
+   * processed all queued packets.
    */
   #release: () => void = noop;
   readonly #rough: Roughness;
@@ -139,8 +140,8 @@ export class Daemon implements ShellProcess {
   }
 
   /**
-   * Receives a forged packet. The rules are called before and after this, so that they can see
-   * whether the packet has changed something.
+   * Delivers a forged packet to the engine. The rule checks are called before and after the
+   * delivery, to verify that the packet changes nothing.
    */
   receiveForged(link: LinkId, bytes: Uint8Array): void {
     const {observer, machine} = this.#ports;
@@ -187,7 +188,7 @@ export class Daemon implements ShellProcess {
     this.#rough.end();
   }
 
-  /** Ends the process. Its scripts and disk accesses continue to run. */
+  /** Kills the daemon process. Scripts and disk I/O that it has started keep running. */
   kill(): void {
     this.#dead = true;
     this.#shell.close();
@@ -233,9 +234,9 @@ export class Daemon implements ShellProcess {
       return;
     }
     observer.onEffects(turn);
-    // After a pause, no service may start until the waiting packets have been read (`drain`). A
-    // start that was decided before the pause may still be queued. So block starts in the runner,
-    // which executes them.
+    // After a pause, the engine asks to read all queued packets (`drain`), and no service may start
+    // until that is done. Block starts in the script runner, because a start that was decided
+    // before the pause may already be queued there.
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#shell.runner.hold();
     this.#executor.submit(effects, done);
     for (const effect of effects) {
@@ -257,8 +258,8 @@ export class Daemon implements ShellProcess {
     if (this.#armedMs <= dueMs || dueMs === Infinity) return;
     this.#armedMs = dueMs;
     const lateMs = lateness === null ? 0 : lateness.fraction() * latenessMsMax;
-    // Converting between the machine's clock and simulated time causes rounding errors. Add
-    // `roundingMs`, or the timer could fire slightly early in an endless loop.
+    // Add `roundingMs` to make up for rounding errors in the conversion from the machine's clock to
+    // simulated time. Otherwise the timer could fire slightly early and be set again, forever.
     clock.at(machine.virtualMs(dueMs) + roundingMs + lateMs, () => this.#onTimer(dueMs));
   }
 

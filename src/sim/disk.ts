@@ -1,7 +1,7 @@
 /**
- * A shared disk with one slot for each node. Each node has its own path to it, which can be slow,
- * hang, fail, or write only partly. All nodes read the same data. A write that hangs completes when
- * the path works again, even if its writer exited long ago.
+ * A simulated shared disk with one slot per node. All nodes see the same data, but each node has a
+ * separate path to the disk. A path can be slow, hang, fail, or cause partial writes. A hanging
+ * write completes when the path recovers, even if the writing process exited long ago.
  */
 
 import type {DiskConfig} from '../config/types.ts';
@@ -17,8 +17,8 @@ const recordBytes = 512;
 const imagesMax = 32;
 
 /**
- * The content of one node's slot on the disk. `writtenMs` is when the heartbeat in it was written.
- * It is null if that heartbeat is incomplete, or if the disk was rolled back to an older state.
+ * The content of one node's slot on the disk. `writtenMs` is the time at which the slot's heartbeat
+ * was written, or null after a partial write of the heartbeat or a rollback of the disk.
  */
 export interface SlotImage {
   readonly bytes: Uint8Array;
@@ -84,8 +84,8 @@ export class SharedDisk {
   }
 
   /**
-   * One disk access of `node`. `work` reads or writes, and returns an error or null. `done` is
-   * called with this result.
+   * Simulates one disk access by `node`. `work` performs the read or write, and returns an error
+   * message or null. `done` is then called with that result.
    */
   access(node: NodeName, work: () => string | null, done: (error: string | null) => void): void {
     const path = this.#path(node);
@@ -118,8 +118,8 @@ export class SharedDisk {
     path.tearsNext = false;
     const torn = Uint8Array.from(this.slot(node).bytes);
     torn.set(bytes.subarray(0, this.#chance.between(1, bytes.length - 1)));
-    // A slot holds two records, and the first is the heartbeat. A torn write still counts as a sign
-    // of life if that first record is complete.
+    // A slot holds two records, and the heartbeat is the first. So a partial write still shows that
+    // the node is alive, provided that the first record was written completely.
     const isAlive = torn.subarray(0, recordBytes).every((byte, at) => byte === bytes[at]);
     this.#slots.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
   }

@@ -1,6 +1,7 @@
 /**
- * Simulates the early probes of failover/io. Each resource is probed before it is started. To save
- * time, the daemon runs this probe while it is still writing the start to the journal.
+ * Simulates the "early probes" of src/failover/io. Before the daemon starts a resource, it probes
+ * the resource. To save time, it runs this probe early, in parallel with writing the start decision
+ * to the journal.
  */
 
 import type {PlanId, ProbeOutcome} from '../failover/types.ts';

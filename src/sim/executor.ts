@@ -1,8 +1,8 @@
 /**
- * Executes the decisions of a simulated engine, as the real daemon does. The decisions of one turn
- * form a batch, and batches keep their sequence. A record is written BEFORE any later decision of
- * its batch is executed. If the write fails, the rest of the batch is dropped. A heartbeat waits
- * only for the records of its own batch.
+ * Executes the decisions of a simulated engine in the same way as the real daemon. The decisions of
+ * one engine turn form a batch, and batches are executed in order. Within a batch, a record must be
+ * on disk BEFORE any later decision is executed. If the write fails, the rest of the batch is
+ * dropped. A heartbeat waits only for the records of its own batch, not for earlier batches.
  */
 
 import {SlotOrder} from '../engine/turn/slot-order.ts';
@@ -87,9 +87,9 @@ export class SimExecutor {
   }
 
   /**
-   * Executes any `drain` decision (read all waiting packets) immediately, and returns the other
-   * decisions. It need not wait for a journal write, because it only reads. It should not wait
-   * either, because the engine sends no heartbeats until it is done.
+   * Executes `drain` decisions (read all queued packets) immediately, and returns the remaining
+   * decisions. The engine sends no heartbeats until the drain is done, so a drain should not wait
+   * for journal writes. Skipping the wait is safe, because a drain only reads.
    */
   #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
     const isDrain = (effect: Effect): boolean => effect.type === 'drain';

@@ -60,7 +60,7 @@ export function guarded(world: World, work: () => void): Violation | null {
   }
 }
 
-/** How often a run is interrupted to see whether a rule was broken, ms of simulated time. */
+/** The interval at which a run checks whether a rule was broken, in ms of simulated time. */
 const strideMs = 1_000;
 
 function runTo(world: World, atMs: number, broken: () => boolean): void {
@@ -73,9 +73,9 @@ function runTo(world: World, atMs: number, broken: () => boolean): void {
 const shrinkRunsMax = 400;
 
 /**
- * Removes actions, first many at once and then one by one, as long as the same defect appears. The
- * repair at the end is never removed. Otherwise the result would only show a cluster that is still
- * broken.
+ * Minimises a failed run: removes actions, first in large chunks and then one by one, as long as
+ * the same defect still appears. The final repair action is always kept. Without it, the run would
+ * fail merely because the cluster is still broken.
  */
 export function shrink(
   schedule: Schedule,

@@ -1,6 +1,6 @@
 /**
- * Faults of the networks that clients use. They have their own random number generator, so changing
- * them does not affect runs without such faults.
+ * Random faults of the networks that clients use. This file uses a separate random generator, so
+ * that editing it does not change the runs that have no such faults.
  */
 
 import {Chance} from '../kernel/chance.ts';

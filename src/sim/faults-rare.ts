@@ -1,6 +1,6 @@
 /**
- * Rare faults. They have their own random number generator, so changing them does not affect runs
- * without such faults.
+ * Rare random faults. This file uses a separate random generator, so that editing it does not
+ * change the runs that have no rare faults.
  */
 
 import type {Chance} from '../kernel/chance.ts';
@@ -15,8 +15,8 @@ const yearMs = 86_400_000 * 365;
 /** F04: the whole machine is suspended, including its watchdog. */
 const suspend: FaultKind = (draw) => {
   const {watchdogMs = 0, virtual} = draw.shape;
-  // A hardware watchdog would keep running while its machine is suspended. So this fault is only
-  // used with virtual machines, or without a watchdog.
+  // Do not suspend a physical machine that has a watchdog. This fault freezes the watchdog too, but
+  // a real hardware watchdog would keep running.
   if (watchdogMs > 0 && virtual !== true) return [];
   const node = draw.chance.pick(draw.nodes);
   return during(draw, someTime(draw), [
@@ -26,8 +26,8 @@ const suspend: FaultKind = (draw) => {
 };
 
 /**
- * F05: the clock of a node becomes faster or slower, but not more than I5 in docs/safety.md allows.
- * Its date also jumps.
+ * F05: a node's clock runs faster or slower, within the drift that inequality I5 in docs/safety.md
+ * allows. The node's wall clock also jumps.
  */
 const clock: FaultKind = (draw) => {
   const {chance, atMs} = draw;
@@ -77,8 +77,8 @@ const state: FaultKind = (draw) => {
 };
 
 /**
- * F18: the configuration of one node differs. The class of a service stays the same on all nodes.
- * Otherwise S1 could not know which class applies.
+ * F18: the ways in which one node's configuration may differ from the others. The service class is
+ * excluded, because the check of rule S1 needs one agreed class per service.
  */
 const skewsDrawn = skewKinds.filter((kind) => kind !== 'class');
 
@@ -99,7 +99,10 @@ const version: FaultKind = (draw) => {
   ]);
 };
 
-/** Another node, or an operator by mistake, takes the disk of a running service. */
+/**
+ * A node loses the disk reservation of a running service, to another node or by an operator's
+ * mistake.
+ */
 const reservation: FaultKind = (draw) => {
   const {name: service, probe} = serviceOf(draw);
   if (!probe) return [];
@@ -124,8 +127,7 @@ const appear: FaultKind = (draw) => {
 };
 
 /**
- * Somebody moves a service by hand while it is frozen. Then the freeze ends on one node after the
- * other.
+ * An operator moves a frozen service manually, and then unfreezes it on one node after the other.
  */
 const moveByHand: FaultKind = (draw) => {
   const {chance, atMs} = draw;
@@ -155,7 +157,7 @@ const moveByHand: FaultKind = (draw) => {
 
 const kinds = [suspend, clock, flap, state, skew, version, reservation, appear, moveByHand];
 
-/** Selects one or two of these faults, and uses them a few times. */
+/** Picks one or two kinds of rare fault, and generates one to four faults of these kinds. */
 export function drawRare(
   chance: Chance,
   shape: ClusterShape,

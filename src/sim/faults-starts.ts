@@ -1,6 +1,7 @@
 /**
- * Adds starts that fail or are refused on every node for some time, and short retry delays. These
- * have their own random number generator, so changing them does not affect other runs.
+ * Adds two things to random runs: periods in which a service's start fails or is refused on every
+ * node, and short retry delays. This file uses a separate random generator, so that editing it does
+ * not change other runs.
  */
 
 import {Chance} from '../kernel/chance.ts';
@@ -30,7 +31,8 @@ export function drawStartFaults(
 ): readonly TimedAction[] {
   const chance = new Chance(seed ^ 0x57a7);
   if (!chance.percent(25)) return [];
-  // If a service is not monitored, nobody would notice its failure.
+  // Choose only among monitored services, because the crash of any other service would go
+  // unnoticed.
   const watched = shape.services.filter(({probe, monitorMs}) => probe && monitorMs > 0);
   if (watched.length === 0) return [];
   const {name: service} = chance.pick(watched);

@@ -20,7 +20,10 @@ export interface Draw {
 
 export type FaultKind = (draw: Draw) => readonly TimedAction[];
 
-/** An action, and the action that ends it after some time. */
+/**
+ * Schedules a temporary fault: the first action of `pair` starts the fault, and the second action
+ * repairs it `forMs` later.
+ */
 export function during(draw: Draw, forMs: number, pair: readonly [Action, Action]): TimedAction[] {
   return [
     {atMs: draw.atMs, action: pair[0]},
@@ -318,8 +321,8 @@ const etcdMembers: FaultKind = (draw) =>
       ]);
 
 /**
- * Cuts a node off from its links and from etcd at about the same time. This often lasts until its
- * lease has ended.
+ * Cuts a node off from its peers and from etcd at about the same time, often for long enough that
+ * the node's lease expires.
  */
 const etcdIsolate: FaultKind = (draw) => {
   const node = draw.chance.pick(draw.nodes);
@@ -344,22 +347,24 @@ const etcdIsolate: FaultKind = (draw) => {
 };
 
 /**
- * Only used for clusters with etcd. This list is separate, so that a new fault in it does not
- * change the runs of other clusters.
+ * The faults for clusters with etcd. They have a separate list, so that adding one does not change
+ * the random runs of clusters without etcd.
  */
 export const etcdFaultKinds: readonly FaultKind[] = [etcdPath, etcdMembers, etcdIsolate];
 
 /**
- * A fence device is slow, unreachable, refuses requests, depends on its node's power or network,
- * gives false answers, or was never connected to its node.
+ * Makes a node's fence device misbehave. The device may be slow or unreachable, refuse requests,
+ * depend on the node's power or network, give false answers, or not be connected to the node at
+ * all.
  */
 const bmc: FaultKind = (draw) => {
   const node = draw.chance.percent(60) ? draw.chance.pick(draw.nodes) : '*';
   const bad = ['slow', 'slow', 'hang', 'hang', 'refuse', 'fed', 'inband', 'lie'] as const;
   const forMs = someTime(draw) * 4;
   const mode = draw.chance.pick(bad);
-  // Choose between `lie` and `stranger` by the time of the fault. Drawing another random number
-  // would change the rest of the run.
+  // Turn half of the `lie` faults (the fence device falsely reports "off") into `stranger` faults
+  // (the device is not connected to this node at all). The parity of the fault's timestamp serves
+  // as the coin toss, because drawing another random number would change the rest of the run.
   if (mode === 'lie' && Math.floor(draw.atMs) % 2 === 0) {
     return [{atMs: 0, action: {verb: 'bmc', node, mode: 'stranger'}}];
   }
@@ -379,7 +384,7 @@ const pingLost: FaultKind = (draw) => {
 
 /**
  * Cuts all links at about the same time as an operator gives a command. The nodes then race to
- * fence each other, and the winner may not know of the command.
+ * fence each other, and the surviving node may never have heard of the command.
  */
 const duel: FaultKind = (draw) => {
   const {chance} = draw;

@@ -1,8 +1,8 @@
 /**
- * The fence agent of a simulated daemon, with the rules of drivers/fence. It tries the levels one
- * after the other. An attempt succeeds only if the device has reported "on" before, accepts the
- * request, and then reports "off". The agent is a separate process, so it continues while its
- * daemon is paused.
+ * The simulated fence agent, which follows the same rules as src/drivers/fence. It tries the
+ * fencing levels in order. An attempt succeeds only if the fence device has reported the node as
+ * "on" at some earlier time, accepts the power-off request, and then reports "off". The agent is a
+ * separate process, so it keeps running while the daemon is paused.
  */
 
 import {SeenOn} from '../config/fence-seen.ts';
@@ -28,7 +28,7 @@ export interface FencerPorts {
 
 /** The time until an agent has started and logged in, ms. */
 const loginMs = 60;
-/** The pause between two checks of a node that is still on, ms. */
+/** The interval at which the agent polls the power status until the node is off, ms. */
 const pollMs = 500;
 
 export class SimFencer {
@@ -40,8 +40,8 @@ export class SimFencer {
   }
 
   /**
-   * Begins to fence `node`. `known` is true if the node's first fence device has reported "on" to
-   * an earlier daemon.
+   * Starts fencing `node`. A fence device is trusted only if it has reported the node as "on"
+   * before. Pass `known` = true if the node's first device has done so before this daemon started.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     const {life} = this.#ports;
@@ -53,8 +53,8 @@ export class SimFencer {
       this.#ports.onReport(node, report);
       life.event(() => this.#ports.give({type: 'fence-result', node, attempt, report}));
       const isReboot = this.#ports.fences(node).find((one) => one.level === level);
-      // If the configured action is `reboot`, the node is switched on again after it was off. The
-      // result of the agent does not wait for this.
+      // With `action = reboot`, power the node on again once it is confirmed off. The agent reports
+      // its result without waiting for the power-on.
       if (off && isReboot?.action === 'reboot') {
         life.outside(loginMs, () => this.#ports.bmc(node).ask(this.#ports.node, 'on', () => {}));
       }

@@ -12,8 +12,8 @@ const otherCluster = keyedChecksum('other', [{id: 1, seed: 1}]);
 const noiseBytesMax = 1_300;
 
 /**
- * Returns a forged packet, which no daemon may act on. `recorded` is a real packet that may be
- * changed for this, or null if there is none yet.
+ * Returns a forged packet, which every daemon must ignore. `recorded` is a captured real packet to
+ * base the forgery on, or null if none was captured yet.
  */
 export function forge(kind: ForgeryKind, recorded: Uint8Array | null, chance: Chance): Uint8Array {
   if (kind === 'noise' || recorded === null) return noise(chance);
@@ -42,8 +42,8 @@ function noise(chance: Chance): Uint8Array {
 }
 
 /**
- * Gives the heartbeat a higher number, and signs it with a wrong key. So only the signature shows
- * that it is forged.
+ * Forges a heartbeat that is valid except for its signature: raises the sequence number, and signs
+ * the heartbeat with a wrong key.
  */
 function resigned(bytes: Uint8Array, auth: typeof wrongKey): Uint8Array {
   const header = peekHeader(bytes);

@@ -1,11 +1,11 @@
 import {at} from '../heartbeat/layout.ts';
 
-/** More heartbeats than a daemon creates in any simulation. */
+/** An upper bound for the number of heartbeats that one daemon creates in a simulation. */
 const framesMax = 2 ** 26;
 
 /**
- * Returns the position of a heartbeat in the order in which its sender has created them. Heartbeats
- * may be sent in a different order, because some of them wait for the disk. The receiver ignores a
+ * Returns a number by which the heartbeats of one sender can be sorted in order of creation. The
+ * order of sending can differ, because some heartbeats wait for a disk write. A receiver ignores a
  * heartbeat that arrives after a newer one.
  */
 export function frameOrder(bytes: Uint8Array): number {

@@ -1,7 +1,8 @@
 /**
- * Kills the scripts that the previous daemon of a simulated machine has left running. As in the
- * real daemon, probes, starts and stops wait until the first attempt is over. A script survives an
- * attempt if it is stuck in the kernel or its pid was not recorded. The attempt is then repeated.
+ * After a restart, a simulated daemon kills the scripts that the previous daemon left running. As
+ * in the real daemon, probes, starts and stops wait until the first kill attempt has finished. The
+ * attempt is repeated if a script survives, because it is stuck in the kernel or its pid was never
+ * recorded.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -21,7 +22,7 @@ export interface LeftoverPorts {
   readonly give: (input: Input) => void;
 }
 
-/** A little more than the time from SIGTERM to the end of a process, ms. */
+/** How long to wait for a process to exit after SIGTERM, including a small margin, ms. */
 const dyingMs = 50;
 const againMs = 5_000;
 
@@ -59,7 +60,7 @@ export class SimLeftovers {
     return [...this.#remains.values()].some(({left}) => left.includes(resource));
   }
 
-  /** Waits until the first attempt to end the old scripts of this service is over. */
+  /** Waits until the first attempt to kill this service's leftover scripts has finished. */
   *settled(service: ServiceName): Work<void> {
     while (this.#remains.get(service)?.isSettled === false) {
       yield* wait<void>((resume) => {

@@ -3,11 +3,14 @@
 export interface Life {
   nowMs(): number;
   /**
-   * A timer of this process. It is late if the process was paused, and never runs if the process
-   * has ended.
+   * Sets a timer in the daemon process. The timer is delayed while the process is paused, and never
+   * fires after the process has exited.
    */
   later(ms: number, run: () => void): () => void;
-  /** An event from outside, such as a completed write. It waits while the process is paused. */
+  /**
+   * Delivers an external event to the daemon, such as a completed write. Delivery is delayed while
+   * the process is paused.
+   */
   event(run: () => void): void;
   /**
    * Schedules something that the machine does outside the daemon. It happens even if the daemon has

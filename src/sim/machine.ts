@@ -1,6 +1,6 @@
 /**
- * A simulated computer: its power, its clock, its saved state, and what really runs on it. Its
- * daemon can be started and ended.
+ * A simulated computer: its power, clock and saved state, and the resources that really run on it.
+ * The daemon on it can be started and killed.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -46,8 +46,9 @@ export class Machine {
   readonly #services: ReadonlyMap<ServiceName, readonly Resource[]>;
   #rate: number;
   /**
-   * The time of the last boot or of the last change of the clock speed. `#sinceMs` is in simulated
-   * time, `#sinceLocalMs` is on the clock of this machine.
+   * The reference point for converting between simulated time and this machine's clock: the moment
+   * of the last boot or change of clock speed. `#sinceMs` is that moment in simulated time, and
+   * `#sinceLocalMs` is the same moment on the machine's clock.
    */
   #sinceMs = 0;
   #sinceLocalMs = 0;

@@ -39,10 +39,7 @@ const lanDelayMs = 0.2;
 export class Network {
   readonly #clock: VirtualClock;
   readonly #deliver: (packet: Packet) => void;
-  /**
-   * The connections by link and sender. They are created only once, because every packet needs
-   * them.
-   */
+  /** A cache of the routes for each link and sender, because they are needed for every packet. */
   readonly #routes = new Map<LinkId, Map<NodeName, readonly Route[]>>();
   readonly #recorded: Packet[] = [];
   #recordAt = 0;

@@ -25,7 +25,10 @@ export interface Heard {
   /** The position of the heartbeat among all heartbeats of its sender. */
   readonly order: number;
   readonly atMs: number;
-  /** False on the daemon's first read of this disk slot, because the heartbeat in it may be old. */
+  /**
+   * True if the heartbeat is known to be fresh. False for a heartbeat that the daemon finds on its
+   * first read of a disk slot, which may be stale.
+   */
   readonly isNews: boolean;
 }
 
@@ -42,13 +45,13 @@ export type DaemonEvent = 'up' | 'down' | 'paused' | 'resumed' | 'power-off' | '
 /** Every function is optional. */
 export interface Observer {
   onTurn?(turn: Turn): void;
-  /** Like `onTurn`, but only for turns with decisions. Half of the turns have none. */
+  /** Like `onTurn`, but skips the turns in which the engine decided nothing (about half of all). */
   onEffects?(turn: Turn): void;
   /** Called before and after an engine receives a forged packet. */
   onForgery?(node: NodeName, engine: Engine, moment: 'before' | 'after'): void;
   onDurable?(node: NodeName, effect: DurableEffect, atMs: number): void;
   onScript?(call: ScriptCall): void;
-  /** The real state of a service may have changed. */
+  /** Called when the actual state of a service on a machine may have changed. */
   onTruth?(node: NodeName, service: ServiceName, atMs: number): void;
   /** A running daemon has received a real heartbeat. */
   onHeard?(heard: Heard): void;

@@ -2,7 +2,7 @@
 
 import type {Observer} from './observer.ts';
 
-/** Each function of the result calls the observers that have this function. */
+/** Returns one observer that forwards each event to all `observers` that have a handler for it. */
 export function combine(observers: readonly Observer[]): Required<Observer> {
   const turns = observers.filter((one) => one.onTurn !== undefined);
   const speaking = observers.filter((one) => one.onEffects !== undefined);

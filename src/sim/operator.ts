@@ -1,6 +1,6 @@
 /**
- * The operator of a simulated cluster, who gives commands on its nodes. The operator never lies: a
- * node is only confirmed as dead, and a service as stopped, if this is true.
+ * The simulated operator, who gives commands on the nodes. The operator never lies, and confirms
+ * that a node is dead or a service is stopped only when that is true.
  */
 
 import type {Answer, Command} from '../engine/state/types.ts';

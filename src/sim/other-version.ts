@@ -1,7 +1,7 @@
 /**
- * Converts heartbeats to those of a daemon with the previous or the next version. The previous
- * version does not know the data that this version has added. The next version adds data that this
- * version does not know.
+ * Simulates a cluster of mixed versions by rewriting heartbeats. To imitate the previous version,
+ * the fields that the current version introduced are removed. To imitate the next version, unknown
+ * fields are added.
  */
 
 import type {Engine} from '../engine/state/state.ts';
@@ -21,7 +21,7 @@ import {frameBytesMax} from '../kernel/limits.ts';
 export const versions = ['older', 'same', 'newer', 'unreadable'] as const;
 export type Version = (typeof versions)[number];
 
-/** The number of an extension that no version uses. */
+/** The type number of a heartbeat extension that no real version uses. */
 const unknownExtension = extensionOptionalBit | 0x7fff;
 const valueBytes = 3;
 
@@ -39,10 +39,9 @@ export function asVersion(bytes: Uint8Array, version: Version, auth: Authenticat
 }
 
 /**
- * Adapts a heartbeat for a receiving node that pretends to run the previous version. After a
- * freeze, the current engine asks its peers to probe the service, and waits for their replies. The
- * previous version did not wait. To imitate that, this function inserts the replies into the
- * heartbeat.
+ * Rewrites an incoming heartbeat so that the receiver behaves like the previous version. After a
+ * freeze, the current engine asks its peers to probe the service and waits for their replies, while
+ * the previous version did not wait. So fake replies are inserted, which end the wait at once.
  */
 export function asRead(
   bytes: Uint8Array,
@@ -68,7 +67,10 @@ function encode(frame: Frame, auth: Authenticator): Uint8Array {
   return encodeFrame(frame, {budgetBytes: frameBytesMax, auth}).bytes;
 }
 
-/** If a heartbeat has no room for the additional data, it is sent unchanged. */
+/**
+ * Imitates the next version by appending an unknown extension to the heartbeat. Returns the
+ * heartbeat unchanged if the extension does not fit.
+ */
 function newer(bytes: Uint8Array, frame: Frame, auth: Authenticator): Uint8Array {
   const grown = new Uint8Array(bytes.length + extensionHeadBytes + valueBytes);
   if (grown.length > frameBytesMax) return bytes;

@@ -16,11 +16,11 @@ export interface PaceLimits {
   readonly stepsPerSecond: number;
   /** Maximum number of steps in the whole run. */
   readonly stepsPerRun: number;
-  /** Maximum number of waiting timers. Cancelled ones count until their time has come. */
+  /** Maximum number of pending timers. A cancelled timer still counts until its due time. */
   readonly timers: number;
 }
 
-/** About twenty times what the largest simulations need. */
+/** The default limits, about twenty times higher than the largest simulations need. */
 export const paceLimits: PaceLimits = {
   stepsPerInstant: 20_000,
   stepsPerSecond: 100_000,
@@ -29,8 +29,8 @@ export const paceLimits: PaceLimits = {
 };
 
 /**
- * The error message for an endless loop lists the `namedMax` most frequent inputs of the last
- * `recentMax` turns.
+ * To help debug an endless loop, the error message lists the most frequent engine inputs. It looks
+ * at the last `recentMax` turns and lists up to `namedMax` inputs.
  */
 const recentMax = 64;
 const namedMax = 4;
@@ -113,7 +113,7 @@ export class Pace {
   }
 }
 
-/** Describes the type of the input, and what distinguishes it from other inputs of this type. */
+/** Returns a short label for an engine input: its type and the details that identify it. */
 function describe(input: Input): string {
   switch (input.type) {
     case 'packet':

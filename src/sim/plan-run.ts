@@ -104,8 +104,8 @@ export class PlanRun {
   }
 
   /**
-   * Starts a resource that was not up when it was probed. The resource is entered in `#touched`
-   * BEFORE its script is called, so that an interrupted start is also undone.
+   * Starts a resource whose probe did not report "up". The resource is added to `#touched` BEFORE
+   * the start script runs, so that a rollback also stops a resource whose start was interrupted.
    */
   *#startDown(step: PlanStep, signal: Signal): Work<StepOutcome> {
     if (signal.aborted) return {kind: 'failed', detail: 'cancelled before it began', durationMs: 0};
@@ -118,8 +118,8 @@ export class PlanRun {
   }
 
   /**
-   * Probes the resource before its start. If an early probe has found it up, the resource is probed
-   * again, because it may have stopped in the meantime.
+   * Returns the state of a resource before its start. An earlier probe result is reused if there is
+   * one, unless it says "up": the resource may have stopped since then, so it is probed again.
    */
   *#lookBefore(step: PlanStep, index: number): Work<ProbeOutcome> {
     const ahead = index === 0 ? this.#job.seenAhead() : null;

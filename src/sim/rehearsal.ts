@@ -1,8 +1,8 @@
 /**
- * `ha simulate` with the user's own configuration. The cluster first starts in memory until
- * everything runs. Then the faults happen. The result for each service depends on what really runs,
- * and not on what the nodes report. All clocks are exact, so that the same command gives the same
- * output.
+ * Implements `ha simulate` for the user's own configuration. It boots the cluster in memory, waits
+ * until all services run, and then injects the faults. The outcome for each service is judged by
+ * what really runs, not by what the nodes report. Clocks do not drift, so the same command always
+ * gives the same output.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -26,7 +26,10 @@ export interface ServiceOutcome extends Tallied {
 }
 
 export interface Rehearsal {
-  /** What happened, as text. Time 0 is the moment when everything runs, before the first fault. */
+  /**
+   * The log of events as text. Times count from the end of the start-up phase, when all services
+   * run and no fault has happened yet.
+   */
   readonly transcript: string;
   readonly services: readonly ServiceOutcome[];
   readonly broken: readonly Violation[];
@@ -47,8 +50,8 @@ export interface Standing {
 }
 
 /**
- * The time at which the run with faults begins, ms. By then, all nodes hear each other, have their
- * leases, and run their services.
+ * The length of the start-up phase, after which the faults begin, ms. By then, all nodes hear each
+ * other, hold their leases, and run their services.
  */
 const settleMs = 60_000;
 /**
@@ -62,7 +65,10 @@ const placeMs = 45_000;
  */
 const ordersMs = 52_000;
 
-/** Removes tasks and copies, because they do not start with the service. */
+/**
+ * Returns the configuration without tasks and replication resources, which are not started as part
+ * of a service.
+ */
 function whatRuns(config: ClusterConfig): ClusterConfig {
   const services = config.services.map((service) => {
     const resources = service.resources.filter(({neutral}) => !neutral);
@@ -126,8 +132,8 @@ function activeOn(world: World, service: ServiceName): readonly NodeName[] {
 function bringUp(world: World, {owners, orders}: Standing): void {
   for (const node of world.nodes) world.apply({verb: 'boot', node});
   world.runUntil(settleMs / 2);
-  // New services of OpenHA are frozen at first. The simulation assumes that an operator has already
-  // ended this freeze.
+  // A new OpenHA service starts out frozen. Unfreeze all services, as an operator would have done
+  // on the real cluster.
   for (const node of world.nodes) {
     for (const {name} of world.config.services) {
       world.apply({verb: 'ha', node, command: `unfreeze ${name}`});
@@ -137,7 +143,8 @@ function bringUp(world: World, {owners, orders}: Standing): void {
   for (const [service, owner] of owners) {
     const active = activeOn(world, service);
     if (active.includes(owner)) continue;
-    // A service that runs nowhere yet can not be switched, so the command is `start`.
+    // Use `start` if the service is not running anywhere, because `switch` only moves a running
+    // one.
     const command = active.length === 0 ? `start ${service}` : `switch ${service} --to ${owner}`;
     world.apply({verb: 'ha', node: owner, command});
   }

@@ -1,14 +1,16 @@
 /**
- * What really runs on a simulated machine, whatever a daemon believes. The rules check this state.
- * A resource is up or down. Its scripts are separate processes, which continue when the daemon is
- * killed or paused.
+ * The actual state of a resource on a simulated machine, up or down, regardless of what the daemon
+ * believes. The rule checks use this state. The resource's scripts are separate processes, which
+ * keep running when the daemon is killed or paused.
  */
 
 import type {VirtualClock} from '../kernel/virtual-clock.ts';
 
 /**
- * `half`: does its work, then fails. `lie`: reports success, but does nothing. `stuck`: can not be
- * killed.
+ * How a start or stop script behaves. The less obvious modes:
+ * - `half`: the script does its work, but then reports a failure.
+ * - `lie`: the script reports success without doing anything.
+ * - `stuck`: the script hangs and can not be killed.
  */
 export const scriptModes = [
   'ok',
@@ -22,7 +24,8 @@ export const scriptModes = [
 ] as const;
 export type ScriptMode = (typeof scriptModes)[number];
 /**
- * `unknown`: gives no clear answer. `lost`: another node has taken the disk that the resource uses.
+ * How a status script behaves. In mode `unknown` its result is unclear. In mode `lost` it reports
+ * that another node has taken the resource's disk.
  */
 export const probeModes = ['ok', 'unknown', 'hang', 'lost'] as const;
 export type ProbeMode = (typeof probeModes)[number];
@@ -45,13 +48,13 @@ export interface ScriptProcess {
   kill(): void;
 }
 
-/** A script takes effect after this fraction of its duration. */
+/** The resource changes its state when this fraction of the script's run time has passed. */
 const effectShare = 0.7;
 const slowFactor = 8;
-/** The time from the signal to the end of a script, ms. */
+/** How long a script takes to exit after it was killed, ms. */
 const dyingMs = 20;
 const refuseMs = 5;
-/** The time until the pid of a new process is saved, ms. */
+/** How long the daemon takes to save the pid of a script that it has started, ms. */
 const enteringMs = 2;
 /**
  * The directory in which the daemon records its running scripts. It must be the state directory,
@@ -81,8 +84,8 @@ export class Resource {
   }
 
   /**
-   * The time at which the status script last recovered from giving no answer. Infinity if it has
-   * not recovered yet.
+   * The end of the last period in which the status script gave no usable result. Infinity while
+   * that period lasts.
    */
   get unaskableUntilMs(): number {
     return this.#unaskableUntilMs;
@@ -130,8 +133,7 @@ export class Resource {
     this.#processes.add(process);
     this.#entered.push({process, isKnown: true, isOrphan: false});
     const works = mode === 'ok' || mode === 'slow' || mode === 'half';
-    // A start script that hangs has already started the resource. A stop script that hangs has not
-    // stopped it.
+    // A hanging start script still starts the resource. A hanging stop script does not stop it.
     if (works || (action === 'start' && (mode === 'hang' || mode === 'stuck'))) {
       this.#after(process, takesMs * effectShare, () => this.#set(action === 'start'));
     }
@@ -147,32 +149,40 @@ export class Resource {
     return this.#foreignSinceMs;
   }
 
-  /** Changes the resource without our scripts: it fails, or somebody starts it by hand. */
+  /**
+   * Changes the state of the resource behind the daemon's back, to simulate a crash or a manual
+   * start.
+   */
   set(up: boolean): void {
     if (up && !this.#up) this.#foreignSinceMs = this.#clock.nowMs();
     this.#set(up);
   }
 
   /**
-   * The kind of script that is still recorded as running, as a restarted daemon would find it. Null
-   * if there is none.
+   * Returns what a restarted daemon would find in the record of running scripts: a start script, a
+   * stop script, or nothing (null).
    */
   get entered(): 'start' | 'stop' | null {
     if (this.#entered.some(({process}) => process.action === 'start')) return 'start';
     return this.#entered.length > 0 ? 'stop' : null;
   }
 
-  /** True if any script that is recorded as running really still runs. */
+  /** True if at least one script in the record of running scripts is in fact still running. */
   get mayBeLeft(): boolean {
     return this.#entered.some((one) => this.#processes.has(one.process));
   }
 
-  /** True if a process still runs after the end of its daemon, and no later daemon can end it. */
+  /**
+   * True if a script is still running after the daemon that started it has exited, and a restarted
+   * daemon is unable to kill the script.
+   */
   get lingers(): boolean {
     return this.#entered.some((one) => this.#isBeyondReach(one));
   }
 
-  /** Call this when the daemon has seen the end of the action. */
+  /**
+   * Removes a script from the record of running scripts. Call this when the daemon sees it exit.
+   */
   noteEnded(process: ScriptProcess): void {
     this.#entered = this.#entered.filter((one) => one.process !== process);
   }
@@ -186,8 +196,8 @@ export class Resource {
   }
 
   /**
-   * Call this when the daemon has exited. Its running scripts become orphans. The pid of a script
-   * that it had only just started is lost.
+   * Call this when the daemon exits. Marks the daemon's running scripts as orphans. If a script was
+   * started so recently that its pid was not saved yet, the next daemon will not find it.
    */
   noteDaemonEnd(): void {
     if (records.place === 'run') this.#entered = [];
@@ -198,8 +208,8 @@ export class Resource {
   }
 
   /**
-   * Sends SIGTERM, then SIGKILL, to the processes that an earlier daemon has left running. Returns
-   * true if at least one of them can be ended.
+   * Kills the scripts that a previous daemon left running (SIGTERM, then SIGKILL). Returns true if
+   * at least one of them could be killed.
    */
   endLeft(): boolean {
     const ended = this.#entered.filter(
@@ -209,7 +219,7 @@ export class Resource {
     return ended.length > 0;
   }
 
-  /** Ends the processes that hang in the kernel, as if the kernel had now released them. */
+  /** Lets the scripts that are stuck in the kernel exit. */
   unstick(): void {
     for (const process of this.#processes) if (process.stuck) process.release();
   }

@@ -1,12 +1,15 @@
 /**
- * Makes rare events in a simulated daemon frequent: results arrive late and in another order,
- * starts are refused, and packets are lost.
+ * Provokes events in a simulated daemon that would otherwise be rare: late and reordered results,
+ * refused starts, and lost packets.
  */
 
 import type {Input} from '../engine/state/types.ts';
 import type {Chance} from '../kernel/chance.ts';
 
-/** These inputs come from different sources, so their order may change. */
+/**
+ * The input types that may be delayed and reordered. They come from independent sources, so a real
+ * daemon has no guarantee about their order either.
+ */
 const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
   'plan-result',
   'probe-result',
@@ -24,7 +27,7 @@ const lostPercent = 3;
 const packetsMax = {smooth: 200, rough: 3};
 
 export class Roughness {
-  /** Null if there are no rare events. */
+  /** The random generator for provoking rare events. Null if none are provoked. */
   #chance: Chance | null;
 
   constructor(chance: Chance | null) {

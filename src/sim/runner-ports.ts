@@ -15,8 +15,8 @@ export interface RunnerPorts {
   onProbe(service: ServiceName, probe: ServiceProbe): void;
   onObstacle(service: ServiceName, detail: string | null): void;
   /**
-   * Resources with a process that could not be ended. They never count as down until the daemon
-   * restarts.
+   * Resources with a script that could not be killed. Until the daemon restarts, such a resource
+   * never counts as down.
    */
   readonly lingering: Set<Resource>;
   /** Starts and stops that the previous daemon has left running. */

@@ -1,7 +1,9 @@
 /**
- * Runs the starts and stops of a simulated daemon, with the rules of failover/io: it probes before
- * and after, undoes a failed start in reverse order, and continues a stop after a failure. The
- * runner pauses with its daemon, but the scripts keep running.
+ * Runs the starts and stops of a simulated daemon, by the same rules as src/failover/io:
+ * - A resource is probed before and after each action.
+ * - A failed start is rolled back in reverse order.
+ * - A stop continues with the remaining resources after a failure.
+ * Pausing the daemon pauses the runner, but not the scripts that are already running.
  */
 
 import type {ServiceConfig} from '../config/types.ts';
@@ -96,7 +98,9 @@ export class SimRunner {
     });
   }
 
-  /** Asks the check script whether it would still refuse the start. */
+  /**
+   * Checks whether the resources that refused an earlier start (`refusedBy`) would still refuse it.
+   */
   lookForObstacle(service: ServiceName, refusedBy: readonly ResourceId[]): void {
     const ports = this.#ports;
     const refuses = (rid: ResourceId): boolean => ports.resource(service, rid).refusesStart;
@@ -104,7 +108,10 @@ export class SimRunner {
     ports.life.later(lookTakesMs, say);
   }
 
-  /** Removes waiting starts of a service that must be stopped, because they would undo the stop. */
+  /**
+   * Cancels the queued starts of a service that is to be stopped. Otherwise they would run after
+   * the stop and start the service again.
+   */
   #overtake(name: ServiceName): void {
     const isOvertaken = ({plan}: Job): boolean => plan.kind === 'start' && plan.service === name;
     for (const {plan} of this.#waiting.filter(isOvertaken)) {
@@ -129,8 +136,8 @@ export class SimRunner {
   }
 
   /**
-   * Returns the next start or stop that may begin. Stops come first. Then come starts, if there is
-   * room. Only one start or stop of a service runs at a time.
+   * Picks the next queued start or stop to run. Stops have priority. A start is picked only if the
+   * limit on parallel starts allows it. Each service runs at most one start or stop at a time.
    */
   #next(): Job | null {
     if (this.#running.size >= this.#parallelMax) return null;
@@ -159,8 +166,8 @@ export class SimRunner {
   }
 
   /**
-   * First waits for the attempt to end the scripts of the previous daemon, because two scripts for
-   * one resource would disturb each other.
+   * Runs a start or stop, but first waits for the attempt to kill the previous daemon's leftover
+   * scripts. Two scripts running on the same resource would interfere with each other.
    */
   *#runSettled(job: Job): Work<Ended> {
     yield* this.#ports.leftovers.settled(job.service.name);

@@ -29,7 +29,7 @@ export function beginSenses(ports: SensesPorts): void {
   if (isPlacedByLoad(config.services)) ports.life.later(loadEveryMs, () => tellLoad(ports));
 }
 
-/** Sends one ping per interval. If there is no answer, an empty list is reported. */
+/** Pings the targets once per interval, and passes the engine the list of targets that answered. */
 function ping(ports: SensesPorts, config: PingConfig): void {
   const askedMs = ports.life.nowMs();
   const answers = ports.hasPing() ? config.targets.map((target) => ({target, askedMs})) : [];

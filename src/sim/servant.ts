@@ -1,7 +1,7 @@
 /**
- * The process that accesses one shared disk for a simulated daemon, as in heartbeat/io. It first
- * writes its own slot, and then reads the slots of all other nodes. The daemon judges the disk by
- * the age of the last report, so it also notices a disk that hangs.
+ * Simulates the helper process of src/heartbeat/io that accesses one shared disk for the daemon. In
+ * each round, the process writes this node's slot and then reads the slots of all other nodes. The
+ * daemon checks how old the helper's last report is, and so also notices a hanging disk.
  */
 
 import type {Input} from '../engine/state/types.ts';
@@ -102,8 +102,9 @@ export class Servant {
 
   #write(round: Round, bytes: Uint8Array): void {
     const {disk, node, life, chance, nowMs, isPowered} = this.#ports;
-    // The real process checks the deadline and then writes. If the disk hangs between these two
-    // steps, the write lands however late it is. Simulate that for half of the writes.
+    // Simulate a race in half of the writes. The real process first checks the deadline and then
+    // writes. If the disk hangs between these two steps, the data still reaches the disk, no matter
+    // how late.
     const isInside = chance.percent(50);
     const work = (): string | null => {
       if (!isPowered()) return 'no power';
@@ -145,8 +146,8 @@ export class Servant {
   }
 
   /**
-   * Reports the final result of a disk access, once. `#watch` may already have reported the access
-   * as too slow.
+   * Reports the result of a disk access, unless a result was already reported. That is the case if
+   * `#watch` has reported the access as timed out.
    */
   #tell(round: Round, action: Action, fault: string | null): void {
     if (!round.actions.includes(action)) return;

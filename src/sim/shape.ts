@@ -31,11 +31,16 @@ export interface ServiceShape {
   readonly name: string;
   readonly serviceClass: ServiceClass;
   readonly orchestrate: 'ha' | 'start' | 'no';
-  /** Services of `openha` are frozen at first. */
+  /** The format in which the service is defined. An `openha` service starts out frozen. */
   readonly origin: 'openha' | 'service';
-  /** The numbers of its nodes, from 1. The preferred one comes first. */
+  /**
+   * The nodes that may run the service, as numbers counted from 1. The preferred node comes first.
+   */
   readonly nodes: readonly number[];
-  /** The numbers of the nodes at its disaster site, which come last. Absent if there are none. */
+  /**
+   * The numbers of the service's disaster site nodes. They come last in the placement order. Absent
+   * if there are none.
+   */
   readonly drp?: readonly number[];
   readonly resources: number;
   /** False if the script of the service has no status command. */
@@ -48,8 +53,8 @@ export interface ServiceShape {
   readonly monitorMs: number;
   readonly restarts: number;
   /**
-   * The configured `failure_memory`, ms. Null if it is not configured. Then a failed start is
-   * repeated automatically.
+   * The configured `failure_memory`, ms. If null (not configured), a failed start is retried
+   * automatically.
    */
   readonly failureMemoryMs: number | null;
   /**
@@ -65,8 +70,8 @@ export interface ServiceShape {
   /** The placement policy. If absent, it is `last start`. */
   readonly placement?: PlacementPolicy;
   /**
-   * The other services that `parents`, `hard_affinity` and `hard_anti_affinity` name. Absent if
-   * there are none.
+   * The service's dependencies on other services, as in the keys `parents`, `hard_affinity` and
+   * `hard_anti_affinity`. Each is absent if it would be empty.
    */
   readonly parents?: readonly string[];
   readonly affinity?: readonly string[];
@@ -83,8 +88,8 @@ export interface ClusterShape {
   /** The timeout of each node's watchdog. 0 or absent if there is none. */
   readonly watchdogMs?: number;
   /**
-   * The type of watchdog driver, which decides what closing the device and a timeout do. If absent,
-   * it is `magic-close`.
+   * The type of watchdog driver. It determines what happens when the device is closed, and when the
+   * timeout expires. The default is `magic-close`.
    */
   readonly watchdogKind?: WatchdogKind;
   /** True if the nodes are virtual machines, so that a watchdog stops together with its node. */
@@ -105,7 +110,10 @@ export interface ClusterShape {
    * What a node without a majority does with its services. Absent if the cluster needs no majority.
    */
   readonly quorum?: QuorumConfig['policy'];
-  /** What happens when a node fails to stop a service. If absent, the node is fenced. */
+  /**
+   * What happens to a node that fails to stop a service. By default the node is fenced. With
+   * `latch` it is not, and the service stays in STOP_FAILED.
+   */
   readonly stopFailed?: 'latch';
   readonly services: readonly ServiceShape[];
 }
@@ -159,7 +167,9 @@ export const nodeNamed = (number: number): NodeName => nodeName(`node${number}`)
 /** The name that is used for the signatures in every simulated cluster. */
 export const simClusterName = 'sim';
 
-/** Creates the configuration. Links come before disks in the numbers of `hb#N`. */
+/**
+ * Creates the cluster configuration. The `hb#N` numbers go to the links first, then to the disks.
+ */
 export function configOf(shape: ClusterShape): ClusterConfig {
   const nodes = Array.from({length: shape.nodes}, (_, index) => nodeNamed(index + 1));
   const timing = timingOf(shape);

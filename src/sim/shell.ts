@@ -129,8 +129,8 @@ export class SimShell {
   }
 
   /**
-   * Arms, feeds or releases the watchdog. As in the real daemon, a request to feed the watchdog may
-   * come too late. So the time limit of the request (`untilMs`) is checked here once more.
+   * Arms, feeds or releases the watchdog. A feed request is ignored if its deadline (`untilMs`) has
+   * passed since the engine issued it. The real daemon does the same.
    */
   #tendWatchdog(
     effect: OutwardEffect & {type: 'arm-watchdog' | 'feed-watchdog' | 'release-watchdog'},
@@ -154,9 +154,11 @@ export class SimShell {
   }
 
   /**
-   * Called for a decision that depends on a journal record which could not be written. Starts and
-   * fencing are refused, heartbeats are not sent, and a waiting client still gets an answer. All
-   * other decisions, such as a stop, are carried out.
+   * Handles a decision whose journal record could not be written:
+   * - A start or a fencing is refused.
+   * - A heartbeat is not sent.
+   * - A waiting client still gets a response.
+   * - Any other decision, such as a stop, is carried out anyway.
    */
   dropped(effect: OutwardEffect): void {
     switch (effect.type) {

@@ -4,7 +4,7 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 
-/** `digest`: only the checksum of the configuration differs. */
+/** The ways in which a node's configuration can differ. With `digest`, only its checksum does. */
 export const skewKinds = ['digest', 'class', 'times', 'long-times', 'nodes'] as const;
 export type SkewKind = (typeof skewKinds)[number];
 

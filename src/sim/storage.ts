@@ -47,7 +47,7 @@ export class StateDirectory {
   readonly #images: (DurableFacts & {readonly atMs: number; readonly incarnation: number})[] = [];
   #incarnation = 0;
 
-  /** `mine` has the services that may run on this node. */
+  /** `mine` lists the services that may run on this node. */
   constructor(chance: Chance, clock: VirtualClock, mine: readonly ServiceName[]) {
     this.#chance = chance;
     this.#clock = clock;
@@ -87,9 +87,9 @@ export class StateDirectory {
   }
 
   /**
-   * Replaces the saved state by an older copy, as a restore from backup would. This also rolls back
-   * the incarnation number (the counter of daemon starts), so the next daemon derives its number
-   * from the date.
+   * Replaces the saved state with an older copy, as a restore from backup would. The incarnation
+   * number (the counter of daemon starts) is rolled back too, so the next daemon has to derive its
+   * incarnation number from the date.
    */
   goBack(ageMs: number): void {
     const dueMs = this.#clock.nowMs() - ageMs;
@@ -101,8 +101,8 @@ export class StateDirectory {
   }
 
   /**
-   * Damages the saved data. Every service of this node is then frozen at first, as in the real
-   * daemon.
+   * Simulates a corrupt state directory. As in the real daemon, recovery leaves every service of
+   * this node frozen.
    */
   tear(bootId: string): void {
     const freeze = {by: 'understudy', why: 'damaged', since: '', untilMs: null, until: null};

@@ -1,7 +1,7 @@
 /**
- * Creates random runs. A seed determines the cluster, a few types of faults, and a few moments at
- * which the faults cluster, so that they overlap. Many such runs find more defects than one run
- * with all types of faults.
+ * Generates random runs. The seed selects a cluster layout, a few types of faults, and a few points
+ * in time. Faults are injected in bursts at these times, so that they overlap. Many runs with a few
+ * fault types each find more defects than one run with all types.
  */
 
 import {serviceClasses} from '../config/types.ts';
@@ -59,8 +59,8 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
   actions.push(...drawStartFaults(seed, shape, quietFromMs - momentMs));
   const calm: TimedAction[] = [
     {atMs: quietFromMs, action: {verb: 'repair-all'}},
-    // A daemon may still have been shutting down at the first repair. The second repair starts it
-    // again.
+    // Repair everything a second time, to restart any daemon that was still shutting down during
+    // the first repair.
     {atMs: quietFromMs + leaveMs, action: {verb: 'repair-all'}},
   ];
   if (chance.percent(60)) calm.push(...liftEverything(shape));
@@ -70,9 +70,9 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
 }
 
 /**
- * Chooses additional random properties of the cluster, such as up to two extra nodes. It uses a
- * separate random number generator, so that adding a property here does not change the faults that
- * an existing seed produces.
+ * Picks further random properties of the cluster, such as up to two extra nodes. They come from a
+ * separate random generator, so that adding a property does not change the faults of existing
+ * seeds.
  */
 function drawExtras(
   seed: number,
@@ -102,7 +102,7 @@ function withDisasterSites(seed: number, shape: ClusterShape): ClusterShape {
   return {...shape, services};
 }
 
-/** Draws the number of disks. A cluster with a disk may have up to three. */
+/** Picks the number of shared disks: one to three, or none if `disks` is 0. */
 function drawDisks(seed: number, disks: number): number {
   return disks === 0 ? 0 : new Chance(seed ^ 0xd15c).pick([1, 1, 2, 3]);
 }
@@ -147,7 +147,8 @@ function drawShape(chance: Chance, options: SwarmOptions): ClusterShape {
     dampingMs: chance.pick([0, 30_000, 300_000]),
     services,
   } as const;
-  // Draw a random number only if it is used, because each extra draw changes the rest of the run.
+  // Keep the `chance` calls inside these conditions. Drawing a random number that was not drawn
+  // before would change the rest of the run for existing seeds.
   const withEtcd =
     options.etcd === true || chance.percent(20)
       ? {...shape, etcd: true as const, disks: chance.percent(75) ? 0 : shape.disks}
@@ -213,7 +214,9 @@ function drawFaults(chance: Chance, shape: ClusterShape): TimedAction[] {
   return actions;
 }
 
-/** At the end, an operator ends all freezes, drains and failures. */
+/**
+ * Returns the operator's commands that clear all freezes, drains and failures at the end of a run.
+ */
 function liftEverything(shape: ClusterShape): TimedAction[] {
   const atMs = quietFromMs + leaveMs + 10_000;
   const ha = (node: string, command: string): TimedAction => ({

@@ -1,16 +1,16 @@
 /**
- * Records what happened to services after the first fault: where each one ran, how long it ran
- * nowhere, and how long it ran on several nodes.
+ * Collects statistics for each service from the first fault on: where the service ran, how long it
+ * was down, and how long it ran on several nodes at once.
  */
 
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 
 export interface Tallied {
   readonly service: ServiceName;
-  /** The nodes on which the service ran at the first fault, and at the end. */
+  /** The nodes that ran the service at the first fault (`before`) and at the end (`after`). */
   readonly before: readonly NodeName[];
   readonly after: readonly NodeName[];
-  /** How long the service ran nowhere, and on several nodes at once, ms. */
+  /** Total time that the service was down (`downMs`) and ran on several nodes (`twiceMs`). */
   readonly downMs: number;
   readonly twiceMs: number;
 }
@@ -30,10 +30,7 @@ export class Tally {
     this.#counts.set(service, {before: nodes, now: nodes, sinceMs: atMs, downMs: 0, twiceMs: 0});
   }
 
-  /**
-   * Records on which nodes the service runs from now on. Returns true if these are not the same as
-   * before.
-   */
+  /** Records the nodes that now run the service. Returns true if this set of nodes has changed. */
   turn(service: ServiceName, nodes: readonly NodeName[], atMs: number): boolean {
     const count = this.#counts.get(service);
     if (count === undefined) return false;

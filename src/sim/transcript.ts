@@ -9,7 +9,10 @@ export class Transcript implements Observer {
   readonly #fromMs: number;
   #isOn: boolean;
 
-  /** `fromMs` is the moment that counts as 0. Events before `begin` is called are left out. */
+  /**
+   * Printed times are relative to `fromMs`. If `fromMs` is not 0, events are ignored until `begin`
+   * is called.
+   */
   constructor(fromMs = 0) {
     this.#fromMs = fromMs;
     this.#isOn = fromMs === 0;
@@ -19,7 +22,7 @@ export class Transcript implements Observer {
     this.#isOn = true;
   }
 
-  /** A line of the scenario itself. */
+  /** Adds a line of the scenario's input to the transcript. */
   command(text: string): void {
     this.#lines.push(text);
   }
@@ -81,7 +84,9 @@ function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '?';
 }
 
-/** Rounds to whole milliseconds, so that the text is always the same. */
+/**
+ * Formats a time in seconds. It is rounded to whole milliseconds to keep the output reproducible.
+ */
 function seconds(atMs: number): string {
   return `${(Math.round(atMs) / 1_000).toFixed(3).padStart(8)} s`;
 }

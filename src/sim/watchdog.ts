@@ -1,8 +1,8 @@
 /**
- * The watchdog of a simulated machine: a timer that resets the machine if it is not fed. The timer
- * continues while the daemon is paused, but stops while the whole machine is suspended. If the
- * driver has no magic close, the end of the daemon also stops the timer. Some watchdogs only raise
- * an alarm.
+ * The watchdog of a simulated machine: a timer that resets the machine unless it is fed. The timer
+ * keeps running while the daemon is paused, but not while the whole machine is suspended. Two kinds
+ * of weak watchdog are simulated too: one without "magic close", which is disarmed when the daemon
+ * exits, and one that only raises an alarm instead of resetting.
  */
 
 import {gradeWatchdog} from '../arbitration/watchdog.ts';
@@ -67,8 +67,8 @@ export class SimWatchdog {
   }
 
   /**
-   * Call this when the process that opened the device has ended. Depending on the driver, the
-   * kernel then disarms the watchdog, or feeds it once more.
+   * Call this when the process that opened the device exits. Depending on the driver, the kernel
+   * then either disarms the watchdog or feeds it one last time.
    */
   close(): void {
     if (!this.#isOpen) return;

@@ -3,7 +3,7 @@
  * `yield* wait(arm)` plays the role of `await`.
  */
 
-/** A function that schedules a single later call of `resume`, for example with a timer. */
+/** Starts an operation, such as a timer, and calls `resume` once when the operation completes. */
 export type Arm = (resume: (value: unknown) => void) => void;
 
 export type Work<Value> = Generator<Arm, Value, unknown>;

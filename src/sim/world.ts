@@ -46,14 +46,14 @@ import type {SkewKind} from './skew.ts';
 export interface WorldOptions {
   readonly shape: ClusterShape;
   /**
-   * A whole configuration, which is used instead of `shape`. Its scripts have the usual durations.
+   * A complete configuration to use instead of `shape`. Scripts then have the default durations.
    */
   readonly config?: ClusterConfig;
   readonly seed: number;
   /** True if clocks differ slightly and timers are late. Otherwise everything is exact. */
   readonly noise: boolean;
   readonly observers: (world: World) => readonly Observer[];
-  /** The engine's function `step`, or one that adds a defect. */
+  /** A replacement for the engine's `step` function, so that tests can inject a defect. */
   readonly step?: StepFunction;
   readonly limits?: PaceLimits;
 }
@@ -112,7 +112,7 @@ export class World {
     const {arbiter} = this.config;
     this.etcd = arbiter === null ? null : new SimEtcd(arbiter, this.clock, this.#chance.fork());
     for (const node of nodes) this.#addSeat(node);
-    // The check for endless loops comes first, so that it can end the run.
+    // Put the endless-loop check before the other observers, so that it can abort the run first.
     const pace: Observer = {onTurn: (turn) => this.#pace.turn(turn)};
     this.#observer = combine([pace, ...options.observers(this)]);
     this.#operator = new SimOperator(this, this.#observer);
@@ -284,7 +284,7 @@ export class World {
     this.#observer.onDaemon(node, 'power-off', this.clock.nowMs());
   }
 
-  /** A reset by the watchdog or by the node itself: the power is cut, and then the node boots. */
+  /** Simulates a watchdog reset or a self-fence: powers the node off, and then boots it again. */
   #reset(node: NodeName): void {
     this.#crash(node);
     this.clock.at(this.clock.nowMs() + bootMs, () => this.#boot(node));
@@ -309,8 +309,8 @@ export class World {
     const incarnation = machine.storage.nextIncarnation(
       wallOffsetMs + this.clock.nowMs() + machine.dateOffMs,
     );
-    // The new incarnation number must be saved first. If the write fails, the daemon is started
-    // again later, as systemd does.
+    // The daemon can not start without saving its new incarnation number. If the write has failed,
+    // retry in a second, as systemd would.
     if (incarnation === null) {
       const {bootId} = machine;
       this.clock.at(this.clock.nowMs() + 1_000, () => {
@@ -350,8 +350,8 @@ export class World {
   }
 
   /**
-   * Reports the unplugged links to the engine. The engine does not know them after its start or
-   * after a new configuration.
+   * Tells the engine which links are unplugged. This is needed after a daemon start and after a
+   * configuration change, when the engine has no link state yet.
    */
   #tellUnplugged(node: NodeName): void {
     for (const link of this.#seat(node).unplugged) this.#tellLink(node, link);

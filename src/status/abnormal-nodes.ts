@@ -71,10 +71,10 @@ function clusterItems(view: DaemonView): readonly Item[] {
 }
 
 /**
- * Returns the first words of the UNPROTECTED warning, such as `web, mail would not`. They name the
- * services that could not fail over, because there would be no proof that the failed node is off.
- * Returns null if there are no such services. Also returns null if a freeze, a drain or the lack of
- * a live peer prevents takeovers, because those have their own warnings.
+ * Returns the start of the UNPROTECTED warning, such as `web, mail would not`. The warning names
+ * the services that could not fail over, for lack of proof that the failed node is off.
+ * Returns null if there are no such services. Also returns null if takeovers are blocked anyway by
+ * a freeze, a drain or the lack of a live peer, because these conditions have separate warnings.
  */
 function unprovenServices(view: DaemonView): string | null {
   const own = view.nodes.find((node) => node.local);
@@ -96,9 +96,9 @@ function base(
 }
 
 /**
- * Returns the explanation for a peer that has sent no heartbeat since this daemon started: services
- * of class `exclusive` or `data` wait for that peer. The result is empty if there are no such
- * services, or if the peer is proven dead.
+ * For a peer that has sent no heartbeat since this daemon started, returns a sentence that explains
+ * the consequence: services of class `exclusive` or `data` are not started. Returns nothing if
+ * there are no such services, or if the peer is proven dead.
  */
 function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
   const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));

@@ -63,8 +63,8 @@ function dualItem(service: ServiceView): readonly Item[] {
 }
 
 /**
- * Reports a service that still runs although its configuration file was deleted. No node takes it
- * over, and no command starts it again.
+ * Reports a service that still runs although its configuration file was deleted. Such a service
+ * does not fail over, and can not be started again once it stops.
  */
 function droppedItem({name, dropped, instances}: ServiceView): readonly Item[] {
   const own = instances.find(({local}) => local !== null);
@@ -126,8 +126,8 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Returns the commands to suggest after a failed start. This is normally `ha clear`. If the cause
- * is a configuration error, it is the commands for that error, such as `ha check`.
+ * Returns the commands to suggest after a failed start: normally `ha clear`, but `ha check` and
+ * related commands if a configuration error caused the failure.
  */
 function againCommands(service: string, local: LocalInstanceView | null): readonly string[] {
   const context = {service, node: '', peer: null};
@@ -156,8 +156,8 @@ function heldItem(service: ServiceView): readonly Item[] {
 }
 
 /**
- * Reports a service that no node runs and no node is about to start. If this node waits for
- * something, the item says what it waits for.
+ * Reports a service that is down and not about to start on any node. If this node is waiting for
+ * something before starting the service, the item names the reason.
  */
 function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   if (view.joining || !isDown(service) || service.instances.some(isFailed)) return [];
@@ -196,9 +196,9 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Returns the peer that this node is waiting for before it starts a service. It prefers the peer
- * whose takeover decision has the same reason code as `waiting`. Otherwise it returns the first
- * silent or dead node, or null.
+ * Finds the peer that keeps this node from starting a service, so that messages can name it.
+ * `waiting` is the reason for the wait. The first choice is a peer about which this node has a
+ * verdict with the same reason code. The fallback is the first silent or dead node, or null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -206,8 +206,8 @@ export function peerOf(
   view: Pick<DaemonView, 'nodes'>,
 ): string | null {
   const judged = local.verdicts.find((entry) => entry.verdict.cause.reason === waiting.reason);
-  // If the service waits for a move to the other site, a dead node is not the cause. Only a silent
-  // one can be.
+  // With the reason `other-site`, the service waits for a move between sites. A node that is proven
+  // dead does not block such a move, so only silent nodes are candidates then.
   const isOut = ({state}: DaemonView['nodes'][number]): boolean =>
     state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
   const silent = view.nodes.find(isOut);
@@ -284,8 +284,8 @@ function frozenItem(service: ServiceView): readonly Item[] {
 }
 
 /**
- * Reports a service that is only partly up. If the service has an alarm, there is no item, because
- * the alarm says more.
+ * Reports a service of which only some resources are up. Skipped if there is an alarm for the
+ * service, because the alarm is more informative.
  */
 function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const own = service.instances.find((instance) => instance.local !== null);
@@ -312,8 +312,9 @@ function isAtRest({state}: InstanceView): boolean {
 }
 
 /**
- * Reports a resource that is up on a node where the service is stopped. The item suggests stopping
- * only this resource, because `ha restart` would restart the service on the node where it runs.
+ * Reports resources that are up on a node where their service is stopped. The suggested command
+ * stops just these resources. `ha restart` would be wrong here, because it acts on the node that
+ * runs the service.
  */
 function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
   const up = (local?.probe?.resources ?? []).filter(({state}) => state === 'up');

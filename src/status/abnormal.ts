@@ -29,8 +29,8 @@ export function conditions(view: DaemonView): readonly Item[] {
   const alarms = view.alarms.filter((alarm) => !isChosen(view, alarm)).map(alarmItem);
   const derived = [...nodeItems(view), ...serviceItems(view)];
   const known = new Set(derived.map((item) => item.kind));
-  // Hide the `DEGRADED` alarm if the faulty links are listed individually. It only gives their
-  // number.
+  // If the faulty links are listed individually, hide the `DEGRADED` alarm, which only says how
+  // many links are faulty.
   if (known.has('LINK_DOWN') || known.has('LINK_FAULT')) known.add('DEGRADED');
   const isSaid = ({kind, subject}: Item): boolean =>
     subject === ''
@@ -41,8 +41,8 @@ export function conditions(view: DaemonView): readonly Item[] {
 }
 
 /**
- * True if `item` already reports the problem of the alarm `code`, so that the alarm can be hidden.
- * A failed start or stop also makes the `DOWN` alarm redundant.
+ * True if the alarm with this `code` can be hidden because `item` reports the same problem. An item
+ * about a failed start or stop also hides the `DOWN` alarm.
  */
 function saysAll(item: Item, code: string): boolean {
   const [kind = ''] = item.kind.split(' ');
@@ -54,7 +54,7 @@ export function abnormalLines(view: DaemonView): readonly Line[] {
   return withoutRepeats(abnormal(view)).flatMap((item) => [blank, ...itemLines(item)]);
 }
 
-/** Groups equal items, so that two hundred services with the same fault make one item. */
+/** Merges similar items, so that one fault that affects 200 services is shown only once. */
 function gather(items: readonly Item[]): Item[] {
   const kinds = new Map<string, Item[]>();
   for (const item of items) {

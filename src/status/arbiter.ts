@@ -1,4 +1,7 @@
-/** Describes the arbiter and its leases, as this node sees them. Null if no arbiter is used. */
+/**
+ * Formats the state of the arbiter and its leases, as this node sees them. The text is null if the
+ * cluster has no arbiter.
+ */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {formatSpan} from './model.ts';

@@ -1,6 +1,7 @@
 /**
- * Commands that can destroy data if the operator is wrong about the facts. The output always puts a
- * sentence before them that says what must be true and how to check it.
+ * Warnings for suggested commands that can destroy data if the operator's assumptions are wrong.
+ * The warning is always printed before the command. It says what must be true, and how to check
+ * that.
  */
 
 type Condition = (words: {readonly service: string; readonly node: string}) => string;
@@ -37,7 +38,7 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   ],
 ];
 
-/** Returns what must be true before the command is used, or null if the command can do no harm. */
+/** Returns the warning to print before a suggested command, or null if the command is harmless. */
 export function conditionOf(command: string): string | null {
   for (const [pattern, condition] of conditions) {
     const groups = pattern.exec(command)?.groups;

@@ -1,6 +1,6 @@
 /**
- * A record of the journal as one line for people: when, where, what, and why. The journal itself is
- * JSON lines; `ha events --json` prints those.
+ * Formats a journal record as one human-readable line: when, where, what and why. `ha events
+ * --json` prints the raw JSON records instead.
  */
 
 import type {Line, Piece, Tone} from './lines.ts';
@@ -54,8 +54,8 @@ export function isEventRecord(value: unknown): value is EventRecord {
 }
 
 /**
- * True if the record reports the start of a daemon. Records about its shutdown or its watchdog also
- * have the kind `daemon`.
+ * True if the record reports the start of a daemon. Checking for the kind `daemon` is not enough,
+ * because records about a shutdown or the watchdog have the same kind.
  */
 export function isDaemonStart({kind, cause}: EventRecord): boolean {
   return kind === 'daemon' && cause.reason === 'waiting-for-probe';
@@ -114,7 +114,10 @@ function stateWord(value: unknown): Piece {
   return {text, tone: tone ?? 'plain'};
 }
 
-/** Values of an unexpected type become `?`, because every record must produce a line. */
+/**
+ * Converts a field of a record to text. A value of an unexpected type is shown as `?`, so that even
+ * a malformed record can be printed.
+ */
 function word(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '?';
 }

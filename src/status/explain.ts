@@ -67,8 +67,9 @@ export function explain(explanation: Explanation): readonly Line[] {
 }
 
 /**
- * Says where the service runs. A daemon's direct answer takes priority over its heartbeats, because
- * the heartbeats may be lost while the daemon still answers.
+ * Says where the service runs. If a node's daemon has answered our query, that answer is used
+ * rather than the node's heartbeats, because a daemon can be reachable while its heartbeats are
+ * lost.
  */
 function whereItRuns(explanation: Explanation): string {
   const instances = explanation.service.nodes.flatMap((node) => {
@@ -86,8 +87,8 @@ function whereItRuns(explanation: Explanation): string {
 }
 
 /**
- * Returns the best available information about the service on `node`. It comes from that node's own
- * daemon if it answered, otherwise from the daemon that `ha explain` is connected to.
+ * Returns the best available information about the service on `node`. The source is the daemon on
+ * `node` if it answered, otherwise the daemon that `ha explain` is connected to.
  */
 function spoken(
   {view: asked, others, service: wanted}: Explanation,
@@ -118,7 +119,7 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
   return [title, ...localLines(view, service, instance, instance.local)];
 }
 
-/** Describes a node whose daemon did not answer, from its heartbeats. */
+/** Describes a node whose daemon did not answer, using the information in the node's heartbeats. */
 function heardLines(explanation: Explanation, node: string): readonly Line[] {
   const seen = explanation.view.nodes.find((candidate) => candidate.name === node);
   const why = explanation.silent.get(node);
@@ -159,10 +160,7 @@ function localLines(
   ];
 }
 
-/**
- * Lists how the configurations of the nodes differ, if the service waits because of these
- * differences.
- */
+/** If the service is blocked because the nodes' configurations differ, lists the differences. */
 function skewLines(view: DaemonView, local: LocalInstanceView): readonly Line[] {
   if (local.waiting?.reason !== 'config-skew') return [];
   const skewed = view.nodes.filter(({configSkew}) => configSkew);
@@ -252,8 +250,8 @@ function label(name: string): string {
 }
 
 /**
- * Formats a labelled field such as `  why     text`. It wraps texts at the page width and indents
- * them below each other. Without texts it returns no lines.
+ * Formats a labelled field of the output: the label (such as `why`) on the left, and the texts on
+ * the right, wrapped at the page width. Returns no lines if `texts` is empty.
  */
 function field(name: string, texts: readonly string[]): readonly Line[] {
   const lines = texts.flatMap((text) => wrap(text, pageWidth - labelWidth));

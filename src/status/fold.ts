@@ -35,7 +35,7 @@ function marginOf(text: string): number {
   return text.length - text.trimStart().length;
 }
 
-/** The part of a line between two columns, with its tones. */
+/** Returns the part of a line between two columns, keeping the colours. */
 function slice(line: Line, from: number, until: number): Line {
   let column = 0;
   return line.flatMap((piece): readonly Piece[] => {

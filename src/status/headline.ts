@@ -1,7 +1,7 @@
 /**
  * The first line of every status, for example `cluster blue: OK - 2/2 nodes, ...`. The word after
- * the cluster name is the level. It tells whether an operator must act. Scripts read the level, and
- * docs/troubleshooting.md explains each one.
+ * the cluster name (here `OK`) is the severity level, which tells whether an operator must act.
+ * Scripts rely on these words. docs/troubleshooting.md explains each level.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -75,8 +75,9 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
 }
 
 /**
- * Returns the alarms about refused configuration files. The first line shows them in addition to
- * any other fault, because a refused file often goes unnoticed until the next start fails.
+ * Returns the alarms about configuration files that the daemon has rejected. The headline always
+ * includes them, even beside a worse fault. Otherwise a rejected file often goes unnoticed until
+ * the next start fails.
  */
 function filesFault({alarms}: DaemonView): readonly string[] {
   const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER'];
@@ -131,8 +132,8 @@ function dualActive(view: DaemonView): string | null {
 }
 
 /**
- * True if the service should run, but no node runs it or is about to start it. A service that was
- * left running during maintenance is not monitored, but it is not down.
+ * True if the service should run, but no node runs it or is about to start it. A service that keeps
+ * running unmonitored while its node's daemon is stopped for maintenance does not count as down.
  */
 export function isDown(service: ServiceView): boolean {
   if (runningNodes(service).length > 0) return false;
@@ -156,8 +157,8 @@ function down(view: DaemonView): string | null {
 }
 
 /**
- * Says why the service is down and how long it still waits. This tells the operator on call whether
- * to act.
+ * Says why the service is down and how much longer the daemon will wait, so that the on-call
+ * operator can decide whether to act.
  */
 function downReason(view: DaemonView, service: ServiceView): string {
   const failed = service.instances.find(isFailed);
@@ -171,8 +172,8 @@ function downReason(view: DaemonView, service: ServiceView): string {
 }
 
 /**
- * Alarm codes that `criticalAlarm` skips, because other functions in this file have their own text
- * for them.
+ * Alarm codes for which other functions in this file write the headline. `criticalAlarm` skips
+ * them.
  */
 const worded = new Set(['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED', 'JEOPARDY']);
 
@@ -186,9 +187,9 @@ function criticalAlarm(view: DaemonView): string | null {
 }
 
 /**
- * Reports a possible split brain: a service runs on one node, and its stop has failed on another.
- * Only nodes that are still present count, because the state of a departed node is never updated.
- * If the service runs nowhere else, `down` reports the failed stop instead.
+ * Reports a possible split brain: a service runs on one node while its stop has failed on another.
+ * A failed stop on a node that has since gone away is ignored, because that node's state is stale.
+ * A failed stop with no other running instance is reported by `down` instead.
  */
 function secondCopy({nodes, services}: DaemonView): string | null {
   const present = new Set(nodes.filter(isPresent).map(({name}) => name));
@@ -233,9 +234,9 @@ function frozen(view: DaemonView): string | null {
 }
 
 /**
- * Returns the headline text for the level DEGRADED, which is the first alarm that concerns a
- * service. Returns an empty text if there is none. The headline then shows the numbers of working
- * nodes and links.
+ * Returns the text for a DEGRADED headline: the first alarm that concerns a service. If there is no
+ * such alarm, returns an empty text, and the caller shows the counts of working nodes and links
+ * instead.
  */
 function serviceWarning(view: DaemonView): string {
   const first = view.alarms.find(({service}) => service !== undefined);
@@ -250,8 +251,8 @@ function isDegraded(view: DaemonView): boolean {
 }
 
 /**
- * True if `abnormal` would return no items. The caller then skips loading the modules that describe
- * faults, which makes `ha status` faster for a healthy cluster.
+ * True if the cluster has no problems to list, that is, if `abnormal` would return no items. `ha
+ * status` uses this shortcut to run faster: it need not load the modules that describe faults.
  */
 export function isQuiet(view: DaemonView): boolean {
   if (headline(view, null).level !== 'OK') return false;
@@ -263,8 +264,8 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 /**
- * How long after a node comes up its fence device may take to report "on" before the status warns,
- * ms. This is usually enough for three status requests.
+ * The grace period before the status warns that a fence device has never reported its node as "on",
+ * ms. It counts from when the node comes up, and usually covers three power status requests.
  */
 const fenceAskedMs = 300_000;
 

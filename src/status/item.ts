@@ -8,8 +8,8 @@ import {wrap} from './text.ts';
 
 export interface Item {
   /**
-   * The type of problem. Items of the same kind are grouped. If the item is shown instead of an
-   * alarm, the kind starts with that alarm's code, such as `DOWN`.
+   * The type of problem. Items of the same kind are grouped. An item that replaces an alarm must
+   * have a kind that starts with the alarm's code, such as `DOWN`; the alarm is then hidden.
    */
   readonly kind: string;
   readonly severity: 'critical' | 'warning' | 'note';
@@ -58,7 +58,7 @@ function commandLines(command: string): readonly Line[] {
   return [...first, ['   -> ', command]];
 }
 
-/** Removes the commands that an earlier item already names. */
+/** Removes from each item the suggested commands that an earlier item has already suggested. */
 export function withoutRepeats(items: readonly Item[]): readonly Item[] {
   const seen = new Set<string>();
   return items.map((item) => {

@@ -143,8 +143,8 @@ function instanceJson(view: DaemonView, instance: InstanceView): Record<string, 
 }
 
 /**
- * Returns whether the service is up on a node. The last probe decides, if its result is known and
- * clear. Otherwise the state of the service decides, such as `STARTED`.
+ * Returns whether the service is up on a node. Uses the last probe result if there is a clear one.
+ * Otherwise the answer is derived from the service state, such as `STARTED`.
  */
 export function instanceAvail(instance: InstanceView): 'up' | 'down' | 'warn' | 'n/a' {
   const probe = instance.local?.probe ?? null;

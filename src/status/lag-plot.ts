@@ -55,7 +55,7 @@ interface CellFacts {
 
 function cell({worstMs}: LagStep, {row, topMs, maxMs, limitRow, plain}: CellFacts): Span {
   const height = worstMs === null ? 0 : (worstMs / topMs) * rowCount - row;
-  // A known value always shows at least one eighth in the lowest row.
+  // Give every known value a bar of at least one eighth of a row, so that it stays visible.
   const least = row === 0 && worstMs !== null ? 1 : 0;
   const eighths = Math.min(8, Math.max(least, Math.round(height * 8)));
   const text = (plain ? plainBlocks : blocks)[eighths]!;
@@ -63,7 +63,7 @@ function cell({worstMs}: LagStep, {row, topMs, maxMs, limitRow, plain}: CellFact
   return {text, tone: worstMs! > maxMs ? 'bad' : 'good'};
 }
 
-/** Joins neighbouring cells of the same tone. */
+/** Merges neighbouring cells of the same colour into one span. */
 function joined(cells: readonly Span[]): readonly Span[] {
   const pieces: Span[] = [];
   for (const {text, tone} of cells) {

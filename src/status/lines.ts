@@ -1,6 +1,7 @@
 /**
- * Output for people, as lines of coloured spans. All commands use these lines, so that text is
- * escaped in a single place. Colour is never the only sign of a state: the words say the same.
+ * Represents human-readable output as lines of coloured text spans. All commands print through this
+ * module, so that text is escaped in one place. Output must be understandable without colour: a
+ * state is always given in words too.
  */
 
 import {printable, wrap} from './text.ts';
@@ -69,12 +70,14 @@ export function paragraph(text: string, indent = 0, tone: Tone = 'plain'): reado
   return wrap(text, pageWidth - indent).map((line) => [margin, {text: line, tone}]);
 }
 
-/** Dims all lines. Used for a stored status, which must not look current. */
+/** Dims all lines. Used when a cached status is shown, so that nobody takes it for the live one. */
 export function faded(lines: readonly Line[]): readonly Line[] {
   return lines.map((line) => line.map((piece) => dim(textOf(piece))));
 }
 
-/** Returns the lines as one text. Each line ends with a newline, without blanks before it. */
+/**
+ * Joins the lines into one string. Trailing blanks are removed, and each line ends with a newline.
+ */
 export function toText(lines: readonly Line[], options: {readonly colour: boolean}): string {
   return lines.map((line) => `${lineText(line, options.colour)}\n`).join('');
 }

@@ -26,7 +26,7 @@ export const peerTones: Readonly<Record<MediumPeerView['state'], Tone>> = {
   'held-down': 'warn',
 };
 
-/** Explains the link states whose names do not explain themselves. */
+/** Explanations for the link states whose names are not self-explanatory. */
 export const peerStateNotes: Readonly<Partial<Record<MediumPeerView['state'], string>>> = {
   'degraded': 'works in one direction only',
   'auth': 'its heartbeats are rejected: compare secret.key and the ha version on both nodes',
@@ -62,8 +62,8 @@ function beatCell(peer: MediumPeerView): Piece {
 }
 
 /**
- * The page of `ha hb`. It never shortens the names of interfaces and devices, because operators
- * need them to find the wrong cable.
+ * The output of `ha hb`. Interface and device names are never shortened, because operators need
+ * them to locate a faulty cable.
  */
 export function links(view: DaemonView): readonly Line[] {
   if (view.media.length === 0) return [['no heartbeat links are configured']];

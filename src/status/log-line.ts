@@ -1,6 +1,7 @@
 /**
- * A log line for people, in OpenSVC's columns: `14:40:06 INFO    WEB.IP#0    message`. The daemon
- * writes these lines to its terminal. A command that started an action shows them as they arrive.
+ * Formats a human-readable log line with the same columns as OpenSVC: time, level, service and
+ * resource (`WEB.IP#0`), and message. The daemon prints these lines on its terminal. A command such
+ * as `ha start` also shows them live while its action runs.
  */
 
 import type {Line, Tone} from './lines.ts';
@@ -28,8 +29,8 @@ const levels: Readonly<Record<LogLevel, {readonly word: string; readonly tone: T
 };
 const levelColumns = 7;
 /**
- * Columns reserved for the resource id after the service name. They fit `.sync#i0`, so that the
- * messages line up.
+ * The width reserved for the resource id after the service name, so that the messages line up. It
+ * is enough for `.sync#i0`.
  */
 const ridColumns = 8;
 

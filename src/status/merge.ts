@@ -14,18 +14,21 @@ export const treeStates = ['up', 'down', 'warn', 'n/a', 'stdby up', 'stdby down'
 export type TreeState = (typeof treeStates)[number];
 
 /**
- * The codes of the states in the table `sums`.
- * - `U`: up. `D`: down. `W`: warn.
- * - `S`: standby up. `s`: standby down.
- * - `A`: standby resources and other resources are up. The output shows `up`.
- * - `B`: standby resources are up, and other resources are down. The output shows `stdby up`.
+ * One-letter codes for the states, used in the table `sums`:
+ * - `U`: up
+ * - `D`: down
+ * - `W`: warn
+ * - `S`: standby up
+ * - `s`: standby down
+ * - `A`: both standby and normal resources are up (shown as `up`)
+ * - `B`: standby resources are up, and normal resources are down (shown as `stdby up`)
  */
 type Code = 'U' | 'D' | 'W' | 'S' | 's' | 'A' | 'B';
 
 const order = 'UDWSsAB';
 /**
- * The combined state of two states. The first state selects the row. The second state selects the
- * character in the row, at its position in `order`.
+ * The lookup table for combining two states. The first state selects the row, and the second
+ * selects the column; the columns are listed in `order`. For example, U combined with D gives W.
  */
 const sums: Readonly<Record<Code, string>> = {
   U: 'UWWAWAW',
@@ -73,10 +76,12 @@ function addCodes(left: Code, right: Code): Code {
 }
 
 /**
- * Returns the overall state of an instance, as the documents of OpenSVC show it.
- * - A stopped instance is `down`, even if its heartbeat or its copies have a problem.
- * - A node without resources of the service is `n/a`, even if its links have a problem.
- * - A node that has only standby resources is `stdby up` or `stdby down`.
+ * Returns the overall state of a service on one node, following OpenSVC's documentation. Problems
+ * with heartbeats (`hb`) or replication (`sync`) count only if the resources (`avail`) are `up` or
+ * `warn`. Otherwise the result is the state of the resources:
+ * - `down` if the service is stopped
+ * - `n/a` if the service has no resources on the node
+ * - `stdby up` or `stdby down` if it has only standby resources there
  */
 export function overallState(groups: {
   readonly avail: TreeState;

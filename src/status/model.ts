@@ -13,13 +13,13 @@ import type {
 } from '../engine/state/view.ts';
 import {formatDuration} from '../kernel/duration.ts';
 
-/** Describes a stored view, which is shown if the daemon does not answer. */
+/** Information about a cached status view, which is shown when the daemon does not respond. */
 export interface Stale {
   /** Age of the view, ms, by the wall clock. */
   readonly ageMs: number;
   /** The error message that says why the daemon did not answer. */
   readonly why: string;
-  /** Commands that start the daemon, connect to it, or show why it ended. */
+  /** Suggested commands to start the daemon, connect to it, or find out why it exited. */
   readonly commands: readonly string[];
 }
 
@@ -82,8 +82,8 @@ export function isPresent(node: NodeView): boolean {
 }
 
 /**
- * Returns a stored view with its ages brought up to date. `ageMs` is the time since the view was
- * stored.
+ * Adjusts a cached view for the time that has passed: adds `ageMs`, the age of the cache, to the
+ * ages in the view.
  */
 export function aged(view: DaemonView, ageMs: number): DaemonView {
   return {
@@ -105,7 +105,7 @@ export function aged(view: DaemonView, ageMs: number): DaemonView {
   };
 }
 
-/** Returns the wall-clock time `ageMs` before the view was made, for `since` fields. */
+/** Converts an age in the view to an absolute timestamp, as needed for `since` fields. */
 export function instantBefore(view: {readonly at: string}, ageMs: number): string {
   const atMs = Date.parse(view.at);
   return new Date(Number.isFinite(atMs) ? atMs - ageMs : 0).toISOString();
@@ -116,7 +116,7 @@ export function formatSpan(spanMs: number): string {
   return formatDuration(spanMs).replace(/^([\d.]+)([a-z]+)$/, '$1 $2');
 }
 
-/** Formats a waiting time. It is rounded up, so that the end is never announced too early. */
+/** Formats a remaining wait. The time is rounded up, so that the wait is not longer than shown. */
 export function formatWait(waitMs: number): string {
   if (waitMs < 10_000) return `${(Math.ceil(Math.max(0, waitMs) / 100) / 10).toFixed(1)} s`;
   if (waitMs < 120_000) return `${Math.ceil(waitMs / 1_000)} s`;
@@ -128,15 +128,14 @@ export interface LinkCount {
   readonly up: number;
   readonly total: number;
   /**
-   * The lowest number of working links that this node has to any live peer. Null if no peer is
-   * alive.
+   * The number of working links to the live peer with the fewest of them. Null if no peer is alive.
    */
   readonly left: number | null;
 }
 
 /**
  * Counts the working links. A link counts as up if it works with every live peer. If no peer is
- * alive, it must work with all peers.
+ * alive, the link is judged against all configured peers instead.
  */
 export function countLinks(view: EngineView): LinkCount {
   const living = view.nodes.filter((node) => !node.local && isPresent(node));

@@ -36,12 +36,15 @@ const words = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN'] as const;
 export function check(view: DaemonView, stale: Stale | null): CheckResult {
   const line = headline(view, stale);
   const exit = exits[line.level];
-  // A `|` would start the performance data.
+  // Replace any vertical bar, which Nagios would take as the start of the performance data.
   const sentence = headlineText(view, line).replaceAll('|', '/');
   return {exit, line: printable(`HA ${words[exit]} - ${sentence} | ${performance(view)}`)};
 }
 
-/** The result if there is no status, not even a stored one. `why` is the error message. */
+/**
+ * Returns the check result for when the daemon is unreachable and no cached status exists. `why` is
+ * the error message.
+ */
 export function checkUnreachable(why: string): CheckResult {
   return {exit: 3, line: printable(`HA UNKNOWN - ${why.replaceAll('|', '/')}`)};
 }

@@ -1,13 +1,17 @@
 /**
- * Prints what OpenHA's `service` and `hb` print, byte for byte, so that scripts that read it keep
- * working. docs/openha-commands.md describes the output for states that OpenHA does not have.
+ * Reproduces the output of OpenHA's commands `service` and `hb` byte for byte, so that existing
+ * scripts keep working. docs/openha-commands.md describes what is printed for states that OpenHA
+ * does not have.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumView, ServiceView} from '../engine/state/view.ts';
 import {padTo, printable} from './text.ts';
 
-/** One line of OpenHA's `monitor` file as `hb -s` shows it: a sender or a receiver. */
+/**
+ * One line of OpenHA's `monitor` file, which configures the heartbeats. `hb -s` lists the line as a
+ * sender on the node that it names, and as a receiver on all other nodes.
+ */
 export interface OpenhaLine {
   /** The node that sends these heartbeats. All other nodes receive them. */
   readonly node: string;
@@ -99,8 +103,8 @@ function linkState(
 }
 
 /**
- * Returns the age of the last heartbeat that `node` has sent over this medium. Null if the medium
- * is down in this direction.
+ * Returns the age of the last heartbeat from `node` on this link or disk. Returns null if
+ * heartbeats from that node are not getting through.
  */
 function upAge(view: DaemonView, medium: MediumView, node: string): number | null {
   if (node === view.node) return medium.fault === null ? medium.sentAgeMs : null;

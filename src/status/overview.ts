@@ -32,11 +32,12 @@ const levelTones: Readonly<Record<Level, Tone>> = {
 };
 
 export interface OverviewOptions {
-  /** Set if the daemon did not answer, so that the view is a stored one. */
+  /** Set if the daemon did not respond and a cached view is shown instead. Otherwise null. */
   readonly stale: Stale | null;
   /**
-   * The output of `abnormalLines`, or null if `isQuiet` is true. The caller loads the modules that
-   * describe faults only if there are any. This makes `ha status` faster for a healthy cluster.
+   * The lines that describe the cluster's problems (from `abnormalLines`), or null if there are no
+   * problems. They are passed in so that the caller can skip loading the modules that describe
+   * faults, which makes `ha status` faster for a healthy cluster.
    */
   readonly abnormal: readonly Line[] | null;
   /** Shows all services, however many there are. */

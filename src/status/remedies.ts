@@ -20,8 +20,9 @@ const linksAndLog: Remedy = () => ['ha hb', 'ha events'];
 const checkConfig: Remedy = () => ['ha check'];
 const clear: Remedy = ({service}) => [`ha history ${service}`, `ha clear ${service}`];
 /**
- * The operator first tries to stop the service again. If this stop fails too, the operator must
- * check that no part of the service still runs, and confirm it with `--confirm-stopped`.
+ * The suggested commands after a failed stop. First, retry the stop. If that fails too, the
+ * operator must verify that no part of the service still runs, and confirm it with
+ * `--confirm-stopped`.
  */
 const stopAgain: Remedy = ({service, node}) => [
   `ha history ${service}`,
@@ -29,7 +30,9 @@ const stopAgain: Remedy = ({service, node}) => [
   `ha clear ${service} --confirm-stopped`,
 ];
 
-/** Reasons that end without an operator have no entry. */
+/**
+ * The suggested commands for each reason code. Conditions that resolve themselves have no entry.
+ */
 const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   'peer-not-proven-dead': confirmDead,
   'ping-unanswered': () => ['ha hb'],
@@ -100,7 +103,7 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   ],
 };
 
-/** Returns the commands that resolve the condition, or none if it ends without an operator. */
+/** Returns the commands that resolve the condition, or an empty list if it resolves itself. */
 export function remediesFor(reason: ReasonCode, context: RemedyContext): readonly string[] {
   return remedies[reason]?.(context) ?? [];
 }

@@ -1,10 +1,10 @@
 /**
- * The differences between the configuration of another node and that of this node, and the commands
- * that remove them.
+ * Describes how a peer's configuration differs from the local one, and suggests commands to bring
+ * the two in sync.
  */
 import type {DaemonView} from '../control/daemon-view.ts';
 
-/** Maximum number of differences shown with the condition. `ha check` lists all of them. */
+/** Maximum number of configuration differences that the status shows. `ha check` lists all. */
 const shownMax = 4;
 
 /**
@@ -21,8 +21,8 @@ export function skewSentences(view: DaemonView, node: string): readonly string[]
 }
 
 /**
- * Returns the commands that remove the differences. `ha sync nodes` copies only the files of a
- * service. The operator must compare and copy `cluster.conf` by hand.
+ * Returns the commands that bring the configurations in sync. Service files can be copied with `ha
+ * sync nodes`, but the operator must compare and copy `cluster.conf` by hand.
  */
 export function skewCommands(view: DaemonView, node: string): readonly string[] {
   const services = servicesOf(view, node).map(

@@ -1,7 +1,7 @@
 /**
- * Makes text from files, scripts, heartbeats and operators safe for a terminal. Characters that
- * could move the cursor, change a title or turn the reading direction become visible. The width of
- * a text is the number of its columns on the terminal, not the number of its code units.
+ * Makes untrusted text (from files, scripts, heartbeats or operators) safe to print on a terminal.
+ * Characters that could move the cursor, change the window title or reverse the text direction are
+ * replaced with visible escapes. Widths in this file are terminal columns, not string lengths.
  */
 
 /** Plain ASCII needs no escaping. Nearly all texts are plain ASCII. */
@@ -43,7 +43,7 @@ export function displayWidth(text: string): number {
   return width;
 }
 
-/** Fills a text up with blanks to `width` columns. A longer text stays as it is. */
+/** Pads a text with spaces to `width` columns. A longer text is returned unchanged. */
 export function padTo(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - displayWidth(text)));
 }

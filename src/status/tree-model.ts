@@ -14,9 +14,9 @@ import {isRunning, peerWorks} from './model.ts';
 export interface Leaf {
   readonly rid: string;
   /**
-   * One letter for each flag: Monitored, Disabled, Optional, Encapsulated, Standby, and X if an
-   * operator stopped the resource. A dot means that the flag is not set. Copies and heartbeat media
-   * have only the first four.
+   * One character per flag, or a dot if the flag is not set. The flags are M (monitored), D
+   * (disabled), O (optional), E (encapsulated), S (standby) and X (stopped by an operator).
+   * Replication resources and heartbeat links have only the first four.
    */
   readonly flags: string;
   readonly state: TreeState;
@@ -63,8 +63,8 @@ export function treeOf(view: DaemonView, service: ServiceView): ServiceTree {
 }
 
 /**
- * Returns the `sync#` resources. Their state comes from the daemon, which copies their data itself,
- * and not from a probe.
+ * Returns the tree entries for the `sync#` resources. These are not probed: the daemon runs the
+ * replication itself, and so knows their state.
  */
 function copyLeaves(view: DaemonView, service: ServiceView): readonly Leaf[] {
   return (view.copies ?? [])
@@ -80,8 +80,8 @@ function copyLeaves(view: DaemonView, service: ServiceView): readonly Leaf[] {
 }
 
 /**
- * Returns the family of a resource, such as `fs`. An id such as `vg#1pr` belongs to `pr`: it is the
- * reservation of the disks of `vg#1`.
+ * Returns the family of a resource id, such as `fs` for `fs#1`. An id with the suffix `pr`, such as
+ * `vg#1pr`, stands for the SCSI reservation of the disks of `vg#1`, and has the family `pr`.
  */
 function familyOf(rid: string): string {
   const name = rid.split('#')[0] ?? '';
@@ -178,7 +178,8 @@ function stateOf(label: ResourceLabel, seen: Seen): Said {
   if (!probe.verifiable) return unverified(probe.detail, seen);
   if (probe.state !== 'up' && isBeforeItsTurn(label, seen)) return {state: 'n/a', logs: []};
   if (probe.state === 'unknown') return {state: 'warn', logs: [probe.detail]};
-  // Copies and standby resources should be up on every node, whether the service runs there or not.
+  // Work out the expected state, to show details only for an unexpected one. Replication and
+  // standby resources should be up on every node, even where the service is stopped.
   const isKept = familyOf(label.rid) === 'sync' || label.standby === true;
   const wanted = isKept || seen.running ? 'up' : 'down';
   const held = isHeld(label, seen) ? ['stopped by command, not monitored until it is started'] : [];
@@ -188,9 +189,9 @@ function stateOf(label: ResourceLabel, seen: Seen): Said {
 }
 
 /**
- * Returns the state of a resource that can not be probed. It is `n/a`, so that only the other
- * resources count. If none of the others can be probed either, the state comes from the last start
- * or stop.
+ * Returns the state to show for a resource that can not be probed. Normally this is `n/a`, so that
+ * the other resources determine the state of the service. If no resource of the service can be
+ * probed, the state is assumed from the last start or stop.
  */
 function unverified(detail: string, {local, running}: Seen): Said {
   const probes = local.probe?.resources ?? [];
@@ -201,8 +202,9 @@ function unverified(detail: string, {local, running}: Seen): Said {
 }
 
 /**
- * True for an `app` resource of a stopped service whose disks or addresses are not all up. Its
- * check is not meaningful without them, so any result other than "up" is shown as `n/a`.
+ * True for an `app` resource whose service is stopped, and whose disks or addresses are not all up.
+ * An application can not be checked meaningfully without them, so the caller shows any result other
+ * than "up" as `n/a`.
  */
 function isBeforeItsTurn(label: ResourceLabel, {local, labels, running}: Seen): boolean {
   if (running || label.standby === true || familyOf(label.rid) !== 'app') return false;

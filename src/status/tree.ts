@@ -1,8 +1,8 @@
 /**
- * `ha status SVC` and `SVC print status` show the tree that users of OpenSVC know, column for
- * column: rid, four flags (Monitored, Disabled, Optional, Encapsulated), state, label, and log
- * lines that begin with `#` under the label. Two more flags, S and X, appear only if one of them is
- * set.
+ * Prints the resource tree for `ha status SVC` and `SVC print status`, with exactly the columns of
+ * OpenSVC: resource id, four flags (Monitored, Disabled, Optional, Encapsulated), state and label.
+ * Log lines start with `#` and appear under the label. The additional flags S (standby) and X
+ * (stopped by an operator) are shown only if some resource has one of them.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -23,9 +23,9 @@ const treeTones: Readonly<Record<TreeState, Tone>> = {
 
 /** A log line is broken at this column. */
 const logColumnMax = 78;
-/** Columns before the flags. The branches of the tree and the resource id share them. */
+/** The width of the first column, which holds the branch lines of the tree and the resource id. */
 const headWidth = 20;
-/** Number of flags that every listing shows. */
+/** The number of flags that are always shown. The flags S and X are added only when needed. */
 const shortFlags = 4;
 
 export function tree(view: DaemonView, service: ServiceView): readonly Line[] {

@@ -1,7 +1,7 @@
 /**
- * Finds where a service may still run although no node reports it. A node whose daemon died looks
- * like a node without power, but its services may still run and write data. Such a service must not
- * be reported as down.
+ * Finds the nodes on which a service may still be running although no node reports it. To its
+ * peers, a node whose daemon has crashed looks the same as one that has lost power, but its
+ * services may still run and write data. The status must not report such a service as down.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -30,9 +30,9 @@ export function mayStillRunOn(view: DaemonView, service: ServiceView): readonly 
 }
 
 /**
- * True if a `DUAL_ACTIVE` alarm is out of date, because an operator has stopped one of the two
- * instances. That is the case if the service's state is known on all nodes and at most one runs it.
- * The service stays frozen, which is reported separately.
+ * True if a `DUAL_ACTIVE` (split brain) alarm is obsolete, because an operator has stopped one of
+ * the two instances. This is assumed if the service's state is known on all nodes and at most one
+ * node runs it. The service remains frozen, but the status reports that separately.
  */
 export function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
   if (code !== 'DUAL_ACTIVE') return false;

@@ -1,6 +1,5 @@
 /**
- * The answers of the HTTP port about a service and a node, from the view of the daemon on this
- * node.
+ * Builds the HTTP responses to health checks of a service or node, from the local daemon's status.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -26,11 +25,11 @@ export function word(status: number, text: string): Answer {
 export const noService = 'NO_SUCH_SERVICE';
 
 /**
- * Answers a health check about a service on this node.
- * - The HTTP status is 200 if the service runs here without a problem. With `standby`, it is 200 if
- * the service is stopped here and this node could start it.
- * - The body is the state of the service here. It is `WARN` if the service runs, but a resource
- * that it needs is down.
+ * Responds to a health check for a service on this node.
+ * - A normal check gets HTTP 200 if the service runs here and is healthy.
+ * - A `standby` check gets HTTP 200 if the service is stopped here and this node could start it.
+ * The body is the local state of the service, or `WARN` if the service runs but a required resource
+ * is down.
  */
 export function serviceAnswer(view: DaemonView, name: string, standby: boolean): Answer {
   const service = view.services.find((one) => one.name === name);

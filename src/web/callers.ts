@@ -1,7 +1,8 @@
 /**
- * Refuses requests that a page of another site sends to this port through a browser. Such a page
- * may use its own host name that resolves to this node's address (DNS rebinding). So the Host
- * header must name this node, and the request must come from a page that this port has served.
+ * Protects against cross-site requests, which a foreign web page makes through the user's browser.
+ * A request must come from a page that this server has served. In addition, the Host header must
+ * name this node. That prevents DNS rebinding, in which the attacker's host name is made to resolve
+ * to this node's address.
  */
 
 import {fault} from './answers.ts';
@@ -21,7 +22,7 @@ export function strangerFault(
   const {host = '', origin} = headers;
   const name = nameIn(host);
   if (name === null) return fault(400, 'the Host header is not valid');
-  // An IP address is safe, because DNS rebinding needs a host name.
+  // Always accept an IP address as the Host, because a DNS rebinding attack needs a host name.
   const isAddress = /^(?:\d+(?:\.\d+){3}|\[[0-9a-f:.]+\])$/.test(name);
   if (!isAddress && name !== 'localhost' && !names.includes(name)) {
     const remedy = `write names = ${name} into [web] of cluster.conf`;

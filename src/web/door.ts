@@ -1,12 +1,15 @@
-/** Limits the connections and wrong tokens of each client address, and of all clients together. */
+/**
+ * Rate limits for the HTTP port: limits connections and invalid tokens, per client address and
+ * overall.
+ */
 
 import {limits} from '../kernel/limit-table.ts';
 import {RateLimit} from '../kernel/rate-limit.ts';
 
 const connectionsMax = limits.running.webConnections.most;
 /**
- * Maximum number of connections from one address, so that one client can not use all connections.
- * Load balancers and proxies open several connections at the same time.
+ * Maximum number of connections from one address. It keeps one client from taking all connections,
+ * but leaves room for load balancers and proxies, which open several at once.
  */
 const perAddressMax = connectionsMax / 4;
 /**

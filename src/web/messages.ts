@@ -1,6 +1,7 @@
 /**
- * The messages between the two processes of `ha web`, one JSON object per line. Browsers can reach
- * the HTTP process, so the gate does not trust it and checks every message.
+ * The messages between the two processes of `ha web`, one JSON object per line. The HTTP process is
+ * exposed to the network. So the privileged process (the "gate") does not trust it, and validates
+ * every message.
  */
 
 import {z} from 'zod';
@@ -18,7 +19,7 @@ const question = z.discriminatedUnion('kind', [
   z.strictObject({kind: z.literal('node')}),
   z.strictObject({kind: z.literal('metrics')}),
   z.strictObject({kind: z.literal('status')}),
-  /** The age of the copies in the last days. */
+  /** Asks for the replication lag of the last few days. */
   z.strictObject({kind: z.literal('copies')}),
   z.strictObject({kind: z.literal('explain'), service: name}),
   z.strictObject({
@@ -79,7 +80,9 @@ export type GateMessage =
   | {readonly tls: TlsTexts}
   | {readonly id: number; readonly answer: Answer}
   | {readonly record: unknown}
-  /** The gate has lost its connection for events, so clients that read them must connect again. */
+  /**
+   * The gate has lost the event stream from the daemon. Clients that follow events must reconnect.
+   */
   | {readonly lost: string};
 
 export interface FrontSettings {

@@ -12,8 +12,8 @@ import type {Role} from './tokens.ts';
 interface Verb {
   readonly fields: readonly ('to' | 'why' | 'for')[];
   /**
-   * The options that `"confirm": true` adds. They replace the confirmation that `ha` asks for in a
-   * terminal.
+   * The command-line options that are added if the request has `"confirm": true`. They stand in for
+   * the confirmation prompt that `ha` shows in a terminal.
    */
   readonly confirm?: readonly ('force' | 'yes' | 'confirm-stopped' | 'i-have-checked')[];
   readonly role: Role;
@@ -23,9 +23,8 @@ const freezing = {fields: ['why', 'for'], role: 'operate'} as const satisfies Ve
 const plain = {fields: [], role: 'operate'} as const satisfies Verb;
 
 /**
- * The commands that a request can contain, for services, nodes and the cluster. The role `admin` is
- * needed for commands that could cause a service to run twice, and for those about the whole
- * cluster.
+ * The commands that are available over HTTP, for services, nodes and the cluster. The role `admin`
+ * is required for cluster-wide commands, and for commands that could cause a split brain.
  */
 export const verbs = {
   services: {
@@ -91,8 +90,8 @@ export interface OrderLine {
   readonly line: readonly string[];
   readonly role: Role;
   /**
-   * True if the command can be confirmed and the request has no `confirm`. If the command is
-   * refused, the client can send the request again with `confirm`.
+   * True if the request lacks `confirm` although the command supports it. If the command is
+   * refused, the client can then retry with `confirm`.
    */
   readonly mayConfirm: boolean;
 }
@@ -105,8 +104,8 @@ export function patienceMs({body}: Order): number {
 }
 
 /**
- * In a terminal, `ha` accepts these words in place of a service name, and acts on many services. A
- * request over HTTP must name a single service.
+ * Matches words such as `allservices`, which make `ha` act on many services at once. They are
+ * rejected over HTTP, where a request must name a single service.
  */
 const manyServices = /^all(?:up|down|primary|secondary)?services$/;
 

@@ -60,7 +60,7 @@ function orderIn(path: string): Omit<Order, 'body'> | null {
 }
 
 function urlIn(text: string): URL | null {
-  // A path that begins with two slashes would be parsed as a host name.
+  // Reject a path that begins with two slashes, because `URL` would parse it as a host name.
   if (!text.startsWith('/') || text.startsWith('//')) return null;
   return URL.canParse(text, 'http://node') ? new URL(text, 'http://node') : null;
 }

@@ -1,7 +1,7 @@
 /**
- * Schemas for the answers of the HTTP port. The build makes `conf/openapi.json` from them.
- * The function `of` compares a schema with the type of the data. After a change of that type, the
- * code compiles only if the schema is changed too.
+ * Schemas for the HTTP responses. The build generates `conf/openapi.json` from them. Schemas that
+ * are wrapped in `of` are checked against the TypeScript type of the data, so changing the type
+ * without updating the schema is a compile error.
  */
 
 import {z} from 'zod';
@@ -25,7 +25,10 @@ import {treeStates} from '../status/merge.ts';
 
 type Name = DiskId | LinkId | NodeName | ResourceId | ServiceName;
 
-/** The type of the value in JSON, where names are plain strings and lists are not read-only. */
+/**
+ * The type that a value has after a round trip through JSON: branded names become plain strings,
+ * and `readonly` is dropped.
+ */
 type Json<Value> = Value extends Name
   ? string
   : Value extends readonly (infer Item)[]
@@ -34,7 +37,7 @@ type Json<Value> = Value extends Name
       ? {-readonly [Key in keyof Value]: Json<Value[Key]>}
       : Value;
 
-/** Compiles only if the schema accepts exactly the values of the type. */
+/** Ties a schema to the type `View`. It compiles only if both allow exactly the same values. */
 function of<View>() {
   return <Schema extends z.ZodType<Json<View>>>(
     schema: Json<View> extends z.output<Schema> ? Schema : never,
@@ -173,8 +176,8 @@ const node = object({
 const anything = z.record(z.string(), z.unknown());
 
 /**
- * A service on one node. If its state is unknown, it has only the field `state`. `reason` and the
- * fields after it are only present for the responding node.
+ * The state of a service on one node. If the state is unknown, `state` is the only field. `reason`
+ * and the fields after it are present only for the node that sends the response.
  */
 const instance = object({
   state: z.enum(serviceStates),
@@ -216,7 +219,10 @@ const service = object({
   epoch: z.int(),
   orchestrate: z.enum(['ha', 'start', 'no']),
   nodes: texts,
-  /** The nodes that start the service only by command. Absent if there is no disaster site. */
+  /**
+   * The nodes of the disaster site, which start the service only on command. Absent if there is no
+   * disaster site.
+   */
   drpnodes: texts.exactOptional(),
   instances: z.record(z.string(), instance),
   tree: object({
@@ -262,7 +268,10 @@ const copy = of<CopyView>()(
   }),
 ).meta({id: 'Copy'});
 
-/** The highest age of a copy in each hour. Hours in which the copy was not updated are left out. */
+/**
+ * The history of a replica's lag: its peak age in each hour. Hours without an update of the replica
+ * are left out.
+ */
 export const trace = of<LagTrace>()(
   object({
     service: z.string(),
@@ -270,8 +279,9 @@ export const trace = of<LagTrace>()(
     node: z.string(),
     maxMs: ms,
     /**
-     * `hour`: hours since 1970. `worstS`: the highest age of the copy in this hour, s. `asOfS`: the
-     * time of the data that was last copied in this hour, s since 1970.
+     * - `hour`: hours since 1970.
+     * - `worstS`: the replica's peak age in this hour, in seconds.
+     * - `asOfS`: the timestamp of the newest data replicated in this hour, in seconds since 1970.
      */
     hours: z.array(object({hour: z.int(), worstS: z.number(), asOfS: z.number()})),
   }),
@@ -312,7 +322,9 @@ export const status = object({
 }).meta({id: 'Status'});
 
 export const event = object({
-  /** The number in the journal. Absent for a report about a running step. */
+  /**
+   * The record's sequence number in the journal. Absent for a progress report of a running step.
+   */
   seq: z.int().exactOptional(),
   at: instant,
   node: z.string(),

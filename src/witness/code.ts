@@ -1,7 +1,7 @@
 /**
- * The code that `ha witness add` prints, and that `ha witness use` reads on the nodes of the
- * cluster. It is one line without blanks. Its parts are base64url texts between dots. The last part
- * is a checksum, because the end of a long line is easily lost when it is copied.
+ * The access code for a witness. `ha witness add` prints it, and `ha witness use` reads it on the
+ * cluster's nodes. The code is one line of base64url fields separated by dots. The last field is a
+ * checksum, which detects a code that was cut off during copy and paste.
  */
 
 import {createHash} from 'node:crypto';
@@ -12,7 +12,7 @@ export interface Grant {
   readonly name: string;
   readonly address: string;
   readonly password: string;
-  /** The certificate of the authority of the witness, PEM. */
+  /** The witness's CA certificate, as PEM. */
   readonly authority: string;
   readonly identity: PemPair;
 }
@@ -41,7 +41,7 @@ export function codeOf({name, address, password, authority, identity}: Grant): s
 }
 
 export function readCode(typed: string): Result<Grant, string> {
-  // A terminal or a mail program may have broken the line.
+  // Remove all white space, because a terminal or mail program may have wrapped the long line.
   const text = typed.replaceAll(/\s/g, '');
   const [first, ...parts] = text.split('.');
   if (first !== head) {

@@ -16,11 +16,11 @@ export interface PemPair {
 
 export interface Member {
   /**
-   * The name that the operator of the witness gave the cluster. Its user and its prefix in etcd
-   * have the same name.
+   * The cluster's name, chosen by the operator of the witness. It is also used as the cluster's
+   * user name and key prefix in etcd.
    */
   readonly name: string;
-  /** The common name in the certificate of the cluster. A renewal changes it. */
+  /** The common name in the cluster's client certificate. It changes with each renewal. */
   readonly pass: string;
   readonly password: string;
   /** When the certificate was issued, ms since 1970. */
@@ -36,8 +36,8 @@ export interface WitnessRecord {
   readonly authority: PemPair;
   readonly clusters: readonly Member[];
   /**
-   * The revocation list, newest last: the common names (`pass`) of the certificates of removed
-   * clusters, and of certificates that were replaced.
+   * The revocation list, newest last. It holds the common names (`pass`) of all certificates that
+   * were replaced or whose cluster was removed.
    */
   readonly ended: readonly string[];
 }
@@ -46,9 +46,9 @@ export const witnessPort = 7_719;
 /** Maximum number of clusters. The limits of etcd in conf/witness are set for this number. */
 export const clustersMax = 100;
 /**
- * Maximum number of certificates that a witness issues. It limits the size of the revocation list,
- * which never shrinks because certificates are valid until 2049. systemd hands that list to
- * HAProxy, and can not pass more than 1 MiB.
+ * Maximum number of certificates that a witness issues. This keeps the revocation list below 1 MiB,
+ * the most that systemd can pass to HAProxy. The list never shrinks, because certificates stay
+ * valid until 2049.
  */
 export const passesMax = 10_000;
 /** The user that manages etcd. No cluster may have this name. */
@@ -85,8 +85,8 @@ export function readRecord(text: string): Result<WitnessRecord, string> {
 }
 
 /**
- * Returns the record with `member` as the cluster `name`, or without this cluster if `member` is
- * null. The previous certificate of the cluster is refused from then on.
+ * Returns a copy of the record in which the cluster `name` is added or replaced by `member`, or
+ * removed if `member` is null. The cluster's previous certificate, if any, is revoked.
  */
 export function withMember(
   record: WitnessRecord,

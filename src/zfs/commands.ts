@@ -13,8 +13,7 @@ export interface Transfer {
   /** True if both ends run OpenZFS. */
   readonly modern: boolean;
   /**
-   * True if the receiver runs OpenZFS. Only then can `zfs receive` leave out properties of the
-   * source.
+   * True if the receiver runs OpenZFS, whose `zfs receive` can exclude properties of the source.
    */
   readonly chooses: boolean;
   readonly encrypted: boolean;
@@ -29,15 +28,15 @@ export interface Transfer {
 const told = ['-v', '-P'];
 
 /**
- * Builds the `zfs send` command. It sends the blocks as they are on the disk, for example
- * compressed. Encrypted blocks stay encrypted, so the receiver needs no key. All later increments
- * of a copy must be sent in the same form.
+ * Builds the `zfs send` command. With OpenZFS, blocks are sent as stored on disk: compressed blocks
+ * stay compressed, and encrypted blocks stay encrypted, so the receiver needs no key. Later
+ * incremental transfers to the same replica must use the same stream format.
  */
 export function sendCommand({from, step, modern, encrypted}: Transfer): readonly string[] {
   if (step.type === 'resume') return ['zfs', 'send', ...told, '-t', step.token];
   const form = encrypted ? ['-w'] : ['-L', '-e', '-c'];
-  // OpenZFS 0.8 refuses `-p` if an increment begins at a bookmark. Changed properties are then sent
-  // with the next increment.
+  // Leave out `-p` (send properties) for an incremental transfer from a bookmark, because OpenZFS
+  // 0.8 rejects that combination. Changed properties are sent with the next transfer instead.
   const isMarked = step.type === 'increment' && step.from.startsWith('#');
   const properties = isMarked ? [] : ['-p'];
   const words = ['zfs', 'send', ...(modern ? [...told, ...properties, ...form] : [])];
@@ -48,9 +47,10 @@ export function sendCommand({from, step, modern, encrypted}: Transfer): readonly
 /** Properties that a replica never receives from its source. */
 const left = ['mountpoint', 'sharenfs', 'sharesmb'];
 /**
- * Options of `zfs receive` that make the replica read-only and leave out the source's mount point
- * and shares. Otherwise the next boot would mount the replica over a directory in use. A volume has
- * no such properties, but ZFS only warns about that.
+ * The `zfs receive` options that make the replica read-only and exclude the source's mount point
+ * and shares. With the source's mount point, the next boot would mount the replica over a directory
+ * that is in use. The options are harmless for a ZFS volume, which has no such properties: ZFS only
+ * prints a warning.
  */
 export const chosenProperties: readonly string[] = [
   '-o',
@@ -59,17 +59,17 @@ export const chosenProperties: readonly string[] = [
 ];
 
 /**
- * Returns `zfs receive` options that mark the dataset as a replica, and that exclude the source's
- * `ha:run` and `ha:final` properties. Without them, an incomplete replica could later be mistaken
- * for the primary dataset.
+ * Returns the `zfs receive` options that mark the dataset as a replica and exclude the source's
+ * `ha:run` and `ha:final` properties. These options keep an incomplete replica from later being
+ * mistaken for the primary dataset.
  */
 function marks(mark: string): readonly string[] {
   return ['-o', `${markProperty}=${mark}`, '-x', runProperty, '-x', finalProperty];
 }
 
 /**
- * Builds the `zfs receive` command. It never uses `-F`, which would delete data that only the
- * replica has. An interrupted transfer is kept (`-s`) if the sender can resume it.
+ * Builds the `zfs receive` command. It never uses `-F`, which would delete data that exists only on
+ * the replica. If both ends support it, `-s` makes an interrupted transfer resumable.
  */
 export function receiveCommand({to, modern, chooses, mark}: Transfer): readonly string[] {
   const chosen = [...chosenProperties, ...(mark === null ? [] : marks(mark))];

@@ -1,7 +1,8 @@
 /**
- * The names of the snapshots and holds that replication creates in a pool. They contain the service
- * and the resource, so that two resources that replicate one dataset never use each other's
- * snapshots. The time in a name is only for people: snapshots are ordered by the pool's own data.
+ * Builds the names of the snapshots and holds that replication creates. Each name contains the
+ * service and the resource id, so that two resources that replicate the same dataset never use each
+ * other's snapshots. The timestamp in a name is only informational: the order of snapshots is taken
+ * from ZFS metadata.
  */
 
 export interface CopyName {
@@ -17,14 +18,15 @@ export interface CopyName {
 export const markProperty = 'ha:copy';
 
 /**
- * The ZFS user property that records the service's epoch (its start counter) when the service
- * starts on a dataset. Only a value with the source `local` is valid. A received or inherited value
- * describes another dataset.
+ * The ZFS user property in which the service's epoch (its start counter) is recorded when the
+ * service starts on a dataset. Only a locally set value counts (property source `local`), because a
+ * received or inherited value was recorded for another dataset.
  */
 export const runProperty = 'ha:run';
 /**
  * The ZFS user property that marks a replica as complete. It is set when the service stops. Its
- * value is the epoch (start counter) of the last run whose data has been fully replicated.
+ * value is the epoch (start counter) of the latest run of the service whose data the replica has
+ * received in full.
  */
 export const finalProperty = 'ha:final';
 
@@ -49,8 +51,8 @@ const moment = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 const ofOpenSvc = /^sync\.\w+\.(?:sent|tosend)$/;
 
 /**
- * True if this resource made the snapshot, under ha or under OpenSVC. Other snapshots are never
- * destroyed, except when `--force` rolls a replica back.
+ * True if the snapshot was created by this replication resource, under either ha or OpenSVC. ha
+ * never destroys other snapshots, except when `--force` rolls a replica back.
  */
 export function isOwnSnapshot(copy: CopyName, name: string): boolean {
   const own = `${stem(copy)}.`;
@@ -59,8 +61,8 @@ export function isOwnSnapshot(copy: CopyName, name: string): boolean {
 }
 
 /**
- * The bookmark of a snapshot that a node has received. It allows increments from this snapshot even
- * after the snapshot was destroyed.
+ * Returns the name for the bookmark of a snapshot that `node` has received. With the bookmark, the
+ * sender can continue incrementally even after the snapshot itself is destroyed.
  */
 export function bookmarkName(copy: CopyName, node: string, snapshot: string): string {
   const own = `${stem(copy)}.`;

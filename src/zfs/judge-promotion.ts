@@ -1,7 +1,7 @@
 /**
- * Decides whether a service may start on the copy of its node. The copy then becomes the original.
- * If the copy lacks data, the start is refused, because the node with the complete data may return
- * later. An operator or the configuration can accept the loss of this data.
+ * Decides whether a node's replica may be promoted, so that the service can start on it. If the
+ * replica lacks data, the start is refused, because the node with the complete data may come back.
+ * An operator or the configuration can override this by accepting the data loss.
  */
 
 import {formatAge} from '../kernel/duration.ts';
@@ -13,11 +13,13 @@ export interface PromotionFacts {
   readonly node: string;
   readonly dataset: string;
   /**
-   * True if this dataset is not marked as a replica. It can still be out of date, if the service
-   * has since run on another node.
+   * True if the dataset is not marked as a replica, so it was the primary at some time. It can
+   * still be out of date, if the service has since run on another node.
    */
   readonly wasOriginal: boolean;
-  /** True if no start has used this dataset, and it has never received a transfer. */
+  /**
+   * True if the service has never started on this dataset, and nothing was ever replicated to it.
+   */
   readonly isUnused?: boolean;
   /** The time of the latest snapshot of the dataset, ms since 1970. */
   readonly asOfMs: number;
@@ -34,9 +36,9 @@ export interface PromotionFacts {
 }
 
 /**
- * True if a dataset has all of the service's data. An epoch is a counter that grows with each start
- * of the service. `epoch` is that of the current start, and `lastEpoch` that of the newest data in
- * the dataset. If an epoch lies between them, the service has run elsewhere and data is missing.
+ * True if a dataset has all of the service's data. The epoch counts the starts of the service:
+ * `epoch` belongs to the current start, and `lastEpoch` to the newest data in the dataset. A gap
+ * between the two means that the service ran elsewhere in between, and that data is missing.
  */
 export function isWhole(epoch: number, lastEpoch: number | null): boolean {
   return lastEpoch !== null && (lastEpoch === epoch || lastEpoch + 1 === epoch);

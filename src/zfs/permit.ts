@@ -1,7 +1,7 @@
 /**
- * Checks the commands that a sender runs on the receiver over ssh, and allows only those that
- * replication needs. So another node's ssh key gives access only to that node's replicas, and not
- * to a shell.
+ * The allow list for the commands that a sending node runs on the receiver over ssh. Only the
+ * commands that replication needs are allowed. So a peer's ssh key gives no shell, only access to
+ * the replicas that this peer sends.
  */
 
 import {chosenProperties} from './commands.ts';
@@ -27,10 +27,10 @@ interface Verb {
   /** Patterns for the arguments between the flags and the target, one per argument. */
   readonly middle: readonly RegExp[];
   /**
-   * The allowed targets of the command:
+   * What the command may act on:
    * - `dataset`: a replica or one of its descendants.
-   * - `above`: the same, or an ancestor of a replica.
-   * - A regular expression: the snapshots of a replica whose names match it.
+   * - `above`: a replica, one of its descendants, or one of its ancestors.
+   * - A regular expression: those snapshots of a replica whose names match the expression.
    */
   readonly target: 'dataset' | 'above' | RegExp;
 }
@@ -44,23 +44,22 @@ const look: Verb = {
 const ours = String.raw`(?:ha\.[\w.:-]+|sync\.\w+\.(?:sent|tosend))`;
 const own = new RegExp(`^${ours}$`);
 /**
- * Matches a list of snapshots that replication has made. Only these may be destroyed. A range with
- * `%` is not allowed, because it could include other snapshots.
+ * Matches a comma-separated list of snapshots that replication has created. Only these may be
+ * destroyed. The range syntax (`a%b`) is not allowed, because a range could include other
+ * snapshots.
  */
 const ownSnapshots = new RegExp(`^${ours}(?:,${ours})*$`);
 const anySnapshot = /^[\w.: -]+$/;
 const held: Verb = {flags: {'-r': null}, middle: [own], target: own};
 
-/**
- * The allowed commands. `receive -F`, `destroy` of a dataset and `mount` must never be among them.
- */
+/** The allowed `zfs` subcommands. Never add `receive -F`, `mount`, or `destroy` of a dataset. */
 const verbs: Readonly<Record<string, Verb>> = {
   list: look,
   get: {...look, middle: [any]},
   hold: held,
   release: held,
   destroy: {flags: {'-r': null}, middle: [], target: ownSnapshots},
-  // `rollback -r` also destroys newer snapshots, but it can not destroy one that has a hold.
+  // `rollback -r` destroys all newer snapshots. Snapshots with a hold are safe from it.
   rollback: {flags: {'-r': null}, middle: [], target: anySnapshot},
   create: {flags: {'-p': null, '-o': /^canmount=off$/}, middle: [], target: 'above'},
   set: {flags: {}, middle: [/^(?:readonly=on|ha:(?:copy|final)=.+)$/], target: 'dataset'},
@@ -116,9 +115,9 @@ function strayOf(target: string, meant: Verb['target'], roots: readonly string[]
 }
 
 /**
- * True for a `zfs receive` that does not exclude the source's mount point. That is risky, because
- * the next boot would mount the replica there. It is allowed only if ZFS is too old to exclude
- * properties.
+ * True for a `zfs receive` command that would accept the source's mount point. That is risky,
+ * because the next boot would mount the replica at that path. Such a command is allowed only if the
+ * receiver's ZFS is too old to exclude properties.
  */
 export function takesAllProperties(words: readonly string[]): boolean {
   const isReceive = words[1] === 'receive' && !words.includes('-A');

@@ -1,7 +1,8 @@
 /**
- * Plans the transfers that bring a replica up to a snapshot of its source. Common snapshots are
- * found by guid, never by name. Data that only the replica has is never overwritten. If there is
- * such data, the error message names the command with which an operator can resolve it.
+ * Plans the transfers that update a replica to a given snapshot of the source. Snapshots that both
+ * sides have are matched by guid, never by name. Data that exists only on the replica is never
+ * overwritten: the plan then has an error, which names the command that an operator can use to
+ * resolve the conflict.
  */
 
 import {commandLine} from '../kernel/shell-word.ts';
@@ -14,7 +15,7 @@ export type SendStep =
    * snapshots between `from` and `to` are also sent.
    */
   | {readonly type: 'increment'; readonly from: string; readonly to: string; readonly all: boolean}
-  /** Resumes an interrupted transfer. The other steps are planned when this transfer has ended. */
+  /** Resumes an interrupted transfer. Any further steps are planned only after it has finished. */
   | {readonly type: 'resume'; readonly token: string};
 
 export interface DatasetPlan {
@@ -44,8 +45,9 @@ export interface CopyGoal {
 }
 
 /**
- * Returns a plan for each dataset that has the wanted snapshot, parents first. A dataset without it
- * was created later, and is copied with the next snapshot.
+ * Returns a transfer plan for each dataset in the tree, parents first. A dataset that lacks the
+ * wanted snapshot is skipped: it was created after that snapshot, and will be copied with the next
+ * one.
  */
 export function planCopy(ends: CopyEnds, goal: CopyGoal): readonly DatasetPlan[] {
   const targets = new Map(ends.target?.datasets.map((one) => [one.path, one]));

@@ -1,7 +1,8 @@
 /**
- * Decides which snapshots of a copy are destroyed, and gives the reasons why the others stay. The
- * creation time in the pool decides, and not the time in the name. Days and other periods begin in
- * UTC, so that summer time does not move them. A repeated run gives the same result.
+ * Decides which snapshots of a replica to destroy, and gives the reasons for keeping the others. A
+ * snapshot's age is taken from its ZFS creation time, not from its name. Periods such as days are
+ * measured in UTC, so that daylight saving time does not shift them. Running the plan again gives
+ * the same result.
  */
 
 import type {KeepRule, Period} from '../kernel/retention.ts';
@@ -18,8 +19,8 @@ const dayMs = 86_400_000;
 const mondayMs = 4 * dayMs;
 
 /**
- * Returns for each snapshot the reasons to keep it. `own` has the candidates, oldest first. The
- * latest one always stays, because the next transfer continues from it.
+ * Returns, for each snapshot in `own` (oldest first), the reasons to keep it. The latest snapshot
+ * is always kept, because it is the base of the next incremental transfer.
  */
 export function planRetention(
   own: readonly Point[],
@@ -45,7 +46,8 @@ export function planRetention(
 
 function keptBy(own: readonly Point[], {period, count, all}: KeepRule): readonly Point[] {
   const periods = new Map<number, Point[]>();
-  // Neighbouring snapshots are mostly in the same period, so one comparison is usually enough.
+  // Remember the current period to save a map lookup per snapshot. Consecutive snapshots usually
+  // fall into the same period.
   let current = Number.NaN;
   let points: Point[] = [];
   for (const point of own) {

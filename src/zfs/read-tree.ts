@@ -1,7 +1,7 @@
 /**
- * Reads what ZFS reports about a dataset and all datasets below it. In OpenZFS, `zfs list` can
- * print one row per dataset. For an older ZFS, `zfs get` prints one row per property. The text is
- * read in pieces, because ten thousand snapshots in one piece would block the event loop.
+ * Parses what ZFS reports about a dataset and its descendants. The input is either from `zfs list`
+ * (OpenZFS, one row per dataset) or from `zfs get` (older ZFS, one row per property). It is parsed
+ * in chunks, because parsing ten thousand snapshots at once would block the event loop.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';
@@ -27,8 +27,8 @@ export interface TreeQuestion {
   readonly dataset: string;
   readonly recursive: boolean;
   /**
-   * True to use options of OpenZFS. An older `zfs` does not know them, and exits with 2. Then the
-   * caller asks again with `false`.
+   * True to use options that only OpenZFS has. An older `zfs` rejects them with exit code 2, and
+   * the caller then retries with `false`.
    */
   readonly modern: boolean;
 }
@@ -73,7 +73,7 @@ export function treeReader(question: TreeQuestion): TreeReader {
     else if (question.modern) rows.push(cells);
     else {
       const [name = '', property = '', value = ''] = cells;
-      // Rows about the same dataset follow each other.
+      // `zfs get` prints all properties of a dataset consecutively, so a new name starts a new row.
       if (rows.at(-1)?.[0] !== name) rows.push([name]);
       rows.at(-1)![1 + at[property as Column]] = value;
     }

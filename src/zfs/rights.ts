@@ -1,10 +1,10 @@
 /**
- * The minimum rights (`zfs allow`) that the replication account needs on the receiver, and a check
- * for them. A right on a dataset also applies to its descendants and snapshots, unless it was
- * granted as local only or as descendent only.
+ * Defines and checks the minimum permissions (`zfs allow`) that the replication account needs on
+ * the receiver. A permission on a dataset also applies to its descendants and snapshots, unless it
+ * was granted only locally or only for descendants.
  */
 
-/** Needed on the copy itself and on everything below it. */
+/** The permissions needed on the replica and all its descendants. */
 export const copyRights = [
   'create',
   'destroy',
@@ -16,7 +16,7 @@ export const copyRights = [
   'rollback',
   'userprop',
 ] as const;
-/** Needed on the parent of the copy, until the first transfer has created the copy. */
+/** The permissions needed on the replica's parent, until the first transfer creates the replica. */
 export const makerRights = ['create', 'mount', 'receive'] as const;
 
 export interface Grants {

@@ -3,12 +3,16 @@
 import {formatAge} from '../kernel/duration.ts';
 import type {Progress} from '../kernel/progress.ts';
 
-/** `full`, `incremental` and `size` rows come first, then `HH:MM:SS BYTES SNAPSHOT`. */
+/**
+ * `zfs send -v -P` first prints header lines (`full`, `incremental`, and `size` with the estimated
+ * total). Then it prints progress lines of the form `HH:MM:SS BYTES SNAPSHOT`.
+ */
 const estimate = /^size\t(\d+)$/;
 const row = /^(\d\d):(\d\d):(\d\d)\t(\d+)\t(.+)$/;
 /**
- * Lines that are not errors. They include messages about a resumed transfer, and about properties
- * that do not apply or that the account may not set. The snapshot arrived in spite of them.
+ * Matches output lines that are not errors: progress lines, details of a resumed transfer, and
+ * warnings about properties that do not apply or that the account may not set. The snapshot is
+ * transferred despite such warnings.
  */
 const noise = new RegExp(
   [
@@ -54,7 +58,7 @@ export function sendProgress(): (text: string) => Progress | null {
     const bytesPerS = paceOf(atS, all);
     const speed = bytesPerS === null ? '' : `, ${formatBytes(bytesPerS)}/s`;
     if (total === null || total === 0) return {text: `${formatBytes(all)}${speed}`, share: null};
-    // The total is an estimate, and the stream may turn out larger.
+    // Cap the progress at 99%, because the stream may be larger than the estimated total.
     const share = Math.min(0.99, all / total);
     const leftMs = bytesPerS === null ? 0 : (1_000 * Math.max(0, total - all)) / bytesPerS;
     const left = leftMs > 0 ? `, ${formatAge(leftMs)} left` : '';
@@ -63,8 +67,9 @@ export function sendProgress(): (text: string) => Progress | null {
 }
 
 /**
- * Computes the speed from the times in the rows. The times have no date, so they begin at 0 again
- * at midnight. Returns null during the first seconds.
+ * Returns a function that computes the transfer speed in bytes per second from the progress lines,
+ * or null during the first few seconds. The lines have only a time of day, so the function handles
+ * the wrap-around at midnight.
  */
 function pace(): (atS: number, bytes: number) => number | null {
   let first: {readonly atS: number; readonly bytes: number} | null = null;

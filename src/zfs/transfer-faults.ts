@@ -1,7 +1,7 @@
 /**
- * Finds out why the transfer of a snapshot failed, from the messages of ZFS and ssh on both ends,
- * and says what to do. The message of the receiver comes first, because the sender often only
- * reports a broken pipe.
+ * Diagnoses a failed snapshot transfer from the error output of ZFS and ssh on both ends, and
+ * suggests a remedy. The receiver's output is checked first, because the sender often reports only
+ * a broken pipe.
  */
 
 export type FaultKind =
@@ -27,8 +27,9 @@ interface Rule {
 }
 
 /**
- * `DST` stands for the copy, `LAST` for its latest snapshot, and `NODE` for the host that has it.
- * The first matching rule wins.
+ * The known error messages with their remedies. The first matching rule wins. A remedy may use the
+ * placeholders `DST` (the replica), `LAST` (the replica's latest snapshot) and `NODE` (the host
+ * with the replica).
  */
 const rules: readonly Rule[] = [
   {
@@ -155,9 +156,9 @@ export interface TransferFault {
 }
 
 /**
- * Finds a known message, first in the output of the receiver and then in that of the sender. If the
- * receiver only reports a broken stream, a known message of the sender is used instead, because it
- * says more. If no message is known, returns the last line.
+ * Explains a failed transfer by looking for a known error message in the output of both ends. The
+ * receiver's message is preferred, unless it only reports a broken stream and the sender has a more
+ * specific one. If no message is recognised, the last line of output is returned.
  */
 export function faultOfTransfer({to, node, last, receiver, sender}: TransferWords): TransferFault {
   const known = [receiver, sender].flatMap((words) => {

@@ -1,10 +1,11 @@
 /**
- * What this host knows about copied ZFS datasets. Names of snapshots are short: the part after `@`.
+ * Types that describe replicated ZFS datasets. Snapshot names are in short form: only the part
+ * after `@`.
  */
 
 /**
- * A snapshot or a bookmark. A bookmark remembers a snapshot. Increments can start from the bookmark
- * even after the snapshot was destroyed.
+ * A snapshot or a bookmark. A bookmark marks the point in time of a snapshot, and can serve as the
+ * base of an incremental transfer even after that snapshot is destroyed.
  */
 export interface Point {
   readonly kind: 'snapshot' | 'bookmark';
@@ -24,8 +25,8 @@ export interface Point {
   /** Number of holds. A snapshot with a hold cannot be destroyed. */
   readonly holdCount: number;
   /**
-   * The datasets that were cloned from the snapshot. They also prevent its destruction. Null if
-   * there are none, or if an older ZFS does not say.
+   * The clones of the snapshot. Like holds, clones prevent it from being destroyed. Null if there
+   * are none, or if an older ZFS does not report them.
    */
   readonly clones: string | null;
 }
@@ -37,8 +38,8 @@ export interface Dataset {
   readonly readonly: boolean;
   readonly encrypted: boolean;
   /**
-   * The copy that this dataset belongs to, as `SERVICE/RID`. Null if it is not a copy, or if it has
-   * become the original.
+   * The replication resource that this dataset is a replica of, as `SERVICE/RID`. Null if the
+   * dataset is not a replica, or has been promoted to primary.
    */
   readonly copyOf: string | null;
   /** When the dataset was created on its host, ms since 1970. Null if its ZFS does not say. */

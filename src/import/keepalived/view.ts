@@ -61,14 +61,17 @@ export function entriesOf(statements: readonly Statement[]): readonly string[] {
 }
 
 /**
- * Finds a block such as `vrrp_instance VI_1` in the configuration as the node of `view` reads it.
- * Null if that node does not have the block.
+ * Looks up a block such as `vrrp_instance VI_1` in one node's view of the configuration. Returns
+ * null if that node does not have the block.
  */
 export function blockOn(view: NodeView, {words}: Statement): Statement | null {
   return named(view.statements, words[0]!).find((one) => one.words[1] === words[1]) ?? null;
 }
 
-/** Returns a single `KEY` if all nodes have the same value, otherwise one `KEY@NODE` per node. */
+/**
+ * Returns the configuration keys for a setting that may differ between nodes: a single `KEY` if all
+ * nodes have the same value, otherwise one `KEY@NODE` per node.
+ */
 export function keysFor(
   key: string,
   views: readonly NodeView[],

@@ -1,4 +1,7 @@
-/** Notes about keywords of keepalived.conf that do not become a key of our configuration. */
+/**
+ * Explanations that the importer prints for the keywords of keepalived.conf that it does not
+ * convert.
+ */
 
 const vrrp = 'understudy does not use VRRP';
 const announce = 'ha always announces a new address to the network five times within 5 s';

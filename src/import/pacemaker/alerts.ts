@@ -1,6 +1,6 @@
 /**
- * Converts the alert agents of Pacemaker to sections `[alert#N]`. The agents get the same variables
- * as before.
+ * Converts Pacemaker's alert agents to `[alert#N]` sections. understudy passes the agents the same
+ * environment variables as Pacemaker does.
  */
 
 import {formatDuration} from '../../kernel/duration.ts';
@@ -26,7 +26,10 @@ export function alertsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
   return sections.map((section, at) => ({...section, name: `alert#${at + 1}`}));
 }
 
-/** Returns the section for one recipient. Its values override those of its alert. */
+/**
+ * Builds the `[alert#N]` section for one recipient of an alert. Values that are set on the
+ * recipient override values that are set on the alert.
+ */
 function sectionOf(
   cib: Cib,
   [alert, recipient]: readonly [Element, Element | null],

@@ -12,8 +12,8 @@ import type {Element} from './xml.ts';
 const anywhere = ['id', 'description'];
 
 /**
- * The elements that are converted. `read`: the attributes that are converted. `idle`: the
- * attributes that have no effect in understudy.
+ * The CIB elements that the importer supports. Each has two lists of attribute names: `read` lists
+ * the attributes that are converted, and `idle` those that have no effect in understudy.
  */
 const elements: Readonly<Record<string, readonly [read: string, idle?: string]>> = {
   'cib': [
@@ -78,7 +78,10 @@ const capacity =
   'ha ignores node capacity: in the "nodes" key of each service, list only nodes that are big ' +
   'enough for it';
 
-/** The hint for each element that has no counterpart. Its child elements are not reported. */
+/**
+ * Advice to print for each CIB element that understudy does not support. The children of such an
+ * element get no warnings of their own.
+ */
 const elementWays: Readonly<Record<string, string>> = {
   'bundle': container,
   'acls': rights,
@@ -108,8 +111,8 @@ const byAttribute = 'ha has no node attributes: list the nodes by name';
 const bothOrders = 'ha always stops resources in the reverse of their start order';
 
 /**
- * Advice for each unsupported attribute. `way` is the advice. `plain` matches the harmless values,
- * which cause no warning.
+ * Advice to print for each unsupported attribute, keyed by "ELEMENT ATTRIBUTE". `way` is the text
+ * of the advice. A value that matches the pattern `plain` is harmless and causes no warning.
  */
 const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegExp]>> = {
   'node type': ['ha has no remote nodes: install understudy on this node', /^(?:normal|member)$/],
@@ -168,7 +171,7 @@ const wordsOf = (text = ''): readonly string[] => text.split(' ');
 
 export function audit(element: Element, placeOf: (element: Element) => Place, notes: Notes): void {
   const {name, attributes, children} = element;
-  // `status` contains what the cluster did, not its configuration.
+  // Skip the `<status>` element: it holds the runtime state of the cluster, not configuration.
   if (name === 'status') return;
   const id = attributes.get('id') ?? '';
   const title = id === '' ? `<${name}>` : `<${name} id="${id}">`;

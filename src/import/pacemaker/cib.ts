@@ -116,8 +116,8 @@ export class Cib {
   }
 
   /**
-   * Resolves an id in a constraint to resource ids. The id may name one resource, a tag (all its
-   * members) or a template (all resources that use it).
+   * Returns the ids of the resources that a constraint means by `id`. The id may name a resource, a
+   * tag (meaning all tagged resources) or a template (meaning all resources based on the template).
    */
   named(id: string): readonly string[] {
     const tag = below(this.root, 'tag').find((one) => attribute(one, 'id') === id);
@@ -191,7 +191,7 @@ export class Cib {
     };
   }
 
-  /** Adds a note for each value that was set for an operation and is not converted. */
+  /** Warns about each setting of an operation, or of `op_defaults`, that is not imported. */
   #nameOthers(element: Element, title: string): void {
     const isDefault = element.name === 'op_defaults';
     const read = isDefault ? ['timeout'] : ['timeout', 'interval', 'on-fail', 'OCF_CHECK_LEVEL'];

@@ -1,6 +1,6 @@
 /**
- * Creates our files from the configuration of Pacemaker, and the heartbeat links from that of
- * corosync.
+ * Converts a Pacemaker configuration to understudy's configuration files. The heartbeat links are
+ * taken from the corosync configuration.
  */
 
 import {isIPv4} from 'node:net';
@@ -25,8 +25,8 @@ export interface PacemakerSource {
 }
 
 /**
- * The values of `no-quorum-policy`, and our values for `no_quorum`. They only matter with three
- * nodes or more.
+ * Maps Pacemaker's `no-quorum-policy` to our `no_quorum`. The setting only matters in clusters of
+ * three nodes or more.
  */
 const quorum: Readonly<Record<string, string>> = {
   ignore: 'ignore',
@@ -232,8 +232,8 @@ function headOf(
 }
 
 /**
- * Returns the section for a primitive of this resource. Null if the primitive is not supported,
- * such as a clone of an OCF agent, or a promotable agent other than DRBD.
+ * Converts one primitive of a resource to a section. Returns null for an unsupported primitive,
+ * such as a cloned OCF agent, or a promotable agent other than DRBD.
  */
 function memberOf(
   {clone, id}: Resource,

@@ -6,8 +6,9 @@ import type {Element} from './xml.ts';
 interface Kind {
   readonly name: string;
   /**
-   * The XML attribute names for this kind of constraint. `sides` names the attributes that hold the
-   * two resources, and `doing` those that hold their actions or roles.
+   * Names of XML attributes in the CIB. `sides` has the attributes for the two resources, such as
+   * `first` and `then`. `doing` has the attributes for their actions or roles, such as
+   * `first-action` and `then-action`.
    */
   readonly sides: readonly [string, string];
   readonly doing: readonly [string, string];
@@ -70,7 +71,10 @@ interface OpenSet {
   readonly members: string[];
 }
 
-/** Splits the members into resource sets. Members in brackets do not depend on each other. */
+/**
+ * Splits the resources that a constraint lists into resource sets. Resources inside brackets form a
+ * set whose members do not depend on each other.
+ */
 function setsOf(line: number, kind: Kind, words: readonly string[]): readonly Element[] {
   const sets: OpenSet[] = [];
   let bracket: Attributes | null = null;

@@ -52,8 +52,11 @@ export function valueSet(name: string, line: number, words: readonly string[]): 
 }
 
 /**
- * Parses one parameter. crm lets resources share a value: `$ID:NAME=VALUE` or `$NAME=VALUE` defines
- * it with an id. `@ID` refers to that value, and `@ID:NAME` does so under another parameter name.
+ * Parses one parameter, usually `NAME=VALUE`. crm also has a syntax to share a value between
+ * resources:
+ * - `$ID:NAME=VALUE` or `$NAME=VALUE` defines a parameter and gives it an id.
+ * - `@ID` reuses that parameter.
+ * - `@ID:NAME` reuses the value under another parameter name.
  */
 function valueOf(line: number, word: string): readonly Element[] {
   if (word.startsWith('@')) {

@@ -28,7 +28,8 @@ export function readCrm(text: string): Element {
   const all = (...names: readonly string[]): readonly Statement[] =>
     statements.filter(({words}) => names.includes(words[0]!));
   const written = all('xml').map(elementIn);
-  // Members of groups and clones also have a statement of their own. They must not be read twice.
+  // A member of a group or clone is also defined by a separate statement. Collect the ids of the
+  // members, so that they are not imported a second time as standalone resources.
   const members = new Set([
     ...all('group', 'clone', 'ms', 'master').flatMap(membersOf),
     ...all('bundle').flatMap(({words}) => partsOf(words, 'primitive', ['primitive']).flat()),
@@ -149,7 +150,10 @@ const membersOf = ({words}: Statement): readonly string[] =>
 
 const watchedBy = ({words}: Statement): string => (words[1] ?? '').split(':')[0]!;
 
-/** Converts a primitive, group or clone. `written` has the elements that crm printed as XML. */
+/**
+ * Converts a primitive, group or clone to a CIB element. `written` holds the elements from the `xml
+ * ...` statements, which crm prints as raw XML.
+ */
 function resourceOf(
   statement: Statement,
   all: readonly Statement[],
@@ -196,8 +200,8 @@ function primitiveOf({line, words}: Statement, all: readonly Statement[]): Eleme
 }
 
 /**
- * Reads a line such as `fencing_topology node1: ipmi1 pdu1,pdu2 node2: ipmi2`. In the place of a
- * node there may be `pattern:TEXT` or `attr:NAME=VALUE`.
+ * Reads a line such as `fencing_topology node1: ipmi1 pdu1,pdu2 node2: ipmi2`. Instead of a node
+ * name, the target may be `pattern:TEXT` or `attr:NAME=VALUE`.
  */
 function topologyOf({line, words}: Statement): readonly Element[] {
   const targets = new Map<string, string[]>();

@@ -1,8 +1,8 @@
 /**
- * Many agents name a process, a file or a container after OCF_RESOURCE_INSTANCE. Pacemaker sets
- * this variable to the id of the resource, but understudy sets it to another name. So the importer
- * writes the old names as parameters of the agent. Otherwise the agent would not find the running
- * program, and would start a second one.
+ * Lets an OCF agent find a program that Pacemaker has started, instead of starting a second copy.
+ * Many agents derive the name of a process, file or container from OCF_RESOURCE_INSTANCE. Pacemaker
+ * sets this variable to the resource id, but understudy uses a different value. So the importer
+ * passes the old process, file and container names to the agent as explicit parameters.
  */
 
 import {createHash} from 'node:crypto';
@@ -28,7 +28,8 @@ const defaults: Readonly<Record<string, (id: string) => readonly Parameter[]>> =
     ['ipc_sock', `/var/run/corosync-qnetd/corosync-qnetd-${id}.sock`],
   ],
   'heartbeat:docker': (id) => [['name', id]],
-  // Clients identify the disk by these numbers.
+  // iSCSI initiators identify the disk by its SCSI id and serial number, so both must stay the
+  // same.
   'heartbeat:iSCSILogicalUnit': (id) => [
     ['scsi_id', id.slice(0, 16)],
     ['scsi_sn', md5(id).slice(0, 8)],
@@ -43,7 +44,10 @@ const defaults: Readonly<Record<string, (id: string) => readonly Parameter[]>> =
   'pacemaker:Stateful': (id) => [['state', `/var/run/Stateful-${id}.state`]],
 };
 
-/** These agents use the id of the resource, but have no parameter for it. */
+/**
+ * Agents that derive names from the resource id, and have no parameter to override these names. The
+ * importer can only warn about them.
+ */
 const fixed = [
   'Delay',
   'MailTo',

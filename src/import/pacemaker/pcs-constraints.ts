@@ -10,8 +10,9 @@ interface Kind {
   /** The word that pcs prints between the two resources of the constraint. */
   readonly between: string;
   /**
-   * The XML attribute names for this kind of constraint. `sides` names the attributes that hold the
-   * two resources, and `doing` those that hold their actions or roles.
+   * Names of XML attributes in the CIB. `sides` has the attributes for the two resources, such as
+   * `first` and `then`. `doing` has the attributes for their actions or roles, such as
+   * `first-action` and `then-action`.
    */
   readonly sides: readonly [string, string];
   readonly doing: readonly [string, string];
@@ -96,7 +97,10 @@ function setsInLine({name}: Kind, {line, text}: Item): Element {
   return element(name, line, pairsIn(options), children);
 }
 
-/** Reads a constraint for sets of resources. pcs 0.12 prints each set on lines of its own. */
+/**
+ * Reads a constraint with resource sets in the format of pcs 0.12, where each set is printed on
+ * separate lines below the constraint.
+ */
 function setsBelow({name}: Kind, {line, items}: Item): Element {
   const isSet = ({text}: Item): boolean => text.startsWith('Resource Set:');
   const options = items.filter((one) => !isSet(one)).map(wholeText);
@@ -138,7 +142,8 @@ function locationsOf(item: Item): readonly Element[] {
 const negative = (score: string): string => (score.startsWith('-') ? score : `-${score}`);
 
 /**
- * Returns the rule in the item itself. If there is none, returns the rules in the lines below it.
+ * Returns the rule that is written on the line of `item`, or else the rules on the indented lines
+ * below that line.
  */
 export function rulesBelow(item: Item): readonly Element[] {
   if (!/^Rule\b.*:/.test(item.text)) return item.items.flatMap(rulesBelow);
@@ -149,7 +154,7 @@ export function rulesBelow(item: Item): readonly Element[] {
     .split('Expression: ')
     .slice(1)
     .map((one) => {
-      // There may be a type before the value, as in `#uname eq string node1`.
+      // The value may be preceded by its type, such as `string` in `#uname eq string node1`.
       const [attribute = '', operation = '', ...rest] = one.trim().split(/\s+/);
       return attribute === 'date'
         ? element('date_expression', item.line)

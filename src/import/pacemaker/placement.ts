@@ -1,6 +1,6 @@
 /**
- * Reads the constraints. They determine which resources form one service, on which nodes it runs,
- * and which services must be up before it.
+ * Evaluates Pacemaker's constraints. They determine which resources form one service, on which
+ * nodes the service may run, and which other services must start first.
  */
 
 import type {Notes} from '../notes.ts';
@@ -31,8 +31,8 @@ function sumOf(left: number, right: number): number {
 }
 
 /**
- * True for a role or action of a running resource, such as `Started` or `promote`. A constraint
- * about any other role or action, such as `stop`, is not converted.
+ * True if a role or action means that the resource runs, such as `Started` or `promote`. Only
+ * constraints with such roles and actions are converted; a constraint about `stop` is not.
  */
 const isActive = (text: string): boolean =>
   /^(?:|started|master|promoted|start|promote)$/i.test(text);
@@ -108,7 +108,7 @@ export class Placement {
     this.#nameStrangers();
   }
 
-  /** Adds a note for each constraint on a resource that does not exist, or on a fence device. */
+  /** Warns about each constraint that refers to an unknown resource or to a fence device. */
   #nameStrangers(): void {
     const kinds = ['primitive', 'group', 'clone', 'master', 'bundle', 'template', 'tag'];
     const known = new Set(below(this.#cib.root, ...kinds).map((one) => attribute(one, 'id')));
@@ -157,8 +157,8 @@ export class Placement {
   }
 
   /**
-   * Resources that must run on the same node become one service. They are sorted by their start
-   * order.
+   * Groups the resources into services: resources that must run on the same node form one service.
+   * Within a service, the resources are sorted in start order.
    */
   units(take: (name: string) => string): readonly Unit[] {
     const units = this.#cib.resources
@@ -181,7 +181,8 @@ export class Placement {
     const left = [...resources];
     const sorted: Resource[] = [];
     while (left.length > 0) {
-      // An order constraint may name a group, or one of its members.
+      // True if the resource `own` must start after a resource that is still unsorted. An order
+      // constraint applies whether it names a whole group or only one member of the group.
       const isLater = (own: Resource): boolean =>
         this.#orders.some(
           ({first, second}) => has([own], second) && !has([own], first) && has(left, first),

@@ -14,8 +14,8 @@ import {effectiveMeta, isFalse, type Operation, type Primitive, type Values} fro
 import {withOldNames} from './instance-names.ts';
 
 /**
- * Keys that have their own meaning in `[ocf#N]`. If a parameter of the agent has one of these
- * names, it is written into the key `params`.
+ * Keys that are reserved in an `[ocf#N]` section. An agent parameter with one of these names can
+ * not be a separate key, so it is written into the value of `params`.
  */
 const ownKeys = ['type', 'params', 'check_level', 'unpromoted', 'monitor'];
 
@@ -153,7 +153,10 @@ export function sectionOf(
   return null;
 }
 
-/** Returns `check_level` from the most frequent monitor operation, as ha has only one check. */
+/**
+ * Returns the `check_level` key. ha runs only one monitor per resource, so OCF_CHECK_LEVEL is taken
+ * from the monitor operation with the shortest interval.
+ */
 function levelOf({id, operations}: Primitive, notes: Notes): readonly Key[] {
   const everyMs = ({values}: Operation): number =>
     durationOf(values.get('interval')) || Number.MAX_SAFE_INTEGER;
@@ -186,8 +189,9 @@ function nameParameters({id, parameters, ...place}: Primitive, notes: Notes): vo
 }
 
 /**
- * True if a parameter of the agent can be written as a key of the same name. Otherwise it is
- * written into `params`. A key needs a value, and a name that has no other meaning in the section.
+ * True if an agent parameter can be written as a plain `name = value` key. This requires a value
+ * that is not empty, and a valid name that is not reserved in the section. All other parameters are
+ * written into the value of `params`.
  */
 function isKey([name, value]: readonly [string, string]): boolean {
   const key = name.toLowerCase();
@@ -203,8 +207,8 @@ function parametersOf({all, on}: Values): readonly Key[] {
     const own = paramsOf(values);
     return [
       ...keys.map(([name, value]) => [`${name}@${node}`, value] as const),
-      // `params@NODE` replaces `params` instead of adding to it. So repeat the common parameters in
-      // it.
+      // On that node, `params@NODE` replaces `params` completely. So it must also contain the
+      // parameters that are common to all nodes.
       ...(own.length === 0 ? [] : [[`params@${node}`, [...params, ...own].join(' ')] as const]),
     ];
   });
@@ -265,7 +269,10 @@ function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly K
   return [...keys];
 }
 
-/** Adds a note for each time that can not be read, and for an interval that is too long. */
+/**
+ * Warns if the interval or the timeout of an operation can not be parsed, or if the interval is
+ * longer than a day.
+ */
 function nameTimes(id: string, operation: Operation, notes: Notes): void {
   for (const word of ['interval', 'timeout']) {
     const written = operation.values.get(word);

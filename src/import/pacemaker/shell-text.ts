@@ -73,8 +73,8 @@ export function cibOf(parts: {
 /** Creates the defaults of all resources or operations from `NAME=VALUE` pairs. */
 export function defaultsOf(name: string, line: number, text: string): Element {
   const set = pairSet('meta_attributes', line, pairsIn(text));
-  // Defaults with a rule do not apply to every resource. So they are not converted, and a note
-  // reports the rule.
+  // Defaults with a rule apply only to some resources, and can not be converted. Add an empty
+  // `<rule>` element, so that the importer later skips these defaults with a warning.
   const rules = /\brule\b/i.test(text) ? [element('rule', line)] : [];
   return element(name, line, [], [{...set, children: [...rules, ...set.children]}]);
 }

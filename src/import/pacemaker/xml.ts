@@ -98,8 +98,8 @@ export const attribute = ({attributes}: Element, name: string): string =>
   attributes.get(name) ?? '';
 
 /**
- * Resolves references: replaces each element that has an `id-ref` by the element with that id.
- * Nested references are not resolved, because they could blow up a small file into a huge tree.
+ * Replaces each element that has an `id-ref` attribute with the element it refers to. References
+ * inside the replacement stay unresolved, because they could expand a small file into a huge tree.
  */
 export function withoutReferences(root: Element): Element {
   const byId = new Map<string, Element>();

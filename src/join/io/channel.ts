@@ -46,7 +46,7 @@ export class Channel {
     this.#text = lines.pop()!;
     for (const line of lines) {
       const message = parseMessage(line);
-      // The login of an ssh session may print other text first.
+      // Ignore any text before the first valid message, such as the login banner of an ssh session.
       if (message === null && !this.#hasBegun) continue;
       if (message === null) return this.#finish();
       this.#hasBegun = true;

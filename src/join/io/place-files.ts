@@ -1,6 +1,7 @@
 /**
- * Writes the files of the cluster on the machine that joins: either all of them or none. They are
- * first written under hidden names, and renamed when the other node has agreed.
+ * Installs the cluster's files on the joining machine, either all of them or none. The files are
+ * first written under hidden names. They get their final names only after the inviting node has
+ * confirmed the join.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -53,7 +54,7 @@ export async function stageFiles(
       for (const file of files) {
         if (await isThere(directory, file)) continue;
         const path = `${directory}/${file.name}`;
-        // Unlike a rename, creating a link fails if the name already exists.
+        // Use a hard link instead of a rename, because a link never overwrites an existing file.
         await link(hidden(file.name), path);
         placed.push(path);
       }
@@ -71,8 +72,8 @@ export async function stageFiles(
 }
 
 /**
- * Returns true if the file already exists with the same content. Throws an error if the name
- * belongs to anything else.
+ * True if the file already exists with the same content. Throws if something else exists under that
+ * name.
  */
 async function isThere(directory: string, {name, base64}: JoinFile): Promise<boolean> {
   const path = `${directory}/${name}`;

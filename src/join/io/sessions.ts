@@ -15,7 +15,10 @@ export interface Admission {
 
 export interface HostSide {
   readonly self: () => Introduction;
-  /** Asks the operator if necessary. Returns the files for the new node, or why it is refused. */
+  /**
+   * Decides whether the new node may join, and asks the operator if necessary. Returns the files
+   * for the new node, or the reason for the refusal.
+   */
   admit(guest: Introduction): Promise<Admission | string>;
 }
 
@@ -29,7 +32,10 @@ export interface GuestSide {
 
 export type Joined = {readonly node: string} | {readonly why: string};
 
-/** Sends the files of the cluster to the new node. Returns its name if it has joined. */
+/**
+ * Runs the join on the inviting node: sends the cluster's files to the new node. On success,
+ * returns the name of the new node.
+ */
 export async function welcome(channel: Channel, host: HostSide): Promise<Joined> {
   const refuse = (why: string): Joined => {
     channel.send({kind: 'refused', why});

@@ -1,6 +1,6 @@
 /**
- * The encrypted connection between two machines that know the same code. Both machines derive a key
- * from the code with scrypt. This is slow, so nobody can try many codes. TLS then makes a new
+ * The TLS connection for a join. Both machines derive a pre-shared key from the invitation code
+ * with scrypt, which is slow enough to prevent brute-force guessing. TLS then negotiates a new
  * session key for each connection.
  */
 
@@ -78,8 +78,8 @@ export function openInvitation(invitation: Invitation): Promise<InvitationEnd> {
     if (left === 0) resolve('spent');
   };
   server.on('tlsClientError', (_error, socket) => {
-    // A connection without a code does not count as a try. Otherwise a port scan would use up the
-    // tries.
+    // Count a failed handshake as a wrong attempt only if the client has presented a code.
+    // Otherwise a port scan would use up the allowed attempts.
     if (asked.has(socket) && left > 0) fail(socket);
   });
   server.on('secureConnection', (socket) => {

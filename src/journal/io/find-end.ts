@@ -34,8 +34,8 @@ export async function findEnd(parts: readonly JournalPart[]): Promise<JournalEnd
       const last = lastRecord(piece.lines);
       badCount += last.badCount;
       if (last.record === null) continue;
-      // Skip one record number for each damaged line. `verifyText` expects this, and would
-      // otherwise report missing records.
+      // Continue the numbering as if each damaged line had been a record. `verifyText` counts in
+      // the same way, and would otherwise report missing records.
       const point = {seq: last.record.seq + badCount, hash: last.record.hash};
       return {point, tornBytes, faults: faultsOf(point.seq, tornBytes, badCount)};
     }

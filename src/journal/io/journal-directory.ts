@@ -1,6 +1,7 @@
 /**
- * The files of a journal are named `journal-NUMBER.jsonl`. NUMBER is the number of the first record
- * in the file. So the order of the names is the order in time, and a file is never renamed.
+ * The files of a journal are named `journal-NUMBER.jsonl`, where NUMBER is the sequence number of
+ * the file's first record. So sorting by name gives chronological order, and no file is ever
+ * renamed.
  */
 
 import {hash} from 'node:crypto';

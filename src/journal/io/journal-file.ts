@@ -27,8 +27,8 @@ export interface JournalOptions {
   /** This number grows with each start of the daemon. It is written into each record. */
   readonly incarnation: number;
   /**
-   * Returns the wall clock time, ms since 1970. The records show it to people, and no decision
-   * depends on it.
+   * Returns the wall clock time, ms since 1970. Used only for the timestamps in the records; no
+   * decision depends on it.
    */
   readonly wallMs: () => number;
   /** When a file reaches this size, a new one begins. Default 8 MB. */
@@ -69,9 +69,9 @@ export class JournalFile {
   #parts: JournalPart[];
   #handle: FileHandle | null = null;
   #point: ChainPoint;
-  /** The size of the newest file up to the last confirmed record. */
+  /** The size of the newest file, counting only records that are safely on disk. */
   #goodBytes = 0;
-  /** True if the newest file may contain incomplete data after the last confirmed record. */
+  /** True if a failed write may have left partial data at the end of the newest file. */
   #doubtful = false;
   /**
    * True if the newest file may disappear after a power failure, because its directory was not
@@ -107,13 +107,13 @@ export class JournalFile {
   }
 
   /**
-   * Writes either all entries or none. Several calls are carried out one after the other. There is
-   * no time limit, because a write that hangs can not be cancelled. The caller must notice such a
-   * write.
+   * Appends the entries atomically: all of them or none. Concurrent calls are queued. There is no
+   * timeout, because a hanging write can not be cancelled; the caller must detect a hang itself.
    */
   append(entries: readonly JournalEntry[]): Promise<Result<readonly JournalRecord[]>> {
     const result = this.#turn.then(() => this.#append(entries));
-    // Only the caller of a failed write gets the error. Later writes still run.
+    // Ignore the error in the queue, so that later writes still run. The caller of the failed write
+    // still gets the error through `result`.
     this.#turn = result.catch(() => undefined);
     return result;
   }
@@ -161,14 +161,14 @@ export class JournalFile {
     return ok(records);
   }
 
-  /** After a failed write, removes the incomplete data at once, so that no reader sees it. */
+  /** Truncates the partial data of a failed write immediately, so that readers do not see it. */
   async #cutBack(): Promise<void> {
     this.#doubtful = true;
     try {
       await this.#handle?.truncate(this.#goodBytes);
     } catch {
-      // Truncating the file may fail for the same reason as the write. The next write then
-      // truncates it.
+      // Ignore the error, which may have the same cause as the failed write. The next write retries
+      // the truncation.
     }
   }
 
@@ -204,8 +204,8 @@ export class JournalFile {
     await this.#handle?.close();
     this.#handle = handle;
     this.#goodBytes = 0;
-    // An interrupted earlier attempt may have left this file behind. Make the next write truncate
-    // it.
+    // The file may already exist with partial data from an interrupted attempt. Make the next write
+    // truncate the file first.
     this.#doubtful = true;
     this.#parts.push({path, name, firstSeq: this.#point.seq + 1});
     this.#nameDoubtful = true;

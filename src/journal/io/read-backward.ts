@@ -1,6 +1,6 @@
 /**
- * Reads the lines of a file from the last to the first, in pieces. So the newest records are found
- * quickly, and the event loop is not blocked.
+ * Reads a file backwards in chunks, from the last line to the first. This finds the newest records
+ * quickly and does not block the event loop.
  */
 
 import {open} from 'node:fs/promises';

@@ -74,7 +74,7 @@ async function searchPart(part: JournalPart, search: Search): Promise<void> {
   }
 }
 
-/** Collects the records that match the query. It must get the newest line first. */
+/** Collects the records that match the query. Pass the lines to `take` newest first. */
 class Search {
   readonly #query: TailQuery;
   readonly #limit: number;
@@ -95,10 +95,10 @@ class Search {
 
   take(line: string): void {
     if (this.done) return;
-    // Most lines of a long journal belong to other services. They are skipped before they are
-    // parsed.
+    // For speed, do not parse a line that does not contain the name of the requested service. Most
+    // lines of a long journal are about other services.
     if (this.#needle !== null && !line.includes(this.#needle)) {
-      // A damaged line may have belonged to this service.
+      // Still count a truncated line as corrupt: the service name may have been in the lost part.
       if (!isEnded(line)) this.#corruptCount += 1;
       return;
     }

@@ -1,6 +1,7 @@
 /**
- * Creates the messages for disk errors. A disk may be full, read-only or missing at any time. So
- * these errors are returned with a remedy, and never thrown.
+ * Builds the error messages for failed disk operations. A disk can become full, read-only or
+ * unavailable at any time. So such errors are not thrown, but returned with advice on how to fix
+ * them.
  */
 
 import type {HaError} from '../../kernel/result.ts';

@@ -14,18 +14,21 @@ export interface ChainReport {
   /** The number of records that were read. */
   readonly count: number;
   /**
-   * The faults in the form `FILE:LINE: SENTENCE`. An incomplete last line in the newest file comes
-   * from a crash and is no fault.
+   * The faults, each as `FILE:LINE: MESSAGE`. An incomplete last line in the newest file is not
+   * listed, because that is the normal result of a crash.
    */
   readonly faults: readonly string[];
 }
 
-/** Maximum number of reported faults. In a file that is not a journal, every line is a fault. */
+/**
+ * Maximum number of reported faults. Without a limit, checking a file that is not a journal would
+ * report every line.
+ */
 const faultsMax = 10;
 
 /**
- * Checks the journal in a directory, or a single file of a journal. The first record of a single
- * file is accepted without a check, because its checksum depends on the file before.
+ * Verifies a journal directory or a single journal file. For a single file, the checksum of the
+ * first record is not verified, because it depends on the previous file.
  */
 export async function verifyJournal(path: string): Promise<Result<ChainReport>> {
   try {

@@ -30,7 +30,7 @@ export function dayNumber({year, month, day}: CivilDay): number {
   return past * 365 + leapDays - 719_162 + dayOfYear({year, month, day}) - 1;
 }
 
-/** Converts a number back to a day. */
+/** Converts a day number (days since 1970-01-01) to year, month and day. */
 export function civilDay(number: number): CivilDay {
   let year = 1970 + Math.floor(number / 365.2425);
   while (dayNumber({year, month: 1, day: 1}) > number) year -= 1;

@@ -1,7 +1,7 @@
 /**
- * Finds the next time at which a schedule allows a run. An exclusion applies to all entries of the
- * schedule, also to those before it. A time window that includes midnight belongs to the day on
- * which it begins.
+ * Finds the next time at which a schedule allows a run. An exclusion (`!`) applies to all entries
+ * of the schedule, regardless of their order. A time window that spans midnight belongs to the day
+ * on which it begins.
  */
 
 import {hashName} from '../hash.ts';
@@ -11,7 +11,7 @@ import {secondsPerDay} from './words.ts';
 
 export interface RunQuestion {
   readonly clock: WallClock;
-  /** The next run is at this time or later, ms since 1970. */
+  /** The time at which the search starts, ms since 1970. The next run is never earlier. */
   readonly fromMs: number;
   /** When the last run began, on any node. Null if there was none. */
   readonly lastMs: number | null;
@@ -70,8 +70,8 @@ function momentIn(
   if (isOnce && hasRun) return null;
   const spreadMs = range.isSpread && isOnce ? share(question.spread, day) * lengthMs : 0;
   const againMs = lastMs === null ? fromMs : lastMs + range.intervalMs;
-  // If no daemon was running at the beginning of the window, the run may begin later in the same
-  // window.
+  // The run may start later than the beginning of its window. This catches up on a run that was
+  // missed because no daemon was running.
   let atMs = Math.max(fromMs, againMs, window.beginMs + Math.floor(spreadMs));
   for (let count = 0; count < exclusionsMax && atMs < window.endMs; count += 1) {
     const leaveMs = endOfExclusion(exclusions, atMs, clock);
@@ -121,7 +121,7 @@ function fitsDay({weekdays, monthDay}: DayRule, number: number): boolean {
   return date.day === (monthDay > 0 ? monthDay : daysOfMonth(date) + 1 + monthDay);
 }
 
-/** A number from 0 to 1. It is always the same for the same name and day. */
+/** Returns a pseudo-random number from 0 to 1, derived only from the name and the day. */
 function share(name: string, day: number): number {
   return hashName(`${name} ${day}`) / 2 ** 32;
 }

@@ -132,7 +132,10 @@ function parseRange(text: string, isExclusion: boolean): Result<TimeRange, Sched
   return ok({beginS, endS, intervalMs, isSpread});
 }
 
-/** A single time becomes a window that ends one second later, as in OpenSVC. */
+/**
+ * Parses a time window into its first and last second. As in OpenSVC, a single time such as `10:00`
+ * means a window that ends one second later.
+ */
 function endsOf(span: string): {readonly beginS: number; readonly endS: number} | null {
   if (span === '' || span === '*') return {beginS: 0, endS: secondsPerDay - 1};
   const ends = span.split('-').map(secondOf);

@@ -38,7 +38,10 @@ export interface TimeRange {
   readonly isSpread: boolean;
 }
 
-/** A day must match both fields. Null matches every day. */
+/**
+ * Selects days by weekday and by day of the month. A day must match both fields. A field that is
+ * null matches every day.
+ */
 export interface DayRule {
   /** ISO: 1 is Monday. */
   readonly weekdays: ReadonlySet<number> | null;
@@ -73,17 +76,23 @@ export interface TaskView {
   readonly last: JobRun | null;
   /** When the task runs next on this node, ms since 1970. Null if its service does not run here. */
   readonly nextMs: number | null;
-  /** Why the task does not start now, although it is due. Absent if nothing prevents it. */
+  /**
+   * The reason why a task that is due is being held back. Absent if nothing holds the task back.
+   */
   readonly held?: string;
 }
 
 /** The local time of the node. */
 export interface WallClock {
-  /** The number of the local day (calendar.ts) at a given time. `ms` is since 1970, UTC. */
+  /**
+   * Returns the local date at the given time, as a day number (see calendar.ts). `ms` is a Unix
+   * time in milliseconds.
+   */
   dayOf(ms: number): number;
   /**
-   * Converts a local day and second to ms since 1970. A time that daylight saving skips moves to
-   * the next hour. For a time that occurs twice, the first occurrence is used.
+   * Converts a local date and time of day to ms since 1970. Around daylight saving changes, a time
+   * that does not exist moves to the next hour, and a time that occurs twice means its first
+   * occurrence.
    */
   momentOf(day: number, secondOfDay: number): number;
 }

@@ -1,6 +1,6 @@
 /**
- * S4: after a pause, a daemon must read all waiting packets before it starts anything. An action
- * that was already running continues.
+ * Checks rule S4: after a pause, a daemon must read all queued packets before it starts anything.
+ * An action that began before the pause may continue.
  */
 
 import type {NodeName} from '../../kernel/ids.ts';
@@ -23,8 +23,8 @@ export class StallBarrier implements Observer {
     if (event === 'down') this.#barred.delete(node);
     if (event !== 'resumed') return;
     const {beatMs, stallMs} = this.#ledger.world.config.timing;
-    // Apply the rule only to pauses that the engine can detect. It runs once per heartbeat
-    // interval, and detects a pause if it runs more than `stallMs` late.
+    // Apply the rule only to pauses that are long enough for the engine to detect. The engine runs
+    // once per heartbeat interval, and detects a pause only if a run is more than `stallMs` late.
     if (atMs - this.#ledger.blind(node).sinceMs > (beatMs + stallMs) * 1.01) this.#barred.add(node);
   }
 
@@ -40,7 +40,8 @@ export class StallBarrier implements Observer {
   }
 
   onScript({node, plan, action}: ScriptCall): void {
-    // A cancelled start is undone by stopping what it has started. A stop is always allowed.
+    // Stop scripts are always allowed. For example, a cancelled start stops the resources that it
+    // has already started.
     if (action === 'stop') return;
     const key = `${node}/${plan.id}`;
     if (this.#begun.has(key)) return;

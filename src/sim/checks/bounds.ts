@@ -6,13 +6,13 @@ import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
 /**
- * Maximum number of decisions from one engine step. It allows a few per service, plus the
- * heartbeats.
+ * Maximum number of effects (decisions) that one engine step may produce: a few per service, plus
+ * the heartbeats.
  */
 const effectsMax = servicesPerTurnMax * 16;
 /**
- * Maximum number of batches of decisions that wait to be written. A slow disk may delay them for
- * some seconds.
+ * Maximum number of batches of decisions that may be queued for writing to disk. The limit allows
+ * for a slow disk that blocks writes for a few seconds.
  */
 const batchesMax = 512;
 

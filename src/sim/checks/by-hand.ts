@@ -1,10 +1,10 @@
 /**
- * Exceptions to rule S1 ("at most one node runs a service") for services that somebody starts
- * outside of ha. A second instance is tolerated in two cases:
- * - The daemons have not yet had time to notice it and stop one instance.
- * - The service is frozen, so the daemons must not stop it.
- * It is not tolerated if a daemon starts the service although it could have known of the manual
- * start.
+ * Decides when rule S1 ("at most one node runs a service") may be broken because somebody has
+ * started a second instance manually, outside of ha. The second instance is tolerated:
+ * - until the daemons have had time to notice it and stop one of the instances, or
+ * - while the service is frozen, because the daemons must not stop a frozen service.
+ * There is no exception if a daemon starts the service when it should already know of the manual
+ * instance.
  */
 
 import type {Effect} from '../../engine/state/types.ts';
@@ -13,7 +13,10 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 
-/** The probe interval of a stopped service is this many times longer than that of a running one. */
+/**
+ * A stopped service is probed less often than a running one. Its probe interval is longer by this
+ * factor.
+ */
 const restingFactor = 6;
 
 export class ByHand implements Observer {
@@ -26,8 +29,9 @@ export class ByHand implements Observer {
   /** The frozen or drained nodes as `node`, and the frozen services as `node/service`. */
   readonly #frozen = new Set<string>();
   /**
-   * Manually started instances that no longer excuse a split brain, as `node/service`. An instance
-   * is added when a daemon could have known of it, but still starts the service on another node.
+   * Manually started instances for which rule S1 makes no exception any more, as `node/service`. An
+   * instance is added when a daemon should have known of it, and still started the service on
+   * another node.
    */
   readonly #ignored = new Set<string>();
 
@@ -50,8 +54,9 @@ export class ByHand implements Observer {
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
-      // When a freeze ends, a node must ask its peers to probe the service before it starts it. In
-      // that case it learns of the manual start at once, without waiting for a regular probe.
+      // After a freeze ends, the node must have its peers probe the service before starting it. So
+      // if a freeze ended after the manual start, the node should know of that start as soon as a
+      // probe can detect it. Otherwise, allow time for the next periodic probe.
       const hasAsked = (this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity) >= sinceMs;
       const fromMs = this.#visibleMs(other, service, sinceMs);
       const isKnown = atMs >= (hasAsked ? fromMs : this.#seenMs(other, service, sinceMs));
@@ -60,16 +65,15 @@ export class ByHand implements Observer {
   }
 
   /**
-   * True if the service may run twice because it was started by hand on `node`. `active` lists all
-   * nodes that run it.
+   * True if two running instances of the service are tolerated for now, because the instance on
+   * `node` was started manually. `active` lists all nodes that run the service.
    */
   isExcused(service: ServiceConfig, node: NodeName, active: readonly NodeName[]): boolean {
     const sinceMs = this.#sinceMs(node, service.name);
     if (sinceMs === null || this.#ignored.has(`${node}/${service.name}`)) return false;
     if (active.some((one) => this.#isLeftAlone(one, service.name))) return true;
     const {timing} = this.#ledger.world.config;
-    // The nodes need this time to notice that both of them run the service, and to stop it on one
-    // of them.
+    // The time that the daemons get to notice the two instances and to stop one of them.
     const settleMs = 2 * timing.deadMs + 2 * lookMsMax(service) + timing.graceMs;
     return this.#ledger.world.clock.nowMs() < this.#seenMs(node, service, sinceMs) + settleMs;
   }

@@ -1,7 +1,7 @@
 /**
- * S14: a service moves to another site only on an operator's command. A node of the disaster site
- * never starts it automatically. Once it has run there, a start at the main site also needs a
- * command.
+ * Checks rule S14: a service moves between sites only on an operator's command. A node at the
+ * disaster site never starts a service automatically. After a service has run at the disaster site,
+ * starting it at the main site needs a command too.
  */
 
 import type {Command} from '../../engine/state/types.ts';
@@ -16,8 +16,8 @@ const startVerbs: ReadonlySet<Command['verb']> = new Set([
   'takeover',
   'restart',
   'switch',
-  // These two commands also count as a start command. `declare` says that the service already runs
-  // on this node. `freeze-start` starts the service and then freezes it.
+  // The next two commands also count as start commands: `declare` tells the daemon that the service
+  // already runs on this node, and `freeze-start` starts the service and then freezes it.
   'declare',
   'freeze-start',
 ]);
@@ -25,7 +25,10 @@ const startVerbs: ReadonlySet<Command['verb']> = new Set([
 export class BySite implements Observer {
   readonly #ledger: Ledger;
   readonly #report: Report;
-  /** Services for which an operator has given a start command since their last start. */
+  /**
+   * Services with a pending start command: an operator has given the command, and the service has
+   * not started since.
+   */
   readonly #ordered = new Set<ServiceName>();
   readonly #starts = new Map<number, ServiceName>();
   /** Services whose last start was at the disaster site. */
@@ -57,7 +60,10 @@ export class BySite implements Observer {
     return group;
   }
 
-  /** A refused start command no longer counts: the operator must repeat it. */
+  /**
+   * Forgets a start command that was refused for lack of proof. A later start then needs a new
+   * command.
+   */
   onReply(_node: NodeName, id: number, exit: number): void {
     const service = this.#starts.get(id);
     this.#starts.delete(id);

@@ -1,8 +1,8 @@
 /**
- * Checks the moves of services whose clients can not reach them.
- * - S13: a service moves only from a node that clients can not reach to a node that they can reach.
- * - L10: there is a minimum time between two such moves of a service.
- * - L11: if clients could reach the service on another node, it soon moves there.
+ * Checks how services move when clients can not reach the node that runs them.
+ * - S13: such a move only goes from an unreachable node to a reachable one.
+ * - L10: two such moves of the same service are a minimum time apart.
+ * - L11: if another node is reachable for clients, the service moves there soon.
  */
 
 import {view} from '../../engine/index.ts';
@@ -32,7 +32,9 @@ const lookEveryMs = 1_000;
  * the service to a node that clients can not reach.
  */
 const orderMs = 60_000;
-/** A small tolerance, because the clocks of two nodes differ. */
+/**
+ * The expected minimum times are multiplied by this factor, to tolerate clock drift between nodes.
+ */
 const clockShare = 0.998;
 
 export class Clients implements Observer {
@@ -41,7 +43,10 @@ export class Clients implements Observer {
   readonly #report: Report;
   readonly #ways = new Map<NodeName, Way>();
   readonly #moves = new Map<ServiceName, {count: number; atMs: number}>();
-  /** Since when clients can not reach the service although they could reach another node. */
+  /**
+   * For each affected service, the start of an avoidable outage: clients can not reach the service,
+   * but could reach another node.
+   */
   readonly #outMs = new Map<string, number>();
   #nextMs = 0;
   #orderedMs = -Infinity;
@@ -84,8 +89,8 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the last time, up to `atMs`, at which the node was reachable for clients (`isOpen`
-   * true) or unreachable (`isOpen` false).
+   * Returns the most recent time, not later than `atMs`, at which the node's reachability for
+   * clients equalled `isOpen`.
    */
   #lastMs(node: NodeName, isOpen: boolean, atMs: number): number {
     const way = this.#ways.get(node);
@@ -98,8 +103,8 @@ export class Clients implements Observer {
     const service = services.find((one) => one.name === name);
     if (service?.track === undefined || name === null) return;
     const {to} = data['command'] as {readonly to: NodeName};
-    // The time until the node knows whether clients can reach it. It checks its own interface, then
-    // sends up to three pings to a gateway.
+    // The longest time that a node needs to notice a change in its reachability for clients. The
+    // node checks its network interface, and then sends up to three pings to a gateway.
     const newsMs = interfaceLookMs + 4 * timing.beatMs + timing.stallMs;
     const wordMs = newsMs + 3 * timing.deadMs;
     if (atMs - this.#lastMs(node, false, atMs) > newsMs) {
@@ -163,9 +168,9 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the deadline for moving a service that clients can not reach, ms. It includes the
-   * service's `track_delay`, which doubles with each move, and the hold-down time of a repaired
-   * network.
+   * Returns how long the daemons may take to move a service that clients can not reach, ms. The
+   * main parts are the service's `track_delay`, which doubles with each move, and the time for
+   * which a repaired network still counts as down (hold-down).
    */
   #boundMs({name, track}: ServiceConfig): number {
     const {deadMs, graceMs, holdDownMsMax} = this.#world.config.timing;

@@ -1,6 +1,6 @@
 /**
- * Records which nodes have a good connection: a heartbeat arrives over a network link at every
- * beat, without delay.
+ * Tracks which nodes have a good connection. A connection is good while every heartbeat arrives
+ * promptly over a network link.
  */
 
 import type {NodeName} from '../../kernel/ids.ts';
@@ -14,8 +14,8 @@ const freshMs = 100;
 export class Contact implements Observer {
   readonly #world: World;
   /**
-   * For each pair of nodes, since when heartbeats have arrived without an interruption, and when
-   * the last one came.
+   * For each pair of nodes: when the current unbroken series of heartbeats began, and when the
+   * latest heartbeat arrived.
    */
   readonly #well = new PairMap(() => ({sinceMs: -Infinity, lastMs: -Infinity}));
   readonly #gapMs: number;
@@ -34,8 +34,8 @@ export class Contact implements Observer {
   }
 
   /**
-   * For how long the node has had a good connection to each node in `others`, in both directions. 0
-   * if one of these connections is not good now.
+   * Returns how long `node` has had a good connection, in both directions, to all nodes in
+   * `others`. Returns 0 if any of these connections is currently not good.
    */
   contactMs(node: NodeName, others: readonly NodeName[]): number {
     const nowMs = this.#world.clock.nowMs();

@@ -25,8 +25,8 @@ export class FenceFirst implements Observer {
   readonly #ledger: Ledger;
   readonly #report: Report;
   /**
-   * The last result of a fence agent. The keys are `node/other node`: the node that has called the
-   * agent, and the node that should be switched off.
+   * The latest result of each fence agent. The key is `caller/target`: the node that ran the agent,
+   * and the node to be powered off.
    */
   readonly #shots = new Map<string, Shot>();
   /** The saved decisions to fence, as `node/other node/attempt`. */
@@ -45,8 +45,8 @@ export class FenceFirst implements Observer {
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
     this.#shots.delete(`${node}/${over}`);
-    // Each call of the agent uses up one saved decision. Deleting the entry matters because a
-    // restarted daemon reuses attempt numbers, and must not pass the check with an old entry.
+    // Each call of the fence agent needs its own saved decision, so consume the entry. Otherwise a
+    // restarted daemon, which reuses attempt numbers, could pass this check with an old entry.
     if (this.#ordered.delete(`${node}/${over}/${attempt}`)) return;
     this.#fail(
       node,
@@ -76,8 +76,9 @@ export class FenceFirst implements Observer {
       );
       return;
     }
-    // Check whether the peer sent a heartbeat after it was reported off. Compare the creation time,
-    // because an older heartbeat may still be in transit when the power is cut.
+    // The takeover is wrong if the peer has sent a heartbeat after it was reported off. Use the
+    // time at which the heartbeat was created, because one from before the power-off may arrive
+    // later.
     const spoke = this.#ledger.heardMade(node, over).atMs > shot.atMs;
     if (spoke && this.#ledger.heardMs(node, over) > shot.atMs)
       this.#fail(node, `took over from ${over}, which sent a heartbeat after it was fenced`);

@@ -1,10 +1,9 @@
 /**
- * S6: a frozen service is neither started nor stopped until an operator ends the freeze. The rule
- * applies as soon as the freeze is saved. There are exceptions:
+ * Checks rule S6: a frozen service is neither started nor stopped until an operator unfreezes it.
+ * The rule applies as soon as the freeze is saved. The exceptions are:
  * - The commands `stop` and `freeze-stop` still stop the service.
- * - If a daemon ended during a stop, the next daemon completes this stop.
- * - If a whole node is frozen, it starts nothing. But it must still stop its services when its
- * lease ends.
+ * - If a daemon exits in the middle of a stop, the restarted daemon completes the stop.
+ * - A frozen node starts nothing, but must still stop its services when its lease expires.
  */
 
 import type {Command} from '../../engine/state/types.ts';
@@ -24,8 +23,8 @@ export class FrozenSilence implements Observer {
   /** Frozen services as `node/service`, frozen nodes by their name. */
   readonly #frozen = new Set<string>();
   /**
-   * Services whose stop was interrupted by the end of the daemon. The next daemon completes it,
-   * even if the service is frozen.
+   * Services that were being stopped when the daemon exited. The restarted daemon completes the
+   * stop, even if the service is frozen.
    */
   readonly #unfinished = new Set<string>();
 
@@ -35,8 +34,8 @@ export class FrozenSilence implements Observer {
   }
 
   /**
-   * Reads the saved freezes when a daemon starts. A freeze that was not saved has ended with the
-   * previous daemon.
+   * Reloads the saved freezes when a daemon starts. An unsaved freeze was lost when the previous
+   * daemon exited.
    */
   onDaemon(node: NodeName, event: DaemonEvent): void {
     if (event !== 'up') return;

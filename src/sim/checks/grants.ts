@@ -1,13 +1,12 @@
 /**
- * Checks what must be true before a service is started or stopped.
- * - S2: an action and its reason are saved before the first script is called. A node does not take
- * over from another node that it still hears. A takeover also needs a saved verdict with enough
- * proof.
- * - S3: each start has a higher epoch than the starts before it.
- * - S9: after a planned move, the new node starts the service only if the old node has really
- * stopped it.
- * - S10: if a node could not stop a service, another node starts it only with the strongest proof
- * (P4).
+ * Checks the preconditions for starting or stopping a service.
+ * - S2: an action and its reason are saved before the first script is called. A node never takes
+ *   over from a peer that it still hears. A takeover also needs a saved verdict with enough proof.
+ * - S3: each start has a higher epoch than earlier starts.
+ * - S9: in a planned move, the new node starts the service only after the old node has really
+ *   stopped it.
+ * - S10: after a failed stop, another node may start the service only with the strongest proof
+ *   (P4).
  */
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
@@ -31,7 +30,10 @@ export class Grants implements Observer {
   readonly #starts = new Map<ServiceName, readonly Start[]>();
   readonly #decided = new Map<string, Known>();
   readonly #begun = new Set<string>();
-  /** The turn in which a service became STOP_FAILED on a node. */
+  /**
+   * For each `node/service` with a failed stop, the value of `Ledger.turn` when the service entered
+   * STOP_FAILED.
+   */
   readonly #latched = new Map<string, number>();
 
   constructor(ledger: Ledger, report: Report) {
@@ -78,8 +80,8 @@ export class Grants implements Observer {
     const start = {node, plan, atMs};
     const record = this.#ledger.plan(node, plan.id);
     if (record === undefined) {
-      // If the record can not be written, the daemon may still stop the service, but must not start
-      // it.
+      // The action has no saved record. That is allowed for a stop, which must work even if the
+      // disk fails, but never for a start.
       if (plan.kind === 'start')
         this.#fail(
           'S2',
@@ -122,8 +124,8 @@ export class Grants implements Observer {
     {other, verdict}: {readonly other: NodeName; readonly verdict: RecordEntry | undefined},
   ): void {
     const {world} = this.#ledger;
-    // The dead times come from the configuration of the node that starts the service. The other
-    // nodes may have different ones.
+    // Use the dead times configured on the starting node, because configurations may differ between
+    // nodes.
     const {links, disks} = world.daemon(start.node)?.engine.config ?? world.config;
     const media = [...links, ...disks];
     const silentMs = start.atMs - this.#ledger.heardMs(start.node, other);
@@ -133,8 +135,9 @@ export class Grants implements Observer {
       this.#fail('S10', start, `the service was started although ${other} could not stop it`);
     }
     if (verdict === undefined || proof === undefined) {
-      // The main site needs no verdict about the disaster site, because the disaster site starts
-      // the service only if an operator orders it.
+      // A node at the main site may start the service without a verdict about a node at the
+      // disaster site. That is safe because the disaster site starts a service only on an
+      // operator's command.
       if (service.drpnodes.includes(other) && !service.drpnodes.includes(start.node)) return;
       const unseenMs = start.atMs - this.#ledger.seenMs(start.node, other);
       if (unseenMs < longestDeadMs(media) + slackMs) return;
@@ -166,10 +169,10 @@ export class Grants implements Observer {
   }
 
   /**
-   * S3: a start's epoch must be higher than those of all earlier starts that this node knows of. It
-   * may not know of a start on a node that became silent right afterwards, so two starts can have
-   * the same epoch. This is allowed, because the order of the nodes then decides which one keeps
-   * the service.
+   * Checks rule S3: a new start must have a higher epoch than every earlier start that this node
+   * knows of. Unknown starts are exempt. For example, a peer may start the service and go silent
+   * before reporting it. Two starts can then have the same epoch, and the order of the nodes
+   * decides which node keeps the service.
    */
   #checkEpoch({node, plan, atMs}: Start): void {
     const known = this.#starts.get(plan.service) ?? [];
@@ -218,7 +221,7 @@ interface Start {
   readonly atMs: number;
 }
 
-/** What was known when the start was decided. */
+/** What the starting node knew at the moment when it decided to start the service. */
 interface Known {
   /**
    * For each peer, the creation time of the newest heartbeat that the starting node had received
@@ -226,8 +229,8 @@ interface Known {
    */
   readonly heardMs: ReadonlyMap<NodeName, number>;
   /**
-   * The epoch (number of the last start) that this node has saved, and the highest epoch that any
-   * node has saved.
+   * The saved epochs of the service: `own` is the one on the starting node, and `highest` is the
+   * maximum over all nodes.
    */
   readonly epochs: {readonly own: number; readonly highest: number};
 }

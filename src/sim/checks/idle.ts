@@ -1,8 +1,11 @@
 /**
- * L7: a stopped service that could run is started soon, even during faults elsewhere. It could run
- * if all its nodes have a good connection, it is stopped on all of them, nothing is frozen or
- * drained, and no operator has given a command recently. After a failed start, the node may first
- * wait for the longest configured retry delay.
+ * Checks rule L7: a stopped service that is able to run must be started soon, even while other
+ * parts of the cluster have faults. A service is able to run if:
+ * - all of its nodes have good connections to each other,
+ * - it is stopped on all of them,
+ * - nothing is frozen or drained, and
+ * - no operator has given a command recently.
+ * After a failed start, the longest configured retry delay is added to the deadline.
  */
 
 import {view} from '../../engine/index.ts';
@@ -41,9 +44,9 @@ export class Idle implements Observer {
     this.#contact = contact;
     this.#report = report;
     const {deadMs, graceMs} = ledger.world.config.timing;
-    // The deadline for starting a service. After losing its lease, a node must hold a new one for
-    // four dead times before it restarts the service. Three grace periods are added for the start
-    // itself.
+    // How long a service may stay down. In the worst case the node has lost its lease, and must
+    // hold a new lease for four dead times before it restarts the service. The start itself gets
+    // another three grace periods.
     this.#boundMs = 4 * deadMs + 3 * graceMs;
   }
 
@@ -73,8 +76,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * True if the service is down on this node. This includes a failed start, because another node
-   * may be able to start the service.
+   * True if the service is known to be down on this node. A failed start also counts as down,
+   * because another node may still be able to start the service.
    */
   #rests(node: NodeName, service: ServiceConfig): boolean {
     const {world} = this.#ledger;
@@ -86,8 +89,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * True if the service is active on this node. Used for nodes outside the service's `nodes`, where
-   * it can only have been started by hand.
+   * True if the service is active on this node. Called for nodes that are not in the service's
+   * `nodes` list, to detect an instance that was started manually.
    */
   #holds(node: NodeName, service: ServiceConfig): boolean {
     const state = this.#ledger.state(node, service.name)?.state;
@@ -106,9 +109,9 @@ export class Idle implements Observer {
     if (isLeased && !this.#hasMajority(node)) return false;
     const daemon = world.daemon(node);
     if (daemon === null) return false;
-    // Skip the check if this node is waiting for a peer with an older version. After a freeze, a
-    // node asks its peers to probe the service, and older versions never answer. The start may then
-    // need an operator.
+    // This node is not expected to start the service while it waits for a peer with an older
+    // version. After a freeze, a node asks its peers to probe the service before starting it. Older
+    // versions never respond to that request, so an operator may have to step in.
     const hasOlder = others.some((other) => world.version(other) === 'older');
     const isAsking = daemon.engine.byName.get(service.name)?.look.question !== 0;
     if (hasOlder && isAsking) return false;
@@ -124,8 +127,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * False if the service has failed to start on this node, and can not succeed until an operator
-   * clears the failure or the script is repaired.
+   * False if the service has failed to start on this node, and no retry can succeed until an
+   * operator clears the failure or the start script is repaired.
    */
   #canStart(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): boolean {
     const {world} = this.#ledger;
@@ -139,7 +142,10 @@ export class Idle implements Observer {
     return works || (!isFailed && tries === undefined);
   }
 
-  /** The longest pause after a failed start, plus the duration of the next start. */
+  /**
+   * Returns the extra time allowed after a failed start: the longest retry delay plus the duration
+   * of one more start attempt. 0 if no start has failed.
+   */
   #pauseMs(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): number {
     const isFailed = this.#ledger.state(node, name)?.state === 'START_FAILED';
     if (!isFailed && this.#ledger.facts(node, name)?.tries === undefined) return 0;

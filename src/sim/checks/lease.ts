@@ -1,8 +1,7 @@
 /**
- * Checks safety rule S5: a node may take over on the grounds of an expired lease only if that lease
- * has really expired (inequality I5 in docs/safety.md). The nodes' clocks drift apart. Expiry is
- * judged by the lease holder's clock, because that clock tells the holder when to stop its
- * services.
+ * Checks safety rule S5: if a node takes over because a peer's lease has expired, that lease must
+ * really have expired (inequality I5 in docs/safety.md). Clocks drift apart, so the check uses the
+ * clock of the lease holder. That is the clock by which the holder decides to stop its services.
  */
 
 import {isLeased, Rights} from '../../engine/proof/rights.ts';
@@ -46,8 +45,9 @@ export class LeaseMonotony implements Observer {
     if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
     const state = this.#ledger.state(holder, call.plan.service)?.state;
     if (state !== 'STARTED' && state !== 'STARTING') return;
-    // Skip the check if the holder's daemon was recently paused or restarted. It then gets about
-    // one lease time to renew its lease. Rule S1 has a similar exception (see SingleEffect).
+    // Skip the check if the daemon that holds the lease was recently paused or restarted. Such a
+    // daemon is allowed about one lease duration to renew the lease. Rule S1 has a similar
+    // exception (see SingleEffect).
     if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;

@@ -1,7 +1,7 @@
 /**
- * Records the facts that the rules need: which node received whose heartbeats, which daemon was
- * paused, and what was saved. They come from the simulation's events, never from the engines' own
- * state.
+ * Records the facts that the rule checks need: which node received whose heartbeats, which daemon
+ * was paused, and what was saved. To be independent of the code under test, the facts are taken
+ * from the events of the simulation, never from an engine's internal state.
  */
 
 import type {RecordEntry, ServiceFacts} from '../../engine/state/types.ts';
@@ -23,9 +23,11 @@ interface Span {
 /** An uninterrupted series of heartbeats from one node to another. */
 interface HeardRun {
   lastMs: number;
-  /** When the heartbeat before the last one arrived. */
+  /** The arrival time of the second-newest heartbeat. */
   beforeMs: number;
-  /** When the newest of these heartbeats was created, and when the one before it was created. */
+  /**
+   * The creation times of the newest heartbeat (`made`) and of the second-newest (`beforeMade`).
+   */
   made: Made;
   beforeMade: Made;
   sinceMs: number;
@@ -35,21 +37,20 @@ interface HeardRun {
 interface Ear {
   run: HeardRun | null;
   /**
-   * The last time a heartbeat from the sender was seen, or -Infinity. Unlike `run`, this also
-   * counts a possibly old heartbeat found on the first read of a shared disk.
+   * When the receiver last saw any heartbeat of the sender, or -Infinity. This includes a heartbeat
+   * found on the first read of a shared disk, which `run` leaves out because it may be stale.
    */
   seenMs: number;
   /**
-   * Maps each link or disk to the sequence position (see `frameOrder`) of the newest heartbeat
-   * received over it. It survives restarts of the receiving daemon.
+   * For each link or disk, the order number (see `frameOrder`) of the newest heartbeat received
+   * over it. The map is kept when the receiving daemon restarts.
    */
   readonly newest: Map<string, number>;
 }
 
 /**
- * The moment at which a heartbeat was created: the time, and the value of `Ledger.turn`. The
- * heartbeat shows its sender's state at that moment, even if a slow disk makes it go out much
- * later.
+ * When a heartbeat was created, both as simulated time and as the value of `Ledger.turn`. A
+ * heartbeat reports the sender's state at creation, even if a slow disk delays its sending.
  */
 interface Made {
   readonly atMs: number;
@@ -110,14 +111,15 @@ export class Ledger implements Observer {
   heardMs(to: NodeName, from: NodeName): number {
     const run = this.#ears.of(to, from).run;
     if (run === null) return -Infinity;
-    // Ignore a heartbeat that arrives at this very moment. Timers that are due at the same time run
-    // first, so their decisions can not take it into account.
+    // If the last heartbeat arrived at exactly the current time, use the previous one. The
+    // simulator runs timers before it delivers packets with the same time, so the decision that is
+    // being checked was made without that heartbeat.
     return run.lastMs < this.world.clock.nowMs() ? run.lastMs : run.beforeMs;
   }
 
   /**
-   * Like `heardMs`, but also counts a possibly old heartbeat that node `to` found on its first read
-   * of a shared disk.
+   * Like `heardMs`, but also counts a heartbeat that node `to` found on its first read of a shared
+   * disk. Such a heartbeat may be stale.
    */
   seenMs(to: NodeName, from: NodeName): number {
     return this.#ears.of(to, from).seenMs;
@@ -144,7 +146,10 @@ export class Ledger implements Observer {
     return contactMs;
   }
 
-  /** When the daemon was last paused or not running. `untilMs` is Infinity if it still is. */
+  /**
+   * Returns the most recent period in which the node's daemon was paused or not running. `untilMs`
+   * is Infinity if that period has not ended.
+   */
   blind(node: NodeName): Readonly<Span> {
     return this.#blind.get(node) ?? noSpan;
   }
@@ -221,9 +226,9 @@ export class Ledger implements Observer {
   }
 
   /**
-   * True if a fence device falsely reported `node` as off, in a way that the daemons could not
-   * detect. False reports in the mode `stranger` are excluded, because the daemons are expected to
-   * detect those.
+   * True if a fence device has falsely reported `node` as off, and the daemons had no way to detect
+   * that. This excludes a device that is not connected to the node at all (mode `stranger` in
+   * bmc.ts), which the daemons are expected to detect.
    */
   isLiedAbout(node: NodeName): boolean {
     return this.#liedAbout.has(node);

@@ -1,8 +1,8 @@
 /**
- * Checks the state at the end of a run, some time after everything was repaired.
- * - L1, L2: each service that can run somewhere runs on exactly one node. Only a freeze, a failure
- *   or a drain that an operator must end may keep it down.
- * - L4: all nodes report the same state, and it matches what really runs.
+ * Checks the cluster at the end of a run, some time after all faults were repaired.
+ * - L1, L2: each service that can run somewhere runs on exactly one node. A service may stay down
+ *   only because of a freeze, failure or drain that needs an operator to clear it.
+ * - L4: all nodes report the same state, and that state matches what really runs.
  */
 
 import {view} from '../../engine/index.ts';
@@ -19,8 +19,7 @@ export function checkLiveness(world: World, report: Report): void {
   const views = new Map<NodeName, EngineView>();
   for (const node of world.nodes) {
     const daemon = world.daemon(node);
-    // At the end, a node may be off because another node has fenced it after the repair. Such a
-    // node is not checked.
+    // Skip a node that is powered off. Even after all repairs, another node may have fenced it.
     if (!world.machine(node).powered && world.config.fences.length > 0) continue;
     if (daemon === null) {
       report({
@@ -42,7 +41,9 @@ export function checkLiveness(world: World, report: Report): void {
   }
 }
 
-/** L5: a start or stop must end within about twice the sum of the time limits of its scripts. */
+/**
+ * Checks rule L5: a start or stop must finish within about twice the total timeout of its scripts.
+ */
 function checkMoves(views: Views, service: ServiceConfig, report: Report): void {
   const mostMs =
     2 *
@@ -102,7 +103,8 @@ function checkTrue(
     const state = instance(seen, service, node)?.state;
     const active = world.machine(node).isActive(service.name);
     const self = seen.nodes.find((one) => one.local);
-    // On a frozen node, a failed resource is not repaired.
+    // A frozen node does not react to a failed resource, so it may report STARTED for a service
+    // that is down.
     const frozen = self?.frozen === true || seen.clusterFrozen !== null;
     const wrong =
       (state === 'STARTED' && !active && !frozen) ||

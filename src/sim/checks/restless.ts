@@ -1,8 +1,8 @@
 /**
  * Checks rule L8: a service must not keep restarting without a cause. Each fault, repair or command
- * may lead to only a few starts.
- * This rule ignores retries after a failed start (see L9). It also ignores services of class
- * `address` or `none`, which may move repeatedly when packets are lost (see L3).
+ * may lead to only a few starts. Two cases are left to other rules:
+ * - retries after a failed start (L9)
+ * - services of class `address` or `none`, which may move repeatedly under packet loss (L3)
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';

@@ -1,10 +1,10 @@
 /**
- * Checks what a node must not do.
- * - S11: after a node has decided to reset itself, it sends nothing more.
- * - L3: a node does not take a service over twice within a short time if another node ran it in
- * between. A second takeover is allowed if an operator has ordered something for the service.
- * - L6: while all nodes of a service hear each other well, none of them stops it because of a lost
- * lease.
+ * Checks three things that a node must not do.
+ * - S11: send anything after it has decided to reset itself.
+ * - L3: take over the same service twice within a short time, if another node ran the service in
+ *   between. An operator's command for the service lifts this restriction.
+ * - L6: stop a service because of a lost lease while all nodes of the service have good connections
+ *   to each other.
  */
 
 import type {Effect, RecordEntry} from '../../engine/state/types.ts';
@@ -17,8 +17,8 @@ import type {Report} from './rule.ts';
 interface Taken {
   readonly atMs: number;
   /**
-   * The other nodes that have started the service since this takeover, each with the value of
-   * `Ledger.turn` at its start.
+   * The other nodes that have started the service since this takeover. The value is `Ledger.turn`
+   * at the time of that start.
    */
   readonly since: Map<NodeName, number>;
 }
@@ -42,7 +42,10 @@ export class Restraint implements Observer {
     this.#report = report;
   }
 
-  /** Forgets the takeovers of the previous daemon, because a new daemon does not know of them. */
+  /**
+   * When a daemon restarts, forget the node's earlier takeovers, because the new daemon does not
+   * remember them either.
+   */
   onDaemon(node: NodeName, event: DaemonEvent): void {
     if (event !== 'up' && event !== 'down') return;
     this.#fenced.delete(node);
@@ -66,7 +69,8 @@ export class Restraint implements Observer {
   }
 
   #noteRecord({kind, node, service, cause, data}: RecordEntry, atMs: number): void {
-    // Commands that a node gives itself do not count, because they do not come from an operator.
+    // Ignore commands that the daemon has issued itself. Only an operator's command permits a
+    // second takeover.
     if (data['actor'] === 'understudy') return;
     if (service === null) {
       // A command for a whole node also counts for each of its services.
@@ -120,7 +124,7 @@ export class Restraint implements Observer {
     const isMove = [...taken.since].some(
       ([other, turn]) => this.#ledger.heardMade(node, other).turn >= turn,
     );
-    // A small tolerance, because the clocks of two nodes differ.
+    // The factor 0.998 below tolerates clock drift.
     const {dampingMs} = this.#ledger.world.config.timing;
     if (!isMove || sinceMs >= dampingMs * 0.998) return;
     const text = `the service was taken over again after only ${Math.round(sinceMs)} ms`;

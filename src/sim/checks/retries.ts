@@ -1,7 +1,7 @@
 /**
- * L9: a start that always fails is not retried too often. In any ten minutes, a service becomes
- * START_FAILED on a node no more often than the configured retry delays allow. The count is reset
- * by a command, by a restart of the daemon, and when another node was fenced.
+ * Checks rule L9: a start that keeps failing is not retried too often. Within any ten minutes, a
+ * service may enter START_FAILED on a node only as often as the configured retry delays allow. The
+ * count is reset by a command, by a daemon restart, or by the fencing of another node.
  */
 
 import {retryDefaults} from '../../config/deadlines.ts';
@@ -20,8 +20,9 @@ export class Retries implements Observer {
   constructor(services: readonly ServiceConfig[], report: Report) {
     this.#report = report;
     for (const {name, retry, failureMemoryMs} of services) {
-      // A refused start also leads to START_FAILED. If `retry` is not configured, the daemon
-      // repeats a refused start with the default pauses.
+      // The limit must allow for refused starts as well as failed ones, since both lead to
+      // START_FAILED. Without `retry` in the configuration, a refused start is retried with the
+      // default delays.
       const failures = retry === undefined ? triesWithin(failureMemoryMs) : 0;
       const most = failures + pausesWithin(retry ?? retryDefaults);
       this.#mostOf.set(name, most);

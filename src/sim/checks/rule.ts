@@ -38,8 +38,8 @@ export interface Violation {
   readonly service: ServiceName | null;
   readonly text: string;
   /**
-   * An identifier for the defect. If it is set, `isSameDefect` compares it instead of `text`. Set
-   * it if one defect can produce different messages.
+   * Identifies a defect that can produce different messages. If `kind` is set, `isSameDefect`
+   * compares it instead of `text`.
    */
   readonly kind?: string;
 }

@@ -30,8 +30,8 @@ const commitMsMax = 5_000;
 interface Dual {
   readonly sinceMs: number;
   /**
-   * Nodes whose instance is tolerated because it is frozen, and the other node that runs the
-   * service had not learned of the freeze.
+   * Nodes whose instance is tolerated because it was frozen, and the other node started or kept its
+   * instance without knowing of that freeze.
    */
   readonly frozen: Set<NodeName>;
 }
@@ -53,9 +53,7 @@ export class SingleEffect implements Observer {
     if (service !== undefined) this.#look(service, atMs);
   }
 
-  /**
-   * A resource must not be started while another start of it still runs, not even on the same node.
-   */
+  /** Checks that two starts of the same resource never overlap, not even on the same node. */
   onScript({node, plan, action, rid}: ScriptCall): void {
     const resource = this.#ledger.world.machine(node).resource(plan.service, rid);
     if (action !== 'start' || resource.running('start') === 0) return;
@@ -100,9 +98,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service violates S1. `bare` lists the nodes that run it and are not covered by an
-   * exception. Two such nodes are a violation. For the classes `address` and `none`, the two must
-   * also have been in contact for some time.
+   * True if the service violates rule S1. `bare` lists the nodes that run the service and to which
+   * no exception applies. Two such nodes are a violation. For the classes `address` and `none`, it
+   * is a violation only once the two nodes have been in contact for some time.
    */
   #clash(service: ServiceConfig, bare: readonly NodeName[]): boolean {
     if (service.serviceClass === 'data' || service.serviceClass === 'exclusive') {
@@ -166,9 +164,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * How long a daemon may take to begin the stop after a pause or a restart: one lease time, one
-   * probe and a few seconds. If the previous daemon was killed during a start or stop, the time
-   * limits of all scripts are added.
+   * Returns how long a daemon may take to begin stopping the service after a pause or a restart:
+   * one lease duration, one probe and a few seconds. If the previous daemon was killed during a
+   * start or stop, the timeouts of all start and stop scripts are added.
    */
   #returnMs(service: ServiceConfig, node: NodeName): number {
     const leases = leasesOf(this.#ledger.world.config);
@@ -201,8 +199,8 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if another node that runs the service had not heard of the freeze on `node`. This stays
-   * true until an operator ends the freeze.
+   * True if the service is frozen on `node`, and another node runs it too without having heard of
+   * that freeze. Once true, it stays true until an operator unfreezes the service.
    */
   #isFrozenUnheard(
     service: ServiceConfig,
@@ -236,8 +234,8 @@ export class SingleEffect implements Observer {
     const {clock} = this.#ledger.world;
     const resources = this.#ledger.world.machine(node).resourcesOf(service.name);
     const probeMs = Math.max(...service.resources.map((one) => one.probeMs));
-    // When the script answers again, the daemon does not notice this at once. First the hanging
-    // probe must reach its time limit, and then the next probe must end.
+    // Allow extra time after the status script works again. The daemon only notices the recovery
+    // when the hanging probe has timed out and the next probe has finished.
     return resources.some(
       (resource) => clock.nowMs() < resource.unaskableUntilMs + 3 * probeMs + this.#settleMs(),
     );

@@ -1,7 +1,7 @@
 /**
- * True if a probe could not determine whether the service runs, because the status script gave an
- * unclear result or hangs. If that is the case when a freeze ends, no other node starts the service
- * until an operator has checked.
+ * Detects a probe that could not determine whether the service runs, because the status script
+ * hangs or gave an unclear result. If a node has such a probe result when a freeze ends, no other
+ * node starts the service until an operator has checked it.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';

@@ -75,8 +75,8 @@ interface Scale {
 }
 
 /**
- * Draws the periods of one service. Where two periods overlap, a known one hides an unknown one,
- * and a later one hides an earlier one.
+ * Draws the timeline row of one service. Where periods overlap, a period with a known state is
+ * drawn over one with an unknown state, and a later period over an earlier one.
  */
 function lane(stretches: readonly Stretch[], {fromMs, toMs, columns}: Scale): readonly Span[] {
   const cells: Span[] = Array.from({length: columns}, () => dim('.'));

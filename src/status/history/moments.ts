@@ -24,8 +24,8 @@ type Told = Pick<Moment, 'tone' | 'title'> | null;
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
   /**
-   * Maps "service node" to the index in `moments` of the latest start of that service on that node.
-   * `withProof` uses it to attach the proof, which comes in later journal records.
+   * The proof for a start is in journal records that come after the start itself. To attach the
+   * proof later, remember where the latest start is in `moments`, for each "service node".
    */
   const starts = new Map<string, number>();
   for (const record of records) {
@@ -133,8 +133,8 @@ function tellAlarm({code, raised}: EventRecord['data']): Told {
 }
 
 /**
- * Describes a change in the state of another node. Changes between `degraded` and `alive` are left
- * out, because heartbeats of that node arrive in both states.
+ * Describes a change in a peer's state. Changes between `degraded` and `alive` are not shown,
+ * because the peer is still heard in both states.
  */
 function tellPeer(node: string, data: EventRecord['data']): Told {
   const {from, to} = data;
@@ -161,8 +161,8 @@ function tellTransition({node, service, data}: EventRecord): Told {
     case 'STOPPING':
       return {tone: 'plain', title: `${node} stops ${name}`};
     case 'STOPPED':
-      // Skip the change from UNKNOWN. It only means that a new daemon has found the service
-      // stopped.
+      // Do not show a change from UNKNOWN to STOPPED. Nothing was stopped: a newly started daemon
+      // has only found that the service is not running.
       return from === 'UNKNOWN' ? null : {tone: 'plain', title: `${name} is stopped on ${node}`};
     case 'START_FAILED':
       return {tone: 'bad', title: `${name} did not start on ${node}`};

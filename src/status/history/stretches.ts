@@ -5,7 +5,10 @@
 
 import {isDaemonStart, type EventRecord} from '../events.ts';
 
-/** `unknown`: no heartbeats arrived from the node, so it may have run the service. */
+/**
+ * What a service did on a node during a period. `unknown` means that the node sent no heartbeats,
+ * so the service may or may not have run there.
+ */
 export type Activity = 'runs' | 'changes' | 'failed' | 'unknown';
 
 /** A period in which the state of a service on a node did not change. */
@@ -19,8 +22,8 @@ export interface Stretch {
 }
 
 /**
- * The current state of all nodes and services. It is needed in addition to the journals, which
- * record only changes.
+ * The current state of all nodes and services. The journals record only changes, so they say
+ * nothing about a service that has not changed.
  */
 export interface Present {
   readonly atMs: number;
@@ -95,8 +98,8 @@ class Ledger {
     const atMs = Date.parse(record.at);
     if (!this.#firstMs.has(node)) this.#firstMs.set(node, atMs);
     if (kind === 'peer') this.#hear(data, atMs);
-    // The previous daemon ended at an unknown time, and may have left services running. Their state
-    // is unknown until the new daemon reports it.
+    // A daemon start means that the node's previous daemon exited at some unknown time, and may
+    // have left services running. Mark them as unknown until the new daemon reports their state.
     if (isDaemonStart(record)) this.#lose(node, this.#goneMs.get(node) ?? atMs);
     if (kind !== 'transition' || service === null) return;
     const {from, to} = data;

@@ -24,7 +24,7 @@ export interface Printed {
 
 export interface AnswererPorts {
   readonly socketPath: string;
-  /** Runs a command of `ha`. The journal names `actor` as its user. */
+  /** Runs an `ha` command. The journal records `actor` as the user who gave the command. */
   readonly run: (line: readonly string[], actor: string) => Promise<Printed>;
   /** The path of `web-tokens`. */
   readonly tokens: string;
@@ -32,19 +32,20 @@ export interface AnswererPorts {
 }
 
 /**
- * Timeout for a health check, ms. Load balancers check every second or two. A daemon that needs
- * longer is reported as stalled.
+ * How long a health check waits for the daemon before reporting it as stalled, ms. This is short
+ * because load balancers poll every second or two.
  */
 const checkMs = 1_000;
 const readMs = 5_000;
 /**
- * An invalid service name. It is used as a filter to get the daemon's status without any services.
+ * A service filter that matches nothing, because `-` is not a valid service name. Used to request
+ * the daemon's status without any services.
  */
 const nothing = '-';
 
 /**
- * HTTP status 428 (precondition required): the request was refused, but it is accepted if it is
- * repeated with `confirm`.
+ * HTTP status 428 (Precondition Required). It tells the client to repeat the request with
+ * `confirm`.
  */
 const needsConfirm = 428;
 
@@ -165,8 +166,7 @@ export class Answerer {
   async #command(line: readonly string[], actor: string): Promise<Answer> {
     const {exit, stdout, stderr} = await this.#ports.run(line, actor);
     const status = statuses[exit] ?? 500;
-    // If a command was refused before it began, it has printed only the reason, and only to
-    // standard error.
+    // Empty output means that the command was refused before it ran. The reason is then on stderr.
     if (stdout === '') return fault(status, stderr.replace(/^ha: /, '').trim());
     return {status, type: 'application/json', body: stdout};
   }

@@ -1,6 +1,6 @@
 /**
- * Receives new records of the journal while a client wants them. One connection to the daemon
- * serves all clients.
+ * Subscribes to the daemon's new journal records while at least one HTTP client is listening for
+ * events. All clients share one connection to the daemon.
  */
 
 import {call} from '../../control/io/client.ts';

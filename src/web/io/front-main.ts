@@ -1,6 +1,6 @@
 /**
- * The main program of the HTTP process. The gate process starts it and is connected to its standard
- * input and output. If the gate ends, this process ends too.
+ * The entry point of the unprivileged HTTP process. It is started by the privileged process of `ha
+ * web` (the "gate"), and talks to the gate over stdin and stdout. It exits when the gate exits.
  */
 
 import {Front} from './front.ts';

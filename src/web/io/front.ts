@@ -1,6 +1,6 @@
 /**
- * The HTTP server of `ha web`. It runs without privileges, so it asks the gate process for every
- * answer.
+ * The HTTP server of `ha web`. It runs without privileges and can not reach the daemon, so it
+ * forwards requests to the privileged process (the "gate").
  */
 
 import type {IncomingMessage, ServerResponse} from 'node:http';
@@ -31,8 +31,8 @@ interface Talk {
 }
 
 /**
- * Requests that show the state of the cluster. With the setting `look = token` they need a token.
- * Health checks of load balancers never need one.
+ * The request kinds that reveal the cluster's state, and so need a token if `look = token` is
+ * configured. Health checks by load balancers never need a token.
  */
 const forLookers: readonly Question['kind'][] = [
   'status',
@@ -104,8 +104,8 @@ export class Front {
       return;
     }
     const isMetrics = route.kind === 'ask' && route.question.kind === 'metrics';
-    // The static files reveal nothing about the cluster, so only the Host header is checked for
-    // them. This lets users open the page from a link on another site.
+    // Skip the cross-site check for static files, and check only their Host header. Users can then
+    // open the page from a link on another site. The files reveal nothing about the cluster.
     const shown = route.kind === 'file' ? {host: headers.host} : headers;
     const refusal = isForAll || isMetrics ? null : strangerFault(shown, this.#settings);
     if (refusal === null) await this.#follow(route, talk);
@@ -154,9 +154,9 @@ export class Front {
         403,
         'commands over HTTP are disabled: set orders = yes in [web] of cluster.conf',
       );
-    // Only JSON is accepted, so that a page of another site can not send a command. An HTML form
-    // can not send JSON. A script can send JSON to another site only if that site permits it, and
-    // this server never does.
+    // Require JSON, to prevent cross-site request forgery. An HTML form on another site can not
+    // send JSON, and a script there could do so only with CORS permission, which this server never
+    // gives.
     if (!/^application\/json\b/.test(talk.request.headers['content-type'] ?? '')) {
       return fault(415, 'expected content-type: application/json');
     }

@@ -29,8 +29,8 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
   explain: 1_000,
 };
 /**
- * Timeout for a gate process that hangs, ms. Normally the gate's own, shorter timeouts expire
- * first.
+ * How long to wait for a response from the gate process, ms. This only matters if the gate hangs,
+ * because the gate has shorter timeouts of its own.
  */
 const answerMsMax = 20_000;
 /** Maximum number of cached responses. */
@@ -39,7 +39,7 @@ const keptMax = 256;
 const lineBytesMax = 256 * 1_024 * 1_024;
 
 interface Kept {
-  /** When the request was sent. The answer is newer than this. */
+  /** When the request was sent. The data in the response is at least this recent. */
   readonly askedMs: number;
   readonly answer: Promise<Answer>;
 }

@@ -1,6 +1,7 @@
 /**
- * The privileged process of `ha web`, the only one that connects to the daemon. It starts the HTTP
- * process and answers its requests. It receives nothing directly from the network.
+ * The "gate": the privileged process of `ha web`, and the only one that connects to the daemon. It
+ * starts the unprivileged HTTP process and answers that process's requests. The gate never reads
+ * from the network directly.
  */
 
 import {settled} from '../../drivers/host/faults.ts';
@@ -60,8 +61,7 @@ export class Gate {
   }
 
   /**
-   * Gives the HTTP process a new certificate. If the HTTP process starts again later, it also gets
-   * this one.
+   * Sends a new certificate to the HTTP process, and keeps it for later restarts of that process.
    */
   renew(tls: TlsTexts): void {
     this.#settings = {...this.#settings, tls};

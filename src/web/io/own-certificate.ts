@@ -1,7 +1,7 @@
 /**
- * Issues certificates for the HTTP port without an external authority. All nodes derive the same
- * certificate authority from the cluster key, and each node issues its own certificate at every
- * start. A program that trusts this authority accepts all nodes.
+ * Issues certificates for the HTTP port without an external certificate authority (CA). All nodes
+ * derive the same CA from the cluster key, and each node issues itself a certificate at every
+ * start. A client that trusts this CA can therefore connect to any node.
  */
 
 import {
@@ -22,21 +22,26 @@ const {oids, der, sequence, octets, extension} = x509;
 
 export interface OwnNames {
   readonly cluster: string;
-  /** The names of all nodes, and additional names. They must be the same on every node. */
+  /**
+   * The host names of all nodes, plus any extra names. This list must be the same on every node.
+   */
   readonly names: readonly string[];
   /** The addresses of this node. Only private IPv4 addresses can be certified. */
   readonly addresses: readonly string[];
 }
 
 const dayMs = 86_400_000;
-/** Browsers refuse certificates that are valid for longer. */
+/** The validity period of a node's certificate. Browsers reject longer periods. */
 const leafMs = 397 * dayMs;
-/** The authority is derived again at each start, so its dates must be constant. */
+/**
+ * The validity period of the CA certificate. The dates are fixed, so that every node derives the
+ * same CA at every start.
+ */
 const authorityMs = [Date.UTC(2020, 0, 1), Date.UTC(2049, 11, 31)] as const;
 const curve = 'prime256v1';
 /**
- * The private networks, as address and mask. The authority can certify only addresses in them, so
- * someone who knows the cluster key can not use it to impersonate public sites.
+ * The private networks, as address and mask. The CA is restricted to addresses in these networks,
+ * so that someone who knows the cluster key can not impersonate public sites.
  */
 const privateNetworks = [
   [127, 0, 0, 0, 255, 0, 0, 0],
@@ -53,8 +58,8 @@ function authorityKey(secret: Uint8Array, cluster: string): KeyObject {
     try {
       ecdh.setPrivateKey(d);
     } catch {
-      // About one in four billion derived numbers is too large for the curve. Then another number
-      // is derived.
+      // The derived number is too large to be a private key on this curve, which happens about once
+      // in four billion tries. Derive another one.
       continue;
     }
     const point = ecdh.getPublicKey();
@@ -110,7 +115,7 @@ export function ownIdentity(secret: Uint8Array, own: OwnNames, nowMs: number): I
     publicKey,
     signer,
     serial,
-    // The certificate is valid from one day before now, because the clock of a client may be slow.
+    // Backdate the certificate by one day, in case a client's clock is behind.
     validMs: [nowMs - dayMs, nowMs - dayMs + leafMs],
     extensions: [
       extension(oids.constraints, true, sequence()),

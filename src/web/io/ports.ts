@@ -23,7 +23,10 @@ export interface PortHandler {
 const headerBytesMax = 8_192;
 /** Time limit for receiving a whole request, ms. */
 const requestMs = 10_000;
-/** Time after which a connection without a request is closed, ms. Load balancers ask more often. */
+/**
+ * How long an idle keep-alive connection stays open, ms. This is longer than the interval between a
+ * load balancer's health checks, so the load balancer can reuse its connection.
+ */
 const idleMs = 65_000;
 
 const tlsRules = {minVersion: 'TLSv1.2'} as const;

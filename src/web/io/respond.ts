@@ -5,8 +5,8 @@ import type {Answer} from '../messages.ts';
 import type {PageFile} from './page-files.ts';
 
 /**
- * The page may only connect to this server, may not run inline scripts, and can not be shown in a
- * frame of another page.
+ * Security headers. They let the page connect only to this server, forbid inline scripts, and keep
+ * other pages from embedding it in a frame.
  */
 export const safeHeaders = {
   'content-security-policy':

@@ -1,7 +1,7 @@
 /**
- * Server-sent events. Each client first gets the stored records and then the new ones, without a
- * gap. A client that reads too slowly is disconnected. It can connect again and send the number of
- * its last event.
+ * Streams journal records as server-sent events. Each client first gets the history and then the
+ * live records, without a gap. A client that reads too slowly is disconnected. It can reconnect and
+ * resume by sending the number of the last event that it received.
  */
 
 import type {ServerResponse} from 'node:http';
@@ -14,12 +14,12 @@ type EventsQuestion = Extract<Question, {readonly kind: 'events'}>;
 
 const streamsMax = limits.running.webFollowers.most;
 const unsentBytesMax = 1_024 * 1_024;
-/** Maximum number of new records that are kept while the stored ones are read. */
+/** Maximum number of live records that are queued for a client while its history is being read. */
 const heldMax = 1_000;
 /**
- * How long new records are buffered for clients that connect later, ms. A new client may get its
- * history from the cache, which lacks the latest records. So this time must exceed the cache
- * lifetime.
+ * How long live records are kept for clients that connect later, ms. A new client may get its
+ * history from a cached response, and these records fill the gap since that response. So this time
+ * must be longer than the lifetime of the cache.
  */
 const recentMs = 2_000;
 /**
@@ -32,7 +32,7 @@ interface Stream {
   readonly response: ServerResponse;
   readonly service: string | null;
   lastSeq: number;
-  /** New records that wait until the stored ones were sent. Null after that. */
+  /** Live records that are queued until the history has been sent. Null once it has been sent. */
   held: unknown[] | null;
 }
 
@@ -40,8 +40,8 @@ export class Streams {
   readonly #onFollow: (wanted: boolean) => void;
   readonly #streams = new Set<Stream>();
   /**
-   * The new records of the last seconds. A new client also gets them, because a cached answer may
-   * lack them.
+   * The live records of the last few seconds. Each new client gets them too, because its history
+   * may come from a cached response that lacks them.
    */
   #recent: readonly {readonly record: unknown; readonly atMs: number}[] = [];
   #timer: NodeJS.Timeout | null = null;
@@ -55,10 +55,10 @@ export class Streams {
   }
 
   /**
-   * Sends the stored records to a client, and then streams new ones. Records that arrive while the
-   * stored ones are being read are buffered.
-   * The first client bypasses the cache. Records are buffered only while a client is connected, so
-   * it would miss any that are newer than the cached response.
+   * Starts an event stream: sends the client the history, and then live records. Live records that
+   * arrive while the history is being read are queued.
+   * If no other client is connected, the history is read without the cache. No live records were
+   * collected in `#recent` while nobody was listening, so a cached history could leave a gap.
    */
   async open(
     response: ServerResponse,
@@ -77,8 +77,8 @@ export class Streams {
     if (isFirst) this.#begin();
     response.write('retry: 1000\n\n');
     const answer = await stored(isFirst);
-    // The client may have disconnected in the meantime. A write to the closed connection would end
-    // this process.
+    // Stop if the client disconnected while the history was read. Writing to the closed connection
+    // would crash this process.
     if (!this.#streams.has(stream)) return;
     if (answer.status !== 200) {
       this.#end(stream, answer.body.trim());
@@ -131,8 +131,8 @@ export class Streams {
 }
 
 /**
- * Returns the number of the record. Null for a report about a running step, because the journal
- * does not keep such reports.
+ * Returns the record's sequence number in the journal. Returns null for a progress report of a
+ * running step, which is streamed but not written to the journal.
  */
 function seqOf(record: unknown): number | null {
   const {seq} = (record ?? {}) as {readonly seq?: unknown};

@@ -46,8 +46,8 @@ function textsOf({cert, key}: {readonly cert: Buffer; readonly key: Buffer}): Tl
 
 const lookMs = 3_600_000;
 /**
- * A certificate derived from the cluster key is renewed at this age, ms. This is a little less than
- * half of its validity.
+ * The age at which a certificate derived from the cluster key is renewed, ms. This is a little less
+ * than half of the certificate's validity period.
  */
 const ownMsMax = 180 * 86_400_000;
 
@@ -58,8 +58,8 @@ export function watchTls(
   {renew, say}: {readonly renew: (tls: TlsTexts) => void; readonly say: (text: string) => void},
 ): NodeJS.Timeout {
   let used = first;
-  // When the certificate was created, by the system clock. If the clock jumps, the certificate's
-  // dates may be wrong. So it is also renewed if its age becomes negative.
+  // The system time at which the certificate was created. A negative age means that the clock was
+  // set back, so the certificate may not be valid yet. It is then renewed too.
   let sinceMs = Date.now();
   const look = async (): Promise<void> => {
     const ageMs = Date.now() - sinceMs;
@@ -76,7 +76,10 @@ export function watchTls(
   return setInterval(() => apart('checking for a new certificate', look), lookMs);
 }
 
-/** The certificate that clients must trust if the certificates are derived from the cluster key. */
+/**
+ * Returns the CA certificate that clients must trust when the nodes derive their certificates from
+ * the cluster key.
+ */
 export async function authorityText(place: TlsPlace): Promise<Result<string, string>> {
   const secret = await secretIn(place.conf);
   return secret.ok ? ok(authorityCertificate(secret.value, ownNames(place))) : secret;

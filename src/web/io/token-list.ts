@@ -34,7 +34,7 @@ export async function holdersIn(path: string): Promise<Result<readonly Holder[],
     (error: NodeJS.ErrnoException) => error.code !== 'ENOENT',
   );
   if (!isThere) return ok([]);
-  // The same check as for private keys: no other user may read or change the file.
+  // Read the token file like a private key, which refuses it if other users can read or change it.
   const file = await readPrivateKey(path);
   return file.ok ? readTokens(file.text) : err(file.fault);
 }

@@ -38,7 +38,7 @@ export function Answer({sight, nowMs}: AnswerProps): JSX.Element {
   );
 }
 
-/** Says that the page is not up to date, and which other nodes may serve it. */
+/** Warns that the displayed status is stale, and links to the same page on the other nodes. */
 function OldNote({sight, status, nowMs}: AnswerProps & {readonly status: Status}): JSX.Element {
   const others = Object.entries(status.nodes).filter(([, node]) => !node.local);
   return (

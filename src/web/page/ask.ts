@@ -24,7 +24,10 @@ export async function ask(path: string, signal = AbortSignal.timeout(answerMsMax
   return reply(() => fetch(path, {headers: headers(), signal}));
 }
 
-/** Commands have a longer time limit, because the answer comes after the command has finished. */
+/**
+ * Sends a command to the server. Its timeout is longer than that of other requests, because the
+ * server responds only after the command has finished.
+ */
 export async function order(path: string, body: object): Promise<Reply> {
   const json = {'content-type': 'application/json'};
   const init = {method: 'POST', headers: {...headers(), ...json}, body: JSON.stringify(body)};

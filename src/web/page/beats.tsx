@@ -1,4 +1,6 @@
-/** Shows the age of the last heartbeat of each link during the last minute. */
+/**
+ * A bar chart for each link, which shows how promptly heartbeats have arrived in the last minute.
+ */
 
 import type {JSX} from 'preact';
 import type {Status} from './status.ts';
@@ -9,7 +11,10 @@ export class Beats {
   readonly #ages = new Map<string, readonly (number | null)[]>();
   #at = '';
 
-  /** Records the heartbeat ages of a status. A status that was already recorded is ignored. */
+  /**
+   * Adds one sample per link from a status: the age of the link's last heartbeat. Passing the same
+   * status again has no effect.
+   */
   take({at, links}: Status): void {
     if (at === this.#at) return;
     this.#at = at;
@@ -35,8 +40,8 @@ const width = 3;
 const height = 14;
 
 /**
- * Draws one bar per recorded age. A higher bar means a later heartbeat; full height means a missing
- * one.
+ * Draws one bar per sample. The older the last heartbeat was, the taller the bar. Full height means
+ * that no heartbeat had arrived within the dead time.
  */
 export function BeatStrip({ages, deadMs}: BeatStripProps): JSX.Element {
   return (

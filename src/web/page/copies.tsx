@@ -1,4 +1,4 @@
-/** Shows the age of each copy of the data during the last days. */
+/** Plots the replication lag of each replica over the last few days. */
 
 import type {JSX} from 'preact';
 import {formatAge, formatDuration} from '../../kernel/duration.ts';

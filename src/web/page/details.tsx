@@ -98,7 +98,7 @@ interface Explained {
   readonly nodes: Readonly<Record<string, Status | null>>;
 }
 
-/** The output of `ha explain`. Each node that answers describes itself. */
+/** Shows the output of `ha explain`, in which each reachable node reports its own state. */
 export function ServiceText({
   name,
   status,
@@ -111,8 +111,7 @@ export function ServiceText({
     void ask(`/v1/services/${encodeURIComponent(name)}/explain`).then((reply) =>
       setTold(reply.status === 200 ? (reply.body as Explained) : errorOf(reply)),
     );
-    // The output is read again with each new status, so that this dialog shows the same states as
-    // the page.
+    // Reload the explanation with every new status, to keep the dialog in step with the page.
   }, [name, status.at]);
   const service = status.services[name];
   if (service === undefined) return <p>{name} is not configured any more.</p>;

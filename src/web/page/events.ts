@@ -1,6 +1,6 @@
 /**
- * Reads the events from `/v1/events`. The browser's EventSource can not send a token, so it is not
- * used.
+ * Reads the event stream from `/v1/events`. It does not use the browser's EventSource, which can
+ * not send an authorization token.
  */
 
 import {isEventRecord, type EventRecord} from '../../status/events.ts';
@@ -8,10 +8,7 @@ import {headers} from './ask.ts';
 
 export type NumberedRecord = EventRecord & {readonly seq?: number};
 
-/**
- * Number of records that are read at the start. They cover some hours of a cluster with many
- * events.
- */
+/** The number of past records to load initially. This covers a few hours even on a busy cluster. */
 const storedMax = 2_000;
 const pauseMs = 2_000;
 
@@ -33,7 +30,8 @@ export async function follow(tell: (records: readonly NumberedRecord[]) => void)
         });
       }
     } catch {
-      // The node has closed the connection. The next status shows whether it still answers.
+      // The connection was lost. Just reconnect: if the node is down, the regular status request
+      // will report that.
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }

@@ -39,8 +39,8 @@ const leastMsMax = 4_000;
 /** Pause between requests while the tab is in the background. */
 const hiddenMs = 30_000;
 /**
- * After an event, the journals of the other nodes are read again, but not more often than at this
- * interval, ms.
+ * The minimum interval between reloads of the other nodes' journals, ms. A reload is triggered by a
+ * new event.
  */
 const othersMs = 5_000;
 const lagsMs = 60_000;
@@ -144,7 +144,8 @@ export class Feed {
 
   #add(records: readonly NumberedRecord[]): void {
     const own = [...(this.#journals.get('') ?? []), ...records];
-    // Records without a number are reports about running steps. The journal does not keep them.
+    // Drop progress reports of running steps. They have no sequence number, because they are not
+    // part of the journal.
     const numbered = own.filter(({seq}) => seq !== undefined);
     this.#journals.set('', numbered.slice(-keptMax));
     this.#set({records: this.#merged()});

@@ -47,7 +47,8 @@ export function lookOf(word: string): Look {
 }
 
 /**
- * `UNKNOWN`, `DUAL_ACTIVE`, `DOWN`, `ALARM` and words that this version does not know count as bad.
+ * Returns the colour for the level in the status headline. `UNKNOWN`, `DUAL_ACTIVE`, `DOWN`,
+ * `ALARM` and any unrecognised level are shown as bad.
  */
 export function levelTone(level: string): Tone {
   return Object.hasOwn(levelTones, level) ? levelTones[level]! : 'bad';

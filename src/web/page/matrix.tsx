@@ -1,4 +1,7 @@
-/** A table of services and nodes. The links are below, in the same columns. */
+/**
+ * A table with one row per service and one column per node. The heartbeat links are listed below
+ * the services, in the same columns.
+ */
 
 import {useMemo, useState} from 'preact/hooks';
 import type {ComponentChildren, JSX} from 'preact';
@@ -137,8 +140,8 @@ interface ServiceRowProps {
 }
 
 /**
- * Draws the row of a service. There may be a thousand rows, so a row is only drawn again if a word
- * in it has changed.
+ * Renders the row of a service. There may be a thousand rows, so a row is rendered again only if
+ * its text has changed.
  */
 function ServiceRow({name, service, columns, open}: ServiceRowProps): JSX.Element {
   const words = columns.map((node) => stateText(service.instances[node]));

@@ -1,6 +1,6 @@
 /**
- * Commands with a preview. The page first shows the result of a dry run, and then offers the
- * command itself.
+ * Lets the user run commands, with a preview: the page first shows the result of a dry run, and
+ * then offers to run the command for real.
  */
 
 import type {JSX} from 'preact';
@@ -189,8 +189,8 @@ interface Step {
 }
 
 /**
- * Returns the heading for a response. "No answer" is not "Failed": the command may have been
- * executed.
+ * Returns the heading for a command's result. A missing response is shown as "No answer" rather
+ * than "Failed", because the command may have been executed anyway.
  */
 function titleOf(status: number, title: string): string {
   if (status === 200) return title;
@@ -217,7 +217,7 @@ function Outcome({title, reply, retry, children}: OutcomeProps): JSX.Element {
   );
 }
 
-/** The token is stored until this tab is closed. */
+/** The form for entering a token. The browser keeps the token until this tab is closed. */
 export function TokenForm({done}: {readonly done: () => void}): JSX.Element {
   const [text, setText] = useState('');
   return (

@@ -1,4 +1,4 @@
-/** The page of the HTTP port. */
+/** The status page that `ha web` serves. */
 
 import {render, type JSX} from 'preact';
 import {useEffect, useMemo, useState} from 'preact/hooks';
@@ -53,7 +53,7 @@ function Page(): JSX.Element {
     );
   }
   beats.take(status);
-  // The present time by the clock of the node, because the clock of the browser may differ.
+  // The current time on the node's clock, which may differ from the browser's clock.
   const thereMs = Date.parse(status.at) + nowMs - sight.seenMs;
   const explain = (moment: Moment): void =>
     setSubject(

@@ -1,4 +1,6 @@
-/** The problems and the commands that resolve them, as in `ha status` below the links. */
+/**
+ * Lists the cluster's problems and the commands that resolve them, as at the end of `ha status`.
+ */
 
 import type {JSX} from 'preact';
 import {useState} from 'preact/hooks';

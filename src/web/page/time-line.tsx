@@ -1,4 +1,4 @@
-/** Shows which node ran which service in the last hours, and the decisions that caused it. */
+/** Shows which node ran which service in the last few hours, and the decisions behind each move. */
 
 import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';

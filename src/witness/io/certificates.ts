@@ -1,6 +1,6 @@
 /**
- * The certificates of a witness: one for its authority, one for its TCP port, and one for each
- * cluster.
+ * Issues the certificates of a witness: its CA certificate, the server certificate for its TCP
+ * port, and a client certificate for each cluster.
  */
 
 import {
@@ -20,8 +20,8 @@ const {oids, der, sequence, octets, extension} = x509;
 const dayMs = 86_400_000;
 const portDays = 397;
 /**
- * The expiry date of the CA certificate and of all cluster certificates. Removing a cluster does
- * not make its certificate expire, so the witness keeps a revocation list.
+ * The expiry date of the CA certificate and of all cluster certificates. Since they are valid for
+ * so long, the certificate of a removed cluster is blocked by a revocation list instead.
  */
 const authorityUntilMs = Date.UTC(2049, 11, 31);
 const issuer = 'understudy witness';
@@ -75,7 +75,7 @@ function issue(authority: PemPair, holder: Holder, nowMs: number): PemPair {
     publicKey,
     signer,
     serial: serial(),
-    // The certificate is valid from one day before now, because the clock of a node may be slow.
+    // Backdate the certificate by one day, in case a node's clock is behind.
     validMs: [nowMs - dayMs, holder.untilMs],
     extensions: [
       extension(oids.constraints, true, sequence()),
@@ -114,7 +114,7 @@ export function clusterIdentity(authority: PemPair, pass: string, nowMs: number)
 /** Returns the bytes of an address: 4 for IPv4, and 16 for IPv6. */
 function bytesOf(address: string): Uint8Array {
   if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
-  // `URL` converts an IPv6 address to its shortest form, without an IPv4 part.
+  // Let `URL` normalise the IPv6 address. This turns any dotted IPv4 part into hexadecimal groups.
   const short = new URL(`http://[${address}]`).hostname.slice(1, -1);
   const [head = [], tail = []] = short.split('::').map((part) => part.split(':').filter(Boolean));
   const zeros = Array<string>(8 - head.length - tail.length).fill('0');

@@ -1,7 +1,7 @@
 /**
- * Manages the users of the etcd behind a witness. Each cluster has its own user and role, which can
- * access only the keys of this cluster. `settle` changes the users until they match the witness
- * record, so an interrupted command can be repeated.
+ * Manages the user accounts in the witness's etcd. Each cluster gets a user and a role that can
+ * access only that cluster's keys. `settle` brings the accounts in line with `witness.json`. It is
+ * idempotent, so an interrupted command can simply be repeated.
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
@@ -57,8 +57,8 @@ export class WitnessStore {
   }
 
   /**
-   * Changes the users of etcd until they match `record`. `changed` has the clusters with a new
-   * password. Returns null, or why etcd refused.
+   * Adds, updates and removes etcd users so that they match the clusters in `record`. `changed`
+   * lists the clusters whose password has changed. Returns null on success, or the error message.
    */
   async settle(record: WitnessRecord, changed: readonly string[]): Promise<string | null> {
     try {
@@ -92,7 +92,7 @@ export class WitnessStore {
     return asked.ok ? numberIn(asked.body, 'dbSize') : null;
   }
 
-  /** Creates the user `root`. From then on, etcd asks everybody for a password. */
+  /** Creates the user `root` and enables authentication, so that every request needs a password. */
   async #secure(password: string): Promise<void> {
     await this.#must('/v3/auth/user/add', {name: manager, password}, there);
     await this.#must('/v3/auth/role/add', {name: manager}, there);
@@ -110,8 +110,8 @@ export class WitnessStore {
   }
 
   /**
-   * Removes a cluster from etcd. The user is deleted last. So if the removal is interrupted, etcd
-   * still lists the user, and the next call of `settle` repeats the removal.
+   * Removes a cluster from etcd. The cluster's user is deleted last, so that after an interruption
+   * the next `settle` still finds the user and repeats the removal.
    */
   async #drop(name: string): Promise<void> {
     await this.#must('/v3/auth/role/delete', {role: name}, gone);
@@ -124,8 +124,8 @@ export class WitnessStore {
   }
 
   /**
-   * Sends a request to etcd and returns the response, or throws on an error. An error whose message
-   * contains the text `harmless`, such as "already exists", is ignored.
+   * Sends a request to etcd and returns the response. Throws on an error, unless the error message
+   * contains the text passed as `harmless`, such as "already exists".
    */
   async #must(path: string, body: object, harmless?: string): Promise<unknown> {
     const asked = await this.#ask(path, body);
