@@ -123,7 +123,7 @@ const unwrittenMs = 20_000;
  */
 function fenceLine(fence: FenceConfig): string {
   const {node, level, action, retries, delayMs, method} = fence;
-  const timeoutMs = fence.timeoutIsOwn === true ? unwrittenMs : fence.timeoutMs;
+  const timeoutMs = fence.hasDefaultTimeout === true ? unwrittenMs : fence.timeoutMs;
   const words =
     method.kind === 'command'
       ? ['command', method.status === null ? 'exit' : 'status']

@@ -130,12 +130,12 @@ function timeoutOf(
   method: FenceMethod,
   values: FenceSection,
   report: Report,
-): Pick<FenceConfig, 'timeoutMs' | 'timeoutIsOwn'> {
+): Pick<FenceConfig, 'timeoutMs' | 'hasDefaultTimeout'> {
   const neededMs = method.kind === 'agent' ? offMsMax(method.agent, method.parameters) : 0;
   const timeoutMs = values.get('timeout');
   if (timeoutMs === null) {
     const ownMs = Math.min(Math.max(timeoutMsDefault, neededMs), fenceKeys.timeout.maxMs);
-    return {timeoutMs: ownMs, timeoutIsOwn: true};
+    return {timeoutMs: ownMs, hasDefaultTimeout: true};
   }
   if (method.kind === 'agent' && timeoutMs < neededMs) {
     const place = values.placeOf('timeout');

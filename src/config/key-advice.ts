@@ -78,8 +78,8 @@ export function adviceOn(key: string, section: string): Advice | null {
 }
 
 /**
- * Keys that are valid only with a certain `type`, as "SECTION KEY" and that type. For example,
- * `file` in `[disk#N]` needs `type = loop`.
+ * Maps "SECTION KEY" to the `type` that the section must have for this key. For example, `file` in
+ * `[disk#N]` needs `type = loop`.
  */
 const typeOfKey = new Map([
   ['disk file', 'loop'],

@@ -75,7 +75,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I3: {
     formula: 'L >= R + 6D',
-    protects: 'a lease stays valid if three renewals in a row time out',
+    protects: 'a lease stays valid even if three renewals in a row time out',
     duty: 'must',
     rows: leaseRows,
     absent: noDisk,

@@ -87,7 +87,7 @@ export const safetyCodes = {
   ),
   HA_CONF_WATCHDOG_VIRTUAL: warning(
     'The watchdog of a virtual machine stops while the machine is paused. So the other nodes ' +
-      'can not rely on it to reset this node, which services of class data require.',
+      'can not rely on it to reset this node. Services of class data need such a reset.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
   HA_CONF_CLASS_NONE: warning(

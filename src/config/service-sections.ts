@@ -35,7 +35,7 @@ export interface SortedSections {
    * the service is then `data`.
    */
   readonly hasData: boolean;
-  /** Number of sections that were refused. */
+  /** The number of names in `refused`, plus 1 if a required container section is missing. */
   readonly unsupported: number;
   /** Names of the sections whose family or type is not supported. */
   readonly refused: readonly string[];

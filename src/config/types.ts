@@ -202,7 +202,7 @@ export interface FenceConfig {
    * True if the configuration has no `timeout` for this device. `timeoutMs` is then computed from
    * the time that the fence agent may need.
    */
-  readonly timeoutIsOwn?: true;
+  readonly hasDefaultTimeout?: true;
   /** How often fencing with this device is tried again after a failure. */
   readonly retries: number;
   /**

@@ -23,9 +23,9 @@ export const lineBytesMax = 2 * 1_024 * 1_024;
 /** The longest answer before compression. The largest status has about ten million characters. */
 export const answerCharsMax = limits.running.answerChars.most;
 /**
- * Size limits for a compressed response: `packedCharsMax` for the whole, and `partCharsMax` for
- * each `part` line. Both are small enough that queuing the response does not by itself get a slow
- * client disconnected.
+ * Size limits for a compressed answer: `packedCharsMax` for the whole, and `partCharsMax` for each
+ * `part` line. The daemon disconnects a client if too much output is queued for it. Both limits are
+ * small enough that a single answer can not cause this.
  */
 export const packedCharsMax = 5 * 1_024 * 1_024;
 export const partCharsMax = 1_024 * 1_024;

@@ -8,6 +8,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../config/fence-seen.ts';
+import {powerPollMs} from '../config/fence-time.ts';
 import type {FenceConfig, FenceMethod} from '../config/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
@@ -28,8 +29,6 @@ export interface FencePorts {
   readonly seenOn: SeenOn;
 }
 
-/** The pause between two `status` calls while the node is still on, ms. */
-const pollMs = 500;
 const sentencesMax = 4;
 
 /**
@@ -93,7 +92,7 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
   if (method.kind === 'command' && method.status === null) {
     return {off: true, detail: `${ordered.text}, accepted without a status check`};
   }
-  if (performance.now() + pollMs >= untilMs) {
+  if (performance.now() + powerPollMs >= untilMs) {
     const late = `but the fence timeout (${formatDuration(fence.timeoutMs)}) left no time`;
     return {
       off: false,
@@ -109,10 +108,10 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
         off: false,
         detail: `${asked.text}: the power state is unknown, so the node may still be on`,
       };
-    if (ports.signal.aborted || performance.now() + 2 * pollMs >= untilMs) {
+    if (ports.signal.aborted || performance.now() + 2 * powerPollMs >= untilMs) {
       return {off: false, detail: `${asked.text}: the node is still on`};
     }
-    await sleep(pollMs);
+    await sleep(powerPollMs);
   }
 }
 

@@ -168,7 +168,7 @@ function staysText({owner}: Ground, {spec}: Played): string {
 }
 
 /** Says how long both nodes run the service. */
-function splitText({owner, service}: Ground, played: Played): string {
+function splitText({owner}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
   // With a `condition`, the active node's daemon is working and stops the service. The other node

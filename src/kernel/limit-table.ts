@@ -73,7 +73,7 @@ const files = table({
   brackets: {most: 20, of: 'nested parentheses in an expression', beyond: 'HA_CONF_EXPRESSION'},
   findings: {
     most: 200,
-    of: 'errors that `ha check` lists; warnings and notes each have the same limit',
+    of: 'errors in the output of `ha check`, and as many warnings, and as many notes',
     beyond: 'HA_CONF_MORE_FINDINGS',
   },
   clusterKeys: {most: 2, of: 'keys in `secret.key`', beyond: 'HA_KEY_FORMAT'},

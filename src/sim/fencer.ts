@@ -6,6 +6,7 @@
  */
 
 import {SeenOn} from '../config/fence-seen.ts';
+import {powerPollMs} from '../config/fence-time.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
@@ -28,8 +29,6 @@ export interface FencerPorts {
 
 /** The time until an agent has started and logged in, ms. */
 const loginMs = 60;
-/** The interval at which the agent polls the power status until the node is off, ms. */
-const pollMs = 500;
 
 export class SimFencer {
   readonly #ports: FencerPorts;
@@ -104,10 +103,10 @@ export class SimFencer {
       const state = yield* this.#ask(fence, 'status', untilMs);
       if (state === 'off') return {off: true, detail: 'status: off'};
       if (state !== 'on') return {off: false, detail: `status: ${state ?? 'no answer'}`};
-      if (this.#ports.life.nowMs() + 2 * pollMs >= untilMs) {
+      if (this.#ports.life.nowMs() + 2 * powerPollMs >= untilMs) {
         return {off: false, detail: 'status: it is still on'};
       }
-      yield* this.#rest(pollMs);
+      yield* this.#rest(powerPollMs);
     }
   }
 

@@ -138,7 +138,7 @@ function sectionText(title: string, section: object): string {
  * Internal fields that are not printed. For example, `place` is only needed for error messages, and
  * `id` is already the section title.
  */
-const hiddenKeys = new Set(['place', 'id', 'rid', 'neutral', 'starts', 'timeoutIsOwn']);
+const hiddenKeys = new Set(['place', 'id', 'rid', 'neutral', 'starts', 'hasDefaultTimeout']);
 
 /** Fields whose name in the code differs from their key in the files. */
 const words: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /**
- * The files that let the system call `ha hook`, and where they are installed. A file that somebody
- * else wrote is never changed, because it may control the same resources as the daemon.
+ * The hook files through which other programs run `ha hook`, and where they are installed. We never
+ * overwrite a file that somebody else wrote: it may belong to another cluster manager.
  */
 
 import {lstatSync, readFileSync} from 'node:fs';

@@ -28,9 +28,8 @@ export interface ResourceBase {
   readonly startMs: number;
   readonly stopMs: number;
   /**
-   * For compatibility with version 0.1: the value that goes into the service's checksum in place of
-   * `stopMs`. It is set to the old default where the default stop timeout has changed since 0.1.
-   * Old and new nodes then compute the same checksum.
+   * The stop timeout that version 0.1 computes for this resource, if it differs from `stopMs`. The
+   * service's checksum uses this value, so that old and new nodes compute the same checksum.
    */
   readonly digestStopMs?: number;
   readonly probeMs: number;

@@ -53,10 +53,10 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
-    // If a background process still has the pipe open, hand the pipe to `drainForever`. Two waits
-    // avoid a false positive: until no spawn is in progress, because a new child briefly inherits
-    // the pipe, and then two turns of the event loop, which a stream needs to notice the end of
-    // file.
+    // If a background process still has the pipe open, hand the pipe to `drainForever`. The pipe
+    // may also look open for two harmless reasons, so wait for both to pass. A child that is just
+    // being spawned inherits the pipe briefly. And a stream needs two turns of the event loop to
+    // notice the end of file.
     await spawnsSettled();
     await nextTurn().then(nextTurn);
     readNow();

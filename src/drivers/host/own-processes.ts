@@ -70,8 +70,8 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
  * test depends on who has that pid now:
  * - Still the leader: all processes in the session match.
  * - A different process: nothing matches. The kernel reuses a pid only after its session is empty.
- * - Nobody: the session may be that of a later process with the same pid. So a process in the
- *   session matches only if it runs the same executable as the leader did.
+ * - Nobody: another process may have had the pid meanwhile, and left a session with this id behind.
+ *   So a process in the session matches only if it runs the same executable as the leader did.
  */
 async function sessionOf(leader: Leader | null): Promise<(pid: number) => Promise<boolean>> {
   if (leader === null) return async () => false;

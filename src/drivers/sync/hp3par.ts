@@ -59,13 +59,11 @@ function describe({here, others}: Hp3parResource, action: 'start' | 'stop'): rea
     copyCommand(kind, 'local', here.group).words.join(' ');
   const stops = others.map(({array, group}) => {
     const words = copyCommand('stop', 'remote', group).words.join(' ');
-    return (
-      '# if the role is not Primary, and the arrays are ' +
-      `connected: ${words} (on ${array}), then`
-    );
+    return `# on ${array}, before the next command: ${words}`;
   });
   return [
     `# no command is run if the role of ${here.group} on ${here.array} is Primary`,
+    '# if the role is not Primary, and the arrays are connected:',
     ...stops,
     line('reverse'),
     '# if the role is not Primary, the arrays are split, and --force was given: ' +

@@ -86,8 +86,7 @@ export function continueLeave(engine: Engine): void {
   // watchdog must stay armed while a peer could still take over a service that keeps running here.
   if (holdsLeave(engine) && !late) return;
   // With `keep`, delay the exit until our record in the arbiter says that our services keep
-  // running. A peer that misses our last heartbeat because it is restarting can then read this
-  // there.
+  // running. A peer that is just restarting misses our last heartbeat, but can read the record.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';

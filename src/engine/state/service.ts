@@ -132,8 +132,8 @@ export interface ServiceRuntime {
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
   /**
-   * True if a probe found the service running here although this daemon had not started it, so that
-   * another node may be running it too.
+   * True if a probe found the service running here, but this daemon had not started it. In that
+   * case another node may be running it too.
    */
   foundRunning: boolean;
   /**
