@@ -95,6 +95,14 @@ const fileCodes = {
     'A command uses shell syntax, but ha runs commands without a shell.',
     'Write the command into a script, or write /bin/sh -c with the command in quotes.',
   ),
+  HA_CONF_IN_SHELL: note(
+    'A command of an application joins several programs, so it runs in /bin/sh, as in OpenSVC.',
+    'No action is needed. "ha check" does not look at the programs in such a command.',
+  ),
+  HA_CONF_VALUE_REPLACED: warning(
+    'A value that OpenSVC accepts can not be used as it is written, so another one is used.',
+    'Write the value that you want.',
+  ),
   HA_CONF_COMMENT: warning(
     'A command is cut off at " ;", because " ;" begins a comment.',
     'If the text after ";" is a comment, use "#" instead. If it is a second command, put both ' +

@@ -29,6 +29,8 @@ export interface IniEntry extends Place {
    * `cmd1 ; cmd2`, whose author probably did not mean `cmd2` as a comment.
    */
   readonly cut?: string;
+  /** True if the value is written in several lines. `raw` has a blank for each line end. */
+  readonly isContinued?: true;
 }
 
 export interface IniSection extends Place {
@@ -178,7 +180,7 @@ function continueEntry(state: ReaderState, content: string, report: Report): voi
   const entries = state.section!.entries;
   const last = entries.pop()!;
   const raw = `${last.raw} ${content}`.trim();
-  entries.push(raw.length <= valueCharsMax ? {...last, raw} : last);
+  entries.push(raw.length <= valueCharsMax ? {...last, raw, isContinued: true} : last);
   if (raw.length <= valueCharsMax) return;
   const message = `the value of ${last.key} is too long: the limit is ${valueCharsMax} characters`;
   report('HA_CONF_VALUE_TOO_LONG', last, message);

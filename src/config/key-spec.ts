@@ -39,6 +39,8 @@ export interface DurationKey extends KeyBase {
   readonly maxMs: number;
   /** `m` if a number without a unit means minutes. By default it means seconds. */
   readonly bare?: 'm';
+  /** True if a positive time below `minMs` is read as `minMs`, with a warning. */
+  readonly isRaised?: true;
 }
 export interface IntegerKey extends KeyBase {
   readonly type: 'integer';
@@ -49,6 +51,8 @@ export interface IntegerKey extends KeyBase {
    * time units as in `1h`.
    */
   readonly unit?: 'many' | 'seconds';
+  /** True if yes and no are read as 0, with a warning. */
+  readonly booleanIsZero?: true;
 }
 export interface ChoiceKey extends KeyBase {
   readonly type: 'choice';

@@ -144,7 +144,7 @@ export const defaultKeys = {
   soft_anti_affinity: {type: 'names', fallback: '-'},
   drpnode: {type: 'names', fallback: '-', emptyIsMissing: true},
   drpnodes: {type: 'names', fallback: '-', emptyIsMissing: true},
-  encapnodes: {type: 'names', fallback: '-', fate: 'unused', emptyIsMissing: true},
+  encapnodes: {type: 'names', fallback: '-', emptyIsMissing: true},
   flex_primary: {type: 'name', fallback: 'the first of `nodes`', fate: 'unused'},
   drp_flex_primary: {type: 'name', fallback: 'the first of `drpnodes`', fate: 'unused'},
   scsireserv: {type: 'boolean', fallback: 'no'},

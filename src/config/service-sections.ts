@@ -164,7 +164,12 @@ function lacksContainer({sections}: IniDocument, report: Report): boolean {
   const has = sections.some((section) => familyOf(section) === 'container');
   if (mode === undefined || !containerModes.includes(word) || has) return false;
   const message = `mode = ${word} needs a section [container#0]`;
-  report('HA_CONF_RESOURCE_UNSUPPORTED', mode, message, `Write [container#0] with type = ${word}.`);
+  report(
+    'HA_CONF_RESOURCE_UNSUPPORTED',
+    mode,
+    message,
+    `Write [container#0] with type = ${word}. Remove each [ip#N] that the container sets itself.`,
+  );
   return true;
 }
 

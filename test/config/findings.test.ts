@@ -117,7 +117,7 @@ const fileRows: readonly Row[] = [
   },
   {
     code: 'HA_CONF_SHELL',
-    texts: withService(webService.replace('start = yes', 'start = /opt/x | /usr/bin/logger')),
+    texts: withService(webService.replace('start = yes', 'start = /opt/x|/usr/bin/logger')),
     at: 'web.conf:5',
   },
   {

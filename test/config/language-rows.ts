@@ -25,4 +25,14 @@ export const languageRows = [
     texts: withService(`${webService}start_requires = fs#9\n`),
     at: 'web.conf:8',
   },
+  {
+    code: 'HA_CONF_IN_SHELL',
+    texts: withService(webService.replace('start = yes', 'start = /opt/x | /usr/bin/logger')),
+    at: 'web.conf:5',
+  },
+  {
+    code: 'HA_CONF_VALUE_REPLACED',
+    texts: withService(`${webService}restart = true\n`),
+    at: 'web.conf:8',
+  },
 ] as const;

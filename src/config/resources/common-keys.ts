@@ -9,6 +9,7 @@ const usedKeys = {
   timeout: {
     type: 'duration',
     minMs: 100,
+    isRaised: true,
     maxMs: dayMs,
     fallback: '-',
     scoped: true,
@@ -17,6 +18,7 @@ const usedKeys = {
   start_timeout: {
     type: 'duration',
     minMs: 100,
+    isRaised: true,
     maxMs: dayMs,
     fallback: '`timeout`, else `[DEFAULT]`',
     scoped: true,
@@ -25,6 +27,7 @@ const usedKeys = {
   stop_timeout: {
     type: 'duration',
     minMs: 100,
+    isRaised: true,
     maxMs: dayMs,
     fallback: '`timeout`, else `[DEFAULT]`',
     scoped: true,
@@ -33,6 +36,7 @@ const usedKeys = {
   check_timeout: {
     type: 'duration',
     minMs: 100,
+    isRaised: true,
     maxMs: hourMs,
     fallback: '`[DEFAULT]`',
     scoped: true,
@@ -55,6 +59,7 @@ const usedKeys = {
     type: 'integer',
     min: 0,
     max: 100,
+    booleanIsZero: true,
     fallback: '`[DEFAULT]`',
     scoped: true,
     ownOnly: true,

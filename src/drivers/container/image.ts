@@ -12,6 +12,7 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import type {RunResult} from '../host/run.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {RestartLoops} from '../restart-loop.ts';
+import {variableOf} from '../../kernel/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../stored.ts';
 import {answer, neutral} from '../verdict.ts';
 import {engineOf} from './engine.ts';
@@ -55,7 +56,7 @@ export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
 }
 
 function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly string[] {
-  const names = (resource.stored ?? []).map(({name, key}) => name ?? key);
+  const names = (resource.stored ?? []).map((value) => variableOf(value, value.key));
   const argv =
     action === 'start' ? runCommand(resource, [], names) : stopCommand(resource, resource.stopMs);
   return [commandLine(argv)];
@@ -87,7 +88,7 @@ export function runCommand(
 }
 
 function madeOf({options, shared, image, command, stored = []}: ImageContainer): string {
-  const sources = stored.map(({name, store, object, key}) => [name, store, object, key]);
+  const sources = stored.map((one) => [one.naming ?? one.name, one.store, one.object, one.key]);
   return digestText(JSON.stringify([options, [...shared], image, command, ...sources]));
 }
 
