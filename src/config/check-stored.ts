@@ -6,7 +6,8 @@ import type {HostFacts} from './host-facts.ts';
 import {storedOf, type ResourceConfig} from './resources/table.ts';
 
 /** Values with the same key have the same fault. */
-export const storedKey = (value: StoredValue): string => `${value.reader} ${storedPath(value)}`;
+export const storedKey = (value: StoredValue): string =>
+  `${value.reader} ${storedPath(value)}${value.naming === undefined ? '' : ` ${value.naming}`}`;
 
 /** Reports each file once. These are warnings, so that the daemon can still stop the service. */
 export function checkStored(
@@ -25,7 +26,7 @@ export function checkStored(
         continue;
       told.add(path);
       if (fault.isMissing) {
-        const command = fillCommand(value, objectPath(value));
+        const command = fillCommand(value, value.path ?? objectPath(value));
         const hint = `Write the value into the file. On a node of OpenSVC, type: ${command}`;
         report('HA_CONF_VALUE_MISSING', place, `${rid} expected ${path}, found no such file`, hint);
       } else report('HA_CONF_VALUE_UNFIT', place, `${rid} can not use ${fault.text}`);

@@ -7,18 +7,22 @@ import {shellWord} from './shell-word.ts';
 
 export type Store = 'configs' | 'secrets';
 
-/** One word of `secrets_environment` or `configs_environment`. */
+/** One word of `secrets_environment` or `configs_environment`, or a reference in `environment`. */
 export interface StoredWord {
   /** The name of the variable. Null if `key` is a pattern, and each key names its variable. */
   readonly name: string | null;
   readonly object: string;
   readonly key: string;
+  /** Only with a pattern: the name of each variable, in which `*` stands for the key. */
+  readonly naming?: string;
 }
 
 export interface StoredValue extends StoredWord {
   readonly store: Store;
   /** Absolute path of the folder of the object. */
   readonly folder: string;
+  /** The object in OpenSVC, if the service names it with its namespace. */
+  readonly path?: string;
   /** `engine`: the variable passes through the environment of docker or podman. */
   readonly reader: 'program' | 'engine';
 }
@@ -37,6 +41,10 @@ export function readStoredWord(word: string): StoredWord | null {
   const isValid = isVariableName(name ?? key) && key.split('/').every(isFileName);
   return isValid ? {name: name ?? key, object, key} : null;
 }
+
+/** The name of the variable that gets the value of a key. */
+export const variableOf = ({name, naming = '*'}: StoredWord, key: string): string =>
+  name ?? naming.split('*').join(key);
 
 /** True if the key fits a pattern with `*` and `?`. The time does not grow exponentially. */
 export function fitsPattern(key: string, pattern: string): boolean {

@@ -69,6 +69,15 @@ esac`,
     return first(`[app#1]\nscript = ${script}\nstart = yes\nstop = yes\ncheck = yes`, more);
   }
 
+  test('gets the files that "environment" refers to, also under a name with a prefix', async () => {
+    await folder.file('configs/web/RD', 'one ');
+    const one = await app(
+      'environment = WO* from ./cfg/web key R* MODE from ./cfg/web key OTHER\n',
+    );
+    await one.start();
+    expect(await folder.read('got')).toBe('one fast');
+  });
+
   test('gets the files as they are at each start, and no secret is shown', async () => {
     const one = await app();
     const outcome = await one.start();

@@ -13,7 +13,7 @@ import {baseDefaults, type ResourceBase} from './base.ts';
 import type {commonKeys} from './common-keys.ts';
 import {asDaemon, readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
-import {readStored, storedKeys, type WithStored} from './stored.ts';
+import {readStored, readStoredLists, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
 import {isPath} from '../value.ts';
 
@@ -88,14 +88,14 @@ export const appKind = defineKind<AppResource, typeof appKeys>({
 
 function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): AppDraft | null {
   const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
-  const stored = readStored(values, 'program', options);
-  if (!written && stored?.stored !== undefined) {
+  if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
     const message = `[${values.name}] runs launchers, which get no variables from files`;
     const hint = 'Use the keys "script", "start", "stop" and "check".';
     options.report('HA_CONF_NOT_SUPPORTED', values.place, message, hint);
     return null;
   }
   if (!written) return launcherDraft(values, base, options);
+  const stored = readStored(values, 'program', options);
   const commands = readCommands(values, options);
   const runAs = readRunAs(values, options.report);
   const retcodes = readRetcodes(values, options.report);

@@ -3,6 +3,7 @@
 import {resourceId, type ResourceId} from '../../kernel/ids.ts';
 import {quote, type Report} from '../findings.ts';
 import {ownOnly, type KeyTable} from '../key-spec.ts';
+import {splitVariables} from '../language/variables.ts';
 import {splitWords} from '../words.ts';
 import type {commonKeys, Requirement, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
@@ -168,7 +169,7 @@ export function containerOf(
   }
   if (engine === null || image === null || runArgs === null || command === null) return null;
   if (listed.includes(null) || !isUsable(values, {image, runArgs}, options.report)) return null;
-  if (!hasPlainVariables(values, options.report) || stored === null) return null;
+  if (stored === null) return null;
   const {shared, own} = readNamespaces(values, runArgs);
   return {
     ...base,
@@ -235,7 +236,7 @@ function wordsOf(
   const written = values.get(key);
   if (written === null) return values.has(key) ? null : [];
   const words = splitWords(written);
-  if (words.ok) return words.value;
+  if (words.ok) return key === 'environment' ? plainOf(words.value) : words.value;
   const message = `${key} expected words without shell syntax, found ${quote(written)}`;
   report(
     'HA_CONF_BAD_VALUE',
@@ -246,20 +247,10 @@ function wordsOf(
   return null;
 }
 
-/**
- * Refuses variables that OpenSVC 3 reads from its store of secrets: `PASSWORD from ./sec/web key
- * password`.
- */
-function hasPlainVariables(values: RunValues, report: Report): boolean {
-  const words = wordsOf(values, 'environment', report) ?? [];
-  const at = words.indexOf('from', 1);
-  const source = at === -1 ? undefined : words[at + 1];
-  if (source === undefined) return true;
-  const found = quote(`${words[at - 1]} from ${source}`);
-  const message = `the key "environment" expected NAME=VALUE, separated by blanks, found ${found}`;
-  const hint = 'Write secrets_environment = NAME=OBJECT/KEY, or the same in configs_environment.';
-  report('HA_CONF_BAD_VALUE', values.placeOf('environment'), message, hint);
-  return false;
+/** Leaves out the references to files. `readStored` reads them, and reports their faults. */
+function plainOf(words: readonly string[]): readonly string[] | null {
+  const variables = splitVariables(words);
+  return typeof variables === 'number' ? null : variables.plain;
 }
 
 /**

@@ -7,6 +7,7 @@ import type {RunAs} from '../../kernel/run-as.ts';
 import {reservedNames} from '../../kernel/stored-values.ts';
 import {quote, type Report} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
+import {splitVariables} from '../language/variables.ts';
 import {splitWords} from '../words.ts';
 import type {Values} from './values.ts';
 
@@ -118,8 +119,11 @@ function environmentOf(
   const text = values.get('environment');
   if (text === null) return values.has('environment') ? null : new Map();
   const words = splitWords(text);
-  const pairs = words.ok ? words.value.map((word) => /^([A-Za-z_]\w*)=(.*)$/s.exec(word)) : [];
-  if (pairs.length > 0 && pairs.every((pair) => pair !== null)) {
+  const variables = splitVariables(words.ok ? words.value : []);
+  // `readStored` reads the references to files, and reports their faults.
+  if (typeof variables === 'number') return null;
+  const pairs = variables.plain.map((word) => /^([A-Za-z_]\w*)=(.*)$/s.exec(word));
+  if (words.ok && pairs.every((pair) => pair !== null)) {
     const refused = pairs.find((pair) => reservedNames.test(pair[1] ?? ''))?.[1];
     if (refused === undefined) return new Map(pairs.map((pair) => [pair[1] ?? '', pair[2] ?? '']));
     const message = `the key "environment" may not set the reserved variable ${refused}`;

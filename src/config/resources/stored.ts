@@ -1,12 +1,17 @@
-/** The keys `configs_environment` and `secrets_environment`: variables with values from files. */
+/**
+ * Variables with values from files: the keys `configs_environment` and `secrets_environment`, and
+ * references to OpenSVC's store in `environment`.
+ */
 
 import {nameFault, readStoredWord} from '../../kernel/stored-values.ts';
-import type {Store, StoredValue} from '../../kernel/stored-values.ts';
+import type {Store, StoredValue, StoredWord} from '../../kernel/stored-values.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {storedForms} from '../language/generations.ts';
+import {splitVariables} from '../language/variables.ts';
 import {readBoolean} from '../value.ts';
 import {splitWords} from '../words.ts';
 import type {ReadOptions} from './kind.ts';
+import type {runAsKeys} from './run-as.ts';
 import type {Values} from './values.ts';
 
 const list = {type: 'text', fallback: '-', scoped: true, emptyIsValue: true} as const;
@@ -23,22 +28,96 @@ export interface WithStored {
 
 type Options = Pick<ReadOptions, 'folderPath' | 'report'>;
 
-/** Returns null if a fault was reported. */
+type Reader = StoredValue['reader'];
+type WithEnvironment = Values<typeof storedKeys & Pick<typeof runAsKeys, 'environment'>>;
+
+/** Reads all three keys. Returns null if a fault was reported. */
 export function readStored(
-  values: Values<typeof storedKeys>,
-  reader: StoredValue['reader'],
+  values: WithEnvironment,
+  reader: Reader,
   options: Options,
 ): WithStored | null {
+  const references = readReferences(values, reader, options);
+  const listed = readStoredLists(values, reader, options);
+  if (references === null || listed === null) return null;
+  const stored = [...references, ...listed];
+  return stored.length === 0 ? {} : {stored};
+}
+
+/** Reads `configs_environment` and `secrets_environment`. Returns null if a fault was reported. */
+export function readStoredLists(
+  values: Values<typeof storedKeys>,
+  reader: Reader,
+  options: Options,
+): readonly StoredValue[] | null {
   const configs = readStore(values, {store: 'configs', reader}, options);
   const secrets = readStore(values, {store: 'secrets', reader}, options);
-  if (configs === null || secrets === null) return null;
-  const stored = [...configs, ...secrets];
-  return stored.length === 0 ? {} : {stored};
+  return configs === null || secrets === null ? null : [...configs, ...secrets];
+}
+
+/** Other faults of `environment` are reported where its words `NAME=VALUE` are read. */
+function readReferences(
+  values: WithEnvironment,
+  reader: Reader,
+  {folderPath, report}: Options,
+): readonly StoredValue[] | null {
+  const words = splitWords(values.get('environment') ?? '');
+  if (!words.ok) return [];
+  const place = values.placeOf('environment');
+  const refuse = (message: string, hint: string): null => {
+    report('HA_CONF_BAD_VALUE', place, `the key "environment" ${message}`, hint);
+    return null;
+  };
+  const variables = splitVariables(words.value);
+  if (typeof variables === 'number') {
+    const expected = 'expected NAME from ./sec/OBJECT key KEY, or the same with ./cfg';
+    const hint = 'Write DB_PASSWORD from ./sec/web key db for the file secrets/web/db.';
+    return refuse(`${expected}, found another form from word ${variables} on`, hint);
+  }
+  const {plain, references} = variables;
+  const twice = references.find(({name}) => plain.some((word) => word.split('=')[0] === name));
+  if (twice !== undefined) return refuse(`sets ${twice.name} twice`, 'Remove one of the two.');
+  const fault = firstFault(references, reader);
+  if (fault !== null) return refuse(`can not be used: ${fault}`, hintFor(reader));
+  return references.map(({path, hasSource, ...word}) => {
+    if (hasSource) {
+      const file = `${word.store}/${word.object}/${word.key}`;
+      const message = `"source" has no effect: ha does not create or fetch the value of ${file}`;
+      report(
+        'HA_CONF_NOT_USED',
+        place,
+        message,
+        'Write the same value into this file on each node.',
+      );
+    }
+    return {...inFolder(word, reader, folderPath), ...(path.startsWith('./') ? {} : {path})};
+  });
+}
+
+function inFolder(
+  word: StoredWord & {readonly store: Store},
+  reader: Reader,
+  folderPath: string,
+): StoredValue {
+  const directory = folderPath.slice(0, folderPath.lastIndexOf('/'));
+  return {...word, reader, folder: `${directory}/${word.store}/${word.object}`};
+}
+
+function firstFault(words: readonly StoredWord[], reader: Reader): string | null {
+  return (
+    words.flatMap(({name}) => (name === null ? [] : (nameFault(name, reader) ?? [])))[0] ?? null
+  );
+}
+
+function hintFor(reader: Reader): string {
+  return reader === 'engine'
+    ? 'Write NAME=VALUE in the key "environment", or in a file for run_args = --env-file=FILE.'
+    : 'Set the variable in the script.';
 }
 
 function readStore(
   values: Values<typeof storedKeys>,
-  {store, reader}: {readonly store: Store; readonly reader: StoredValue['reader']},
+  {store, reader}: {readonly store: Store; readonly reader: Reader},
   {folderPath, report}: Options,
 ): readonly StoredValue[] | null {
   const key = `${store}_environment` as const;
@@ -59,26 +138,12 @@ function readStore(
     const message = `${key} expected ${forms}, found ${found}`;
     return refuse(message, `Write ${key} = NAME=web/name for the file ${store}/web/name.`);
   }
-  const directory = folderPath.slice(0, folderPath.lastIndexOf('/'));
-  const stored = words.map((word) => ({
-    ...word,
-    store,
-    reader,
-    folder: `${directory}/${store}/${word.object}`,
-  }));
+  const stored = words.map((word) => inFolder({...word, store}, reader, folderPath));
   // OpenSVC 2 turns each name into capitals, and 3 does not. A program finds the name it expects.
   const capitals = stored.flatMap(({name, ...rest}) =>
     name === null || name === name.toUpperCase() ? [] : [{...rest, name: name.toUpperCase()}],
   );
-  const [fault] = stored.flatMap(({name}) =>
-    name === null ? [] : (nameFault(name, reader) ?? []),
-  );
-  if (fault === undefined) {
-    return [...capitals.filter(({name}) => nameFault(name, reader) === null), ...stored];
-  }
-  const hint =
-    reader === 'engine'
-      ? 'Write it in the key "environment", or in a file for run_args = --env-file=FILE.'
-      : 'Set the variable in the script.';
-  return refuse(`${key} can not be used: ${fault}`, hint);
+  const fault = firstFault(stored, reader);
+  if (fault !== null) return refuse(`${key} can not be used: ${fault}`, hintFor(reader));
+  return [...capitals.filter(({name}) => nameFault(name, reader) === null), ...stored];
 }

@@ -1,10 +1,10 @@
-/** Reads the files for `secrets_environment` and `configs_environment`. No fault shows a value. */
+/** Reads the files with the values of variables. No fault shows a value. */
 
 import {readdir} from 'node:fs/promises';
 import {limits} from '../../kernel/limit-table.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {fitsPattern, isVariableName, nameFault, storedPath} from '../../kernel/stored-values.ts';
-import type {StoredValue} from '../../kernel/stored-values.ts';
+import {variableOf, type StoredValue} from '../../kernel/stored-values.ts';
 import {readValue} from './secret-file.ts';
 
 export type Variable = readonly [name: string, value: string];
@@ -26,7 +26,7 @@ export async function readStoredFiles(
   if (!keys.ok) return keys;
   const variables: Variable[] = [];
   for (const key of keys.value) {
-    const name = value.name ?? key;
+    const name = variableOf(value, key);
     const path = storedPath({...value, key});
     const refusal = nameFault(name, value.reader);
     if (refusal !== null) return err({kind: 'unfit', text: `${path}: ${refusal}`});
@@ -47,7 +47,7 @@ async function keysOf(value: StoredValue): Promise<Result<readonly string[], Sto
     const keys = (await readdir(value.folder, {withFileTypes: true}))
       .filter((entry) => !entry.isDirectory())
       .map(({name}) => name)
-      .filter((name) => isVariableName(name) && fitsPattern(name, value.key));
+      .filter((key) => isVariableName(variableOf(value, key)) && fitsPattern(key, value.key));
     if (keys.length === 0) return err(faultOf(path, 'ENOENT', ''));
     if (keys.length <= filesMax) return ok(keys.toSorted());
     return err({kind: 'unfit', text: `${path}: ${keys.length} files; the limit is ${filesMax}`});

@@ -1,8 +1,10 @@
 /** Lists the values that services take from OpenSVC's store. The user copies them into files. */
 
 import {unquote} from '../../config/ini.ts';
+import {splitVariables} from '../../config/language/variables.ts';
+import {splitWords} from '../../config/words.ts';
 import {fillCommand, objectPath, readStoredWord} from '../../kernel/stored-values.ts';
-import type {Store} from '../../kernel/stored-values.ts';
+import type {Store, StoredWord} from '../../kernel/stored-values.ts';
 import {IniView, wordsOf} from '../ini-view.ts';
 import {changed, type ImportNote} from '../types.ts';
 
@@ -15,8 +17,10 @@ export interface StoreUser {
   readonly name: string;
 }
 
+/** `path` is the object in OpenSVC. It begins with `./` in the namespace of the service. */
+type Used = StoredWord & {readonly store: Store; readonly path: string};
+
 const stores: readonly Store[] = ['configs', 'secrets'];
-const ownName = /\{(?:svc)?name\}/g;
 
 export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] {
   const notes = new Map<string, ImportNote>();
@@ -24,35 +28,52 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
   /** For each folder, the objects of OpenSVC whose keys would be in it. */
   const sources = new Map<string, Set<string>>();
   for (const {text, namespace, service, name} of users) {
-    for (const [store, word] of wordsIn(text)) {
-      const here = readStoredWord(word.replaceAll(ownName, name));
-      const there = readStoredWord(word.replaceAll(ownName, service));
+    const file = new IniView(text);
+    const before = usedBy(file, service, namespace ?? 'root');
+    for (const [at, here] of usedBy(file, name, 'root').entries()) {
+      const there = before[at] ?? null;
       if (here === null || there === null) {
-        add(changed(`${name} needs files in ${store}/ whose names "ha check" lists`));
+        add(changed(`${name} needs files in secrets/ or configs/; "ha check" lists their names`));
         continue;
       }
-      const folder = `${store}/${here.object}`;
-      const source = `${namespace === null ? '' : `${namespace}/`}${objectPath({...there, store})}`;
+      const folder = `${here.store}/${here.object}`;
+      const source = there.path.replace(/^\./, namespace ?? 'root').replace(/^root\//, '');
       sources.set(folder, (sources.get(folder) ?? new Set()).add(source));
-      const command = fillCommand({...here, store, folder}, source);
-      const where = 'in the configuration directory of each node. Type there:';
-      add({...changed(`${name} needs ${folder}/${here.key} ${where}`), command});
+      const command = fillCommand({...here, folder}, source);
+      const how = 'To create it, type this in the configuration directory of each node:';
+      add({...changed(`${name} needs the file ${folder}/${here.key}. ${how}`), command});
     }
   }
   for (const [folder, objects] of [...sources].filter(([, {size}]) => size > 1)) {
     const both = [...objects].join(' and ');
-    add(changed(`${both} would share ${folder}; write different names in the services first`));
+    add(changed(`${both} would share ${folder}; rename one of them in the services that use it`));
   }
   return [...notes.values()];
 }
 
-function wordsIn(text: string): readonly (readonly [Store, string])[] {
-  const entries = new IniView(text).sections.flatMap((section) => section.entries);
-  return stores.flatMap((store) =>
-    entries
-      .filter(({key}) => key === `${store}_environment`)
-      .flatMap(({raw}) => wordsOf(unquote(raw)))
-      .filter((word) => /[/{]/.test(word))
-      .map((word) => [store, word] as const),
-  );
+/** The values that a service of this name uses. Null stands for one that can not be read here. */
+function usedBy(file: IniView, service: string, namespace: string): readonly (Used | null)[] {
+  const entries = file.sections.flatMap(({name, entries: all}) => (name === 'env' ? [] : all));
+  return entries.flatMap(({key, raw}) => {
+    const text = unquote(raw)
+      .replaceAll(/\{env\.([\w.-]+)\}/g, (whole, own: string) => file.get('env', own) ?? whole)
+      .replaceAll(/\{(?:svc)?name\}/g, service)
+      .replaceAll('{namespace}', namespace);
+    if (key === 'environment') return referencesIn(text);
+    const store = stores.find((one) => key === `${one}_environment`);
+    return store === undefined ? [] : listedIn(text, store);
+  });
+}
+
+function referencesIn(text: string): readonly (Used | null)[] {
+  const words = splitWords(text);
+  const variables = splitVariables(words.ok ? words.value : []);
+  return typeof variables === 'number' ? [null] : variables.references;
+}
+
+function listedIn(text: string, store: Store): readonly (Used | null)[] {
+  return wordsOf(text)
+    .filter((word) => /[/{]/.test(word))
+    .map(readStoredWord)
+    .map((word) => word && {...word, store, path: `./${objectPath({...word, store})}`});
 }

@@ -364,10 +364,6 @@ describe('a type that is not supported', () => {
     ['[container#1]\ntype = kvm', 'Write [app#N] with start = virsh start NAME'],
     ['[ip#1]\ntype = route\nipname = 192.0.2.7\nipdev = eth0', 'Write the route as post_start'],
     ['[sync#1]\ntype = s3', 'Write a [task#N]'],
-    [
-      '[container#1]\nimage = db\nenvironment = A=1 PASSWORD from ./sec/web key db',
-      'Write secrets_environment = NAME=OBJECT/KEY',
-    ],
   ])('in %s is refused with what to write instead', (section, hint) => {
     const {service, findings} = readService(`${head}${app}${section}\n`);
     expect(service).toBeNull();

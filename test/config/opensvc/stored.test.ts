@@ -58,6 +58,69 @@ it.each([
   expect(JSON.stringify(findings)).not.toContain('hunter2');
 });
 
+describe('a reference to the store in "environment"', () => {
+  it.each([
+    ['A from ./sec/{name} key db', ['A /etc/ha/secrets/web/db']],
+    ['a from ./cfg/web key tls/a.pem', ['a /etc/ha/configs/web/tls/a.pem']],
+    [
+      'A from {namespace}/sec/db key a B from sec/db key b',
+      ['A /etc/ha/secrets/db/a', 'B /etc/ha/secrets/db/b'],
+    ],
+    ['A from test/sec/db key a', ['A /etc/ha/secrets/test-db/a']],
+    ['DB_* from ./sec/db key user', ['DB_user /etc/ha/secrets/db/user']],
+    ['* from ./sec/db key db_*', ['null /etc/ha/secrets/db/db_*']],
+    [
+      'A from ./sec/db key a source random\n  B from ./cfg/db key b',
+      ['A /etc/ha/secrets/db/a', 'B /etc/ha/configs/db/b'],
+    ],
+  ])('is read: %s', (value, expected) => {
+    for (const section of [container, app, `${app}type = simple\n`]) {
+      expect(variables(`${section}environment = ${value}\n`)).toEqual(expected);
+    }
+  });
+
+  it('leaves the other variables as they are, and tells that "source" has no effect', () => {
+    const line =
+      'environment = A=1 B from ./sec/db key b source https://u:hunter2@a/b C="from x"\n';
+    const {service, codes, findings} = readService(`${head}${container}${line}${app}${line}`);
+    expect(service?.resources).toMatchObject([
+      {options: ['--network=none', '--env=A=1', '--env=C=from x']},
+      {
+        runAs: {
+          environment: new Map([
+            ['A', '1'],
+            ['C', 'from x'],
+          ]),
+        },
+      },
+    ]);
+    expect(codes).toEqual(['6 HA_CONF_NOT_USED', '10 HA_CONF_NOT_USED']);
+    expect(JSON.stringify(findings)).not.toContain('hunter2');
+  });
+
+  it.each([
+    'A from',
+    'A from hunter2',
+    'A from ./sec/db',
+    'A from ./sec/db key',
+    'A from ./sec/db key a source',
+    'A from ./sec/db key *',
+    'A from ./sec/db key ../../secret.key',
+    'A from ./sec/.. key secret.key',
+    'A from ./sec/db-* key a',
+    'A from ./vol/db key a',
+    'A=hunter2 from ./sec/db key a',
+    'A from ./sec/db key a A=hunter2',
+    'LD_PRELOAD from ./sec/db key a',
+  ])('is refused: %s', (value) => {
+    for (const section of [container, app]) {
+      const {codes, findings} = readService(`${head}${section}environment = ${value}\n`);
+      expect(codes).toEqual(['6 HA_CONF_BAD_VALUE']);
+      expect(JSON.stringify(findings)).not.toContain('hunter2');
+    }
+  });
+});
+
 it('refuses the keys where they would have no effect', () => {
   const key = 'secrets_environment = web/A\n';
   expect(readService(`${head}[app#1]\n${key}`).codes).toEqual(['3 HA_CONF_NOT_SUPPORTED']);

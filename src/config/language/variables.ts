@@ -1,0 +1,64 @@
+/**
+ * The words of the key `environment`. Besides `NAME=VALUE`, OpenSVC 3 has references to its store:
+ * `NAME from ./sec/OBJECT key KEY`, which may be followed by `source URI`.
+ */
+
+import {isVariableName, readStoredWord} from '../../kernel/stored-values.ts';
+import type {Store, StoredWord} from '../../kernel/stored-values.ts';
+
+export interface StoreReference extends StoredWord {
+  readonly store: Store;
+  /** The object in OpenSVC, such as `./sec/web` or `test/cfg/web`. */
+  readonly path: string;
+  /** True if OpenSVC creates or fetches the value when its store has none. */
+  readonly hasSource: boolean;
+}
+
+export interface Variables {
+  /** The words that are not part of a reference. */
+  readonly plain: readonly string[];
+  readonly references: readonly StoreReference[];
+}
+
+/** Returns the number of a word, from 1, if a reference with another form begins there. */
+export function splitVariables(words: readonly string[]): Variables | number {
+  const plain: string[] = [];
+  const references: StoreReference[] = [];
+  let at = 0;
+  while (at < words.length) {
+    if (words[at + 1] !== 'from') {
+      plain.push(words[at]!);
+      at += 1;
+      continue;
+    }
+    const reference = referenceOf(words.slice(at, at + 7));
+    if (reference === null) return at + 1;
+    references.push(reference);
+    at += reference.hasSource ? 7 : 5;
+  }
+  return {plain, references};
+}
+
+function referenceOf(words: readonly string[]): StoreReference | null {
+  const [name = '', , path = '', keyWord, key = '', sourceWord, source] = words;
+  const [, namespace = '.', kind, object] =
+    /^(?:(\.|[a-z\d][\w-]*)\/)?(sec|cfg)\/([^/=]+)$/.exec(path) ?? [];
+  const hasSource = sourceWord === 'source';
+  if (object === undefined || keyWord !== 'key' || (hasSource && source === undefined)) return null;
+  // There are no namespaces here. Objects of the same name in two of them must not share a folder.
+  const folder = ['.', 'root'].includes(namespace) ? object : `${namespace}-${object}`;
+  const word = wordOf(name, `${folder}/${key}`);
+  const store = kind === 'sec' ? 'secrets' : 'configs';
+  return word === null ? null : {...word, store, path, hasSource};
+}
+
+/** A `*` in the name stands for the key. Only such a name can have a pattern of keys. */
+function wordOf(name: string, place: string): StoredWord | null {
+  if (!isVariableName(name.replaceAll('*', 'x'))) return null;
+  if (name.includes('*') && /[*?]/.test(place)) {
+    const word = readStoredWord(place);
+    return word === null ? null : {...word, naming: name};
+  }
+  const key = place.slice(place.indexOf('/') + 1);
+  return readStoredWord(`${name.split('*').join(key)}=${place}`);
+}
