@@ -4,7 +4,7 @@
  */
 
 import type {Report} from './findings.ts';
-import {unquote, type IniDocument, type IniSection} from './ini.ts';
+import {unquote, type IniDocument, type IniEntry, type IniSection} from './ini.ts';
 import {canonicalKey, withNewNames} from './language/aliases.ts';
 import {Language} from './language/language.ts';
 import {inForce, nobody, type Members} from './language/members.ts';
@@ -37,6 +37,7 @@ export function readServiceText(
   const defaults = defaultsOf(document);
   const language = new Language({...options, document, members});
   reportCircles(document, language, report);
+  reportIdleEncapnodes(document, report);
   return {document, defaults, language};
 }
 
@@ -82,19 +83,18 @@ function withNodes(
   return {...document, sections: [section, ...others]};
 }
 
-/** Replaces `nodes = *` by all nodes of the cluster. */
+/** Replaces `nodes = *` by all nodes of the cluster, and `nodes = a,b` by `nodes = a b`. */
 function withAllNodes(document: IniDocument, clusterNodes: readonly string[]): IniDocument {
+  const listed = (entry: IniEntry): IniEntry => {
+    if (entry.key !== 'nodes') return entry;
+    const text = unquote(entry.raw);
+    if (text === '*') return {...entry, raw: clusterNodes.join(' ')};
+    return /^[\w.-]+(?:, ?[\w.-]+)+$/.test(text)
+      ? {...entry, raw: text.replaceAll(',', ' ')}
+      : entry;
+  };
   const sections = document.sections.map((section) =>
-    section.name === 'DEFAULT'
-      ? {
-          ...section,
-          entries: section.entries.map((entry) =>
-            entry.key === 'nodes' && unquote(entry.raw) === '*'
-              ? {...entry, raw: clusterNodes.join(' ')}
-              : entry,
-          ),
-        }
-      : section,
+    section.name === 'DEFAULT' ? {...section, entries: section.entries.map(listed)} : section,
   );
   return {...document, sections};
 }
@@ -124,6 +124,17 @@ function membersOf(defaults: IniSection | null, language: Language): Members {
     flexPrimary: list('flex_primary')[0] ?? nodes[0] ?? null,
     drpFlexPrimary: list('drp_flex_primary')[0] ?? drpnodes[0] ?? null,
   };
+}
+
+/** `encapnodes` only decides which scopes and which `{nodename}` apply inside a container. */
+function reportIdleEncapnodes(document: IniDocument, report: Report): void {
+  const entry = defaultsOf(document)?.entries.find(({key}) => key === 'encapnodes');
+  if (entry === undefined || entry.raw === '') return;
+  const mayDepend = ({scope, raw}: IniEntry): boolean =>
+    scope !== null || /\{[^}]*(?:nodename|encapnodes)/.test(raw);
+  if (document.sections.some(({entries}) => entries.some(mayDepend))) return;
+  const message = 'encapnodes has no effect, because no key is written as KEY@encapnodes';
+  report('HA_CONF_NOT_USED', entry, message);
 }
 
 /** Reports references that form a cycle. Values that nothing uses are checked too. */

@@ -15,6 +15,7 @@ import {
   type KeySpec,
   type Verb,
 } from './key-spec.ts';
+import {shellOperator} from './language/shell-command.ts';
 import {didYouMean, nearest} from './nearest.ts';
 import {wordsMax} from './limits.ts';
 import {conditionsMax, parseRequires} from './requires.ts';
@@ -60,7 +61,7 @@ export function checkValue(entry: IniEntry, spec: KeySpec, report: Report): Chec
     case 'urls':
       return checkUrls({...entry, raw: text}, report);
     case 'verb':
-      return checkVerb(entry, false, report);
+      return inShell(entry, report) ?? checkVerb(entry, false, report);
     case 'size':
       return checkSize({...entry, raw: text}, report);
     case 'requires':
@@ -143,6 +144,13 @@ function checkDuration(entry: IniEntry, spec: DurationKey, report: Report): numb
     return null;
   }
   if (valueMs >= spec.minMs && valueMs <= spec.maxMs) return valueMs;
+  if (valueMs < spec.minMs && spec.isRaised === true) {
+    const least = formatDuration(spec.minMs);
+    const message = `${entry.key} = ${entry.raw} is read as ${least}, the shortest possible time`;
+    const hint = 'Write a longer time. "ms" means milliseconds, and "m" means minutes.';
+    report('HA_CONF_VALUE_REPLACED', entry, message, hint);
+    return spec.minMs;
+  }
   const message = `${entry.key} expected ${rangeOf(spec)}, found ${quote(entry.raw)}`;
   const bound = valueMs < spec.minMs ? spec.minMs : spec.maxMs;
   const hint = `Write ${entry.key} = ${formatDuration(bound)}.`;
@@ -205,6 +213,11 @@ function checkSchedule(entry: IniEntry, report: Report): Schedule | null {
 
 function checkInteger(entry: IniEntry, spec: IntegerKey, report: Report): number | null {
   const value = numberOf(entry.raw, spec.unit);
+  if (value === null && spec.booleanIsZero === true && readBoolean(entry.raw) !== null) {
+    const message = `${entry.key} = ${entry.raw} is read as 0, as in OpenSVC, because it is not a number`;
+    report('HA_CONF_VALUE_REPLACED', entry, message, `Write how many times: ${entry.key} = 3.`);
+    return 0;
+  }
   if (value === null) return bad(entry, `a number, ${rangeOf(spec)}`, report);
   if (value >= spec.min && value <= spec.max) return value;
   const message = `${entry.key} expected ${rangeOf(spec)}, found ${quote(entry.raw)}`;
@@ -303,6 +316,15 @@ function isOrigin(text: string): boolean {
     /^https?:\/\/(?:[a-z\d](?:[a-z\d.-]{0,252}[a-z\d])?|\[[\da-f:.]+\]):(\d{1,5})\/?$/i.exec(text);
   const port = Number(match?.[1] ?? 0);
   return port > 0 && port < 65_536;
+}
+
+/** Reads a command of an application that needs a shell, as OpenSVC does. Null for all others. */
+function inShell(entry: IniEntry, report: Report): Verb | null {
+  const operator = shellOperator(entry);
+  if (operator === null) return null;
+  const message = `${entry.key} runs in /bin/sh, because it contains ${quote(operator)}`;
+  report('HA_CONF_IN_SHELL', entry, message);
+  return {kind: 'command', words: ['/bin/sh', '-c', entry.raw]};
 }
 
 /** Words that people write instead of `no` or `yes`. They are rejected, not run as a program. */

@@ -125,7 +125,7 @@ const corpus: Readonly<Record<string, Texts>> = {
   'a misspelt family': inService('[ap#2]\nscript = /opt/x'),
   'an app with a bad id': inService('[app#a b]\nscript = /opt/x'),
   'a quote that never ends': inService('[app#2]\nstart = /opt/x "open'),
-  'a command in a pipe': inService('[app#2]\nstart = /opt/x | /opt/y'),
+  'a command in a pipe': inService('[app#2]\nstart = /opt/x|/opt/y'),
   'a script that leads back': inService('[app#2]\nscript = ../../etc/x\nstart = yes'),
   'a flexible service': {
     'cluster.conf': withDisk,

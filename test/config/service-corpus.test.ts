@@ -183,7 +183,7 @@ const durations: readonly Row[] = [
     (key, value) => [`${key} = ${value}`, 'HA_CONF_INTERVAL_NOT_POSITIVE'],
   ),
   ['timeout = 2d', 'HA_CONF_OUT_OF_RANGE'],
-  ['timeout = 1ms', 'HA_CONF_OUT_OF_RANGE'],
+  ['settle_timeout = 1ms', 'HA_CONF_OUT_OF_RANGE'],
   ['check_timeout = 61m', 'HA_CONF_OUT_OF_RANGE'],
   ['restart_delay = 2h', 'HA_CONF_OUT_OF_RANGE'],
   ['sync_max_delay = 600000', 'HA_CONF_OUT_OF_RANGE'],
