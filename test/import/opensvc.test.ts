@@ -209,6 +209,43 @@ describe('a service', () => {
     await writeImported(to, await read(from));
     expect(readFileSync(join(to, 'web.conf'), 'utf8')).toContain('prkey@node1 = 0x1234abcd\n');
   });
+
+  it('is told when a key could not be added, and not that it was', async () => {
+    const path = folderOf({'web.conf': '[app#1]\nscript = /srv/web\n'});
+    const {notes} = await readOpensvc({path, ownNode: 'node1 ', nodes: null});
+    expect(notes.filter((note) => note.text.startsWith('web: '))).toEqual([
+      {kind: 'missing', text: expect.stringContaining('nodes could not be written into [DEFAULT]')},
+    ]);
+  });
+
+  it('of 2.x or 3 gets its shell and its default image written out, and one of 1.x not', async () => {
+    const text =
+      '[DEFAULT]\nnodes = node1\norchestrate = ha\npost_start@node1 = /a {name} | /b "c"\n' +
+      'pre_stop = /a {env.b} && /c\n[task#1]\ncommand = hostname; df -h\n' +
+      '[task#2]\ntype = oci\nimage = a\ncommand = a && b\n[container#0]\n' +
+      '[container#1]\nrun_image = a\n[container#2]\ntype = lxc\n';
+    const written = async (files: Readonly<Record<string, string>>): Promise<string> => {
+      const to = folderOf();
+      await writeImported(to, await read(folderOf({...files, 'web.conf': text})));
+      return readFileSync(join(to, 'web.conf'), 'utf8');
+    };
+    expect(await written({})).toBe(text);
+    expect(await written({'cluster.conf': cluster})).toBe(
+      text
+        .replace('/a {name} | /b "c"', "/bin/sh -c '$&'")
+        .replace('hostname; df -h', "/bin/sh -c '$&'")
+        .replace('[container#0]\n', '$&image = ghcr.io/opensvc/pause\n'),
+    );
+  });
+
+  it('keeps its nodes if they are in [default]', async () => {
+    const text = web.replace('DEFAULT', 'default');
+    const imported = await read(folderOf({'web.env': text}));
+    const to = folderOf();
+    await writeImported(to, imported);
+    expect(readFileSync(join(to, 'web.env'), 'utf8')).toBe(text);
+    expect(imported.cluster).toContain('nodes = node1 node2\n');
+  });
 });
 
 describe('existing files', () => {
@@ -240,5 +277,17 @@ describe('values of the store', () => {
     expect(shown).toContain('om sec/db decode --key word > secrets/db/word');
     expect(shown).toContain('om test/sec/keycloak decode --key word > secrets/test-keycloak/word');
     expect(textsOf(imported)).toContain('sec/db and test/sec/db would share secrets/db');
+  });
+
+  it('are also found in "environment", and behind a reference to [env]', async () => {
+    const text =
+      `${web}environment = A=1 {env.word} B from other/cfg/app key mode C from sec/top key c\n` +
+      '[env]\nword = WORD from ./sec/{name} key word source random\n';
+    const {notes} = await read(folderOf({'namespaces/test/svc/shop.conf': text}));
+    expect(notes.flatMap(({command}) => /om .*(?=\))/.exec(command ?? '')?.[0] ?? [])).toEqual([
+      'om test/sec/shop decode --key word > secrets/shop/word',
+      'om other/cfg/app decode --key mode > configs/other-app/mode',
+      'om sec/top decode --key c > secrets/top/c',
+    ]);
   });
 });

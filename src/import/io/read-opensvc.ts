@@ -12,7 +12,7 @@ import {isName} from '../../kernel/ids.ts';
 import {IniView} from '../ini-view.ts';
 import {convertCluster} from '../opensvc/cluster.ts';
 import {namespaceNotes} from '../opensvc/namespace.ts';
-import {convertService} from '../opensvc/service.ts';
+import {convertService, headOf} from '../opensvc/service.ts';
 import {storedNotes, type StoreUser} from '../opensvc/stored.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';
 import {withOwnLaunchers} from './launcher-links.ts';
@@ -154,5 +154,5 @@ function textOf(bundle: Bundle): string {
 
 function membersOf(text: string): readonly string[] {
   const file = new IniView(text);
-  return ['nodes', 'drpnode', 'drpnodes'].flatMap((key) => file.words('DEFAULT', key));
+  return ['nodes', 'drpnode', 'drpnodes'].flatMap((key) => file.words(headOf(file), key));
 }

@@ -1,13 +1,14 @@
 /**
  * Converts a service of OpenSVC. understudy can read its file. So the file stays as it is, and only
- * settings whose default is different in understudy are added.
+ * settings that understudy would otherwise read differently are written.
  */
 
 import type {Bundle, BundleEntry} from '../../config/bundle.ts';
 import {definingFile} from '../../config/bundle.ts';
 import {setKey} from '../../config/edit-ini.ts';
 import {IniView} from '../ini-view.ts';
-import {changed, type ImportNote} from '../types.ts';
+import {changed, missing, type ImportNote} from '../types.ts';
+import {rewritesOf, type Rewrite} from './rewrites.ts';
 
 export interface ServiceSource {
   readonly bundle: Bundle;
@@ -28,27 +29,44 @@ export function convertService(source: ServiceSource): {
   const file = new IniView(source.text);
   const notes: ImportNote[] = [];
   let {text} = source;
-  const add = (key: string, scope: string | null, value: string, why: string): void => {
-    const edited = setKey(text, {section: 'DEFAULT', key, scope}, value);
-    if (edited.ok) text = edited.value;
-    notes.push(changed(`${bundle.service}: ${why}`));
+  const head = headOf(file);
+  const write = ({path, value, why}: Rewrite): void => {
+    const edited = setKey(text, path, value);
+    if (edited.ok) {
+      text = edited.value;
+      notes.push(changed(`${bundle.service}: ${why}`));
+      return;
+    }
+    const key = path.scope === null ? path.key : `${path.key}@${path.scope}`;
+    const failed = `${key} could not be written into [${path.section}]: ${edited.error.message}`;
+    notes.push(missing(`${bundle.service}: ${failed}. Write this key yourself`));
   };
-  if (file.get('DEFAULT', 'nodes') === null) {
+  const add = (key: string, scope: string | null, value: string, why: string): void =>
+    write({path: {section: head, key, scope}, value, why});
+  if (file.get(head, 'nodes') === null) {
     add('nodes', null, ownNode, `its file named no nodes, so it only runs on ${ownNode}`);
   }
-  if (source.hadDaemon && file.get('DEFAULT', 'orchestrate') === null) {
+  if (source.hadDaemon && file.get(head, 'orchestrate') === null) {
     const why =
       'orchestrate = no, as before: the service moves only on command; write ' +
       'orchestrate = ha for automatic takeovers';
     add('orchestrate', null, 'no', why);
   }
   const isReserved = /^\s*(?:scsireserv\s*=|type\s*=\s*scsireserv)/m.test(source.text);
-  if (isReserved && source.prkey !== null && file.get('DEFAULT', 'prkey') === null) {
-    const others = 'write prkey@NODE for the other nodes';
-    const why = `its disks keep the reservation key of ${ownNode}; ${others}`;
+  if (isReserved && source.prkey !== null && file.get(head, 'prkey') === null) {
+    const why =
+      `the SCSI reservation key of ${ownNode} was copied from node.conf to prkey@${ownNode}. ` +
+      'For each other node, write prkey@NODE with the prkey from the node.conf of that node';
     add('prkey', ownNode, source.prkey, why);
   }
+  for (const rewrite of source.hadDaemon ? rewritesOf(file) : []) write(rewrite);
   return {bundle: withText(bundle, text, source.text), notes};
+}
+
+/** The name of the section [DEFAULT] in this file. Early versions of OpenSVC write [default]. */
+export function headOf(file: IniView): string {
+  const names = file.sections.map(({name}) => name).filter((name) => /^default$/i.test(name));
+  return names.length === 1 ? names[0]! : 'DEFAULT';
 }
 
 function withText(bundle: Bundle, text: string, before: string): Bundle {
