@@ -28,7 +28,12 @@ export function checkStored(
       if (fault.isMissing) {
         const command = fillCommand(value, value.path ?? objectPath(value));
         const hint = `Write the value into the file. On a node of OpenSVC, type: ${command}`;
-        report('HA_CONF_VALUE_MISSING', place, `${rid} expected ${path}, found no such file`, hint);
+        report(
+          'HA_CONF_VALUE_MISSING',
+          place,
+          `${rid} reads a variable from ${path}, but this file is missing`,
+          hint,
+        );
       } else report('HA_CONF_VALUE_UNFIT', place, `${rid} can not use ${fault.text}`);
     }
   }

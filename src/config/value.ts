@@ -214,7 +214,7 @@ function checkSchedule(entry: IniEntry, report: Report): Schedule | null {
 function checkInteger(entry: IniEntry, spec: IntegerKey, report: Report): number | null {
   const value = numberOf(entry.raw, spec.unit);
   if (value === null && spec.booleanIsZero === true && readBoolean(entry.raw) !== null) {
-    const message = `${entry.key} = ${entry.raw} is read as 0, as in OpenSVC, because it is not a number`;
+    const message = `${entry.key} = ${entry.raw} is no number, and is read as 0, as in OpenSVC`;
     report('HA_CONF_VALUE_REPLACED', entry, message, `Write how many times: ${entry.key} = 3.`);
     return 0;
   }

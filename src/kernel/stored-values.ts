@@ -79,7 +79,9 @@ const ofEngines = [
 export function nameFault(name: string, reader: StoredValue['reader']): string | null {
   if (reservedNames.test(name) || ofWrappers.test(name)) return `the variable ${name} is reserved`;
   const isRead = reader === 'engine' && ofEngines.some((pattern) => pattern.test(name));
-  return isRead ? `the variable ${name} would also change docker or podman` : null;
+  return isRead
+    ? `the variable ${name} would also change docker or podman itself, not only the container`
+    : null;
 }
 
 /** The command that copies a value from OpenSVC's store. `source` is the object there. */

@@ -401,7 +401,7 @@ nodes@node1 = node1
     expect(complaints(`${head}[app#1]\nscript = /opt/x\n`)).toMatchInlineSnapshot(
       `
       "web.conf:3: error HA_CONF_NO_START
-        [app#1] expected start = yes or a command, found none
+        [app#1] has neither a start nor a stop command
         -> Write start = yes, stop = yes."
     `,
     );

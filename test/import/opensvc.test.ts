@@ -218,7 +218,7 @@ describe('a service', () => {
     ]);
   });
 
-  it('of 2.x or 3 gets its shell and its default image written out, and one of 1.x not', async () => {
+  it('gets its shell and its default image written out, unless it is of 1.x', async () => {
     const text =
       '[DEFAULT]\nnodes = node1\norchestrate = ha\npost_start@node1 = /a {name} | /b "c"\n' +
       'pre_stop = /a {env.b} && /c\n[task#1]\ncommand = hostname; df -h\n' +

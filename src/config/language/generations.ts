@@ -211,16 +211,16 @@ export interface LeftKeys {
 }
 
 const storage = {
-  why: 'this program neither creates nor removes storage',
+  why: 'ha neither creates nor removes storage',
   hint: 'Create the storage before you configure the service.',
 } as const;
 const records = {
-  why: 'this program does not change name servers',
+  why: 'ha does not change name servers',
   hint: 'Add the name of the address to the name server yourself.',
 } as const;
 const engine = {
-  why: 'the containers run in the engine of the host',
-  hint: 'Move the images to the engine of the host, or let the containers pull them.',
+  why: 'ha uses the docker or podman of the node, and starts no separate one for a service',
+  hint: 'Make sure that the docker or podman of each node has the images, or can pull them.',
 } as const;
 const limits = {
   why: 'the load of a node neither starts nor stops a service',
@@ -234,7 +234,7 @@ const installed = {
 } as const;
 const backups = {
   generations: [3],
-  why: 'this program makes no backups of running programs',
+  why: 'ha makes no backups of running programs',
   hint: 'No action is needed.',
 } as const;
 
@@ -257,7 +257,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'cluster',
     keys: ['quorum'],
     generations: all,
-    why: 'the class of a service says which proof a takeover needs',
+    why: 'the key "class" of each service decides when another node may take it over',
     hint: 'Write no_quorum = stop, to stop the services of a node without a majority.',
   },
   {

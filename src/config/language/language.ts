@@ -269,12 +269,12 @@ export class Language {
     const message = `${entry.key}: can not resolve the reference {${target}}`;
     if (target === 'svcmgr' || target === 'nodemgr') {
       const hint =
-        'This name stands for a command of OpenSVC. Write the path of ha instead, ' +
-        'such as /usr/local/bin/ha.';
+        'In OpenSVC this is the path of its own program. Write the command with ha instead, ' +
+        'such as /usr/bin/ha status web.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (target === 'dns') {
-      const hint = 'Write dns = 192.0.2.53 in [cluster] of cluster.conf.';
+      const hint = 'Write your name servers into [cluster] of cluster.conf: dns = 192.0.2.53';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (absentNames.includes(target) || /^(?:node\.|safe:)/.test(target)) {

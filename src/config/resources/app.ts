@@ -76,7 +76,7 @@ export const appKind = defineKind<AppResource, typeof appKeys>({
       );
     const isHalf = runAs.user !== null && runAs.group === null;
     return isHalf
-      ? 'without the key "group", the groups of the user in the container are unknown'
+      ? 'ha can not look up the group of the user inside the container. Write the key "group" too'
       : null;
   },
   needs: (resource, files) => ({
@@ -89,8 +89,10 @@ export const appKind = defineKind<AppResource, typeof appKeys>({
 function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): AppDraft | null {
   const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
   if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
-    const message = `[${values.name}] runs launchers, which get no variables from files`;
-    const hint = 'Use the keys "script", "start", "stop" and "check".';
+    const message =
+      `[${values.name}] only runs the scripts in SERVICE.d, and ` +
+      'these do not get secrets_environment or configs_environment';
+    const hint = 'Write commands into the keys "start", "stop" and "check".';
     options.report('HA_CONF_NOT_SUPPORTED', values.place, message, hint);
     return null;
   }
@@ -248,7 +250,7 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
       (key) => values.has(key) && values.get(key) === null,
     );
     if (!refused) {
-      const message = `[${values.name}] expected start = yes or a command, found none`;
+      const message = `[${values.name}] has neither a start nor a stop command`;
       options.report('HA_CONF_NO_START', values.place, message, 'Write start = yes, stop = yes.');
     }
     return false;
@@ -272,7 +274,7 @@ function noteUnchecked(resource: AppResource, options: ReadOptions): void {
       ? resource.check !== null
       : names === null || names.some((name) => name.startsWith('C'));
   if (checked) return;
-  const message = `${resource.rid} expected the key "check", found none`;
+  const message = `${resource.rid} has no "check", so ha can not tell whether it runs`;
   options.report('HA_CONF_NO_CHECK', resource.place, message);
 }
 

@@ -237,12 +237,12 @@ function wordsOf(
   if (written === null) return values.has(key) ? null : [];
   const words = splitWords(written);
   if (words.ok) return key === 'environment' ? plainOf(words.value) : words.value;
-  const message = `${key} expected words without shell syntax, found ${quote(written)}`;
+  const message = `${key} can not be split into words: ${quote(written)}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf(key),
     message,
-    'Write quotes around text that contains special characters.',
+    'Close each quote, and write single quotes around text with | & ; < > $ or `.',
   );
   return null;
 }

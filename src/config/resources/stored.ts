@@ -70,9 +70,9 @@ function readReferences(
   };
   const variables = splitVariables(words.value);
   if (typeof variables === 'number') {
-    const expected = 'expected NAME from ./sec/OBJECT key KEY, or the same with ./cfg';
+    const form = 'NAME from ./sec/OBJECT key KEY (or ./cfg/OBJECT)';
     const hint = 'Write DB_PASSWORD from ./sec/web key db for the file secrets/web/db.';
-    return refuse(`${expected}, found another form from word ${variables} on`, hint);
+    return refuse(`has a "from" after word ${variables}, but not in the form ${form}`, hint);
   }
   const {plain, references} = variables;
   const twice = references.find(({name}) => plain.some((word) => word.split('=')[0] === name));
@@ -133,9 +133,9 @@ function readStore(
   const words = split.ok ? split.value.map(readStoredWord) : [null];
   if (!words.every((word) => word !== null)) {
     // The word is not quoted, because somebody may have written the secret itself.
-    const found = split.ok ? `another form in word ${words.indexOf(null) + 1}` : 'other text';
+    const which = split.ok ? `word ${words.indexOf(null) + 1}` : 'its value';
     const forms = storedForms.map(({form}) => form).join(' or ');
-    const message = `${key} expected ${forms}, found ${found}`;
+    const message = `${key}: ${which} does not have the form ${forms}`;
     return refuse(message, `Write ${key} = NAME=web/name for the file ${store}/web/name.`);
   }
   const stored = words.map((word) => inFolder({...word, store}, reader, folderPath));

@@ -61,8 +61,8 @@ function quorumOf(cluster: IniView, {nodes}: Surroundings): Part {
   if (nodes.length > 2 && !hasDisk) return {lines: ['no_quorum = self-fence'], notes: []};
   const instead = hasDisk
     ? 'ha uses the lease on the shared disk instead'
-    : 'two nodes have no majority: add a shared disk, fencing or etcd';
-  return {lines: [], notes: [changed(`quorum = true: ${instead}`)]};
+    : 'one of two nodes is never a majority; add a shared disk, fencing or etcd';
+  return {lines: [], notes: [changed(`quorum = true is not used: ${instead}`)]};
 }
 
 const arrayKeys = ['method', 'manager', 'username', 'key', 'cli', 'pwf'] as const;
@@ -102,7 +102,9 @@ function fencesOf(cluster: IniView): readonly Part[] {
       '# status = COMMAND',
       '',
     ];
-    const text = `[stonith#${name}] is commented out: add a status command to verify power-off`;
+    const text =
+      `[stonith#${name}] became [fence#${name}], but only as a comment. ` +
+      'To use it, add a status command that tells whether the node is off';
     return [{lines, notes: [changed(text)]}];
   });
 }
@@ -124,7 +126,7 @@ function leftOut({cluster, node}: ClusterSource): readonly ImportNote[] {
   });
   const arrays = [...cluster.family('array'), ...node.family('array')].flatMap(({section}) => {
     const type = valueOn(section, 'type', null) ?? 'nothing';
-    return type === 'hp3par' ? [] : [missing(`[${section.name}] type = ${type}`)];
+    return type === 'hp3par' ? [] : [missing(`[${section.name}] type = ${type} is not converted`)];
   });
   const vip = cluster.get('cluster', 'vip');
   const text = `[cluster] vip = ${vip}: write a service with this address as [ip#1]`;

@@ -67,7 +67,9 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
       'stop OpenSVC on all nodes before the first ha daemon starts';
     return {lines: [...head, ...device, ''], notes: [...notes, changed(text)]};
   }
-  const text = `[${section.name}] type = ${type || 'nothing'}: use a network or a shared disk`;
+  const text =
+    `[${section.name}] type = ${type || 'nothing'} is not supported: ` +
+    'use a network or a shared disk for this heartbeat';
   return {lines: [], notes: [missing(text)]};
 }
 
@@ -88,7 +90,7 @@ function unicast(section: IniSection, around: Surroundings): Part {
   const lines = [...addresses, ...interfaceLines(section, around)];
   const text = `[${section.name}] uses UDP instead of TCP: allow UDP in the firewalls`;
   const who = unknown.join(' and ');
-  const lost = `[${section.name}] lacks the address of ${who}: write address@NODE`;
+  const lost = `the address of ${who} is unknown: write address@NODE into [${section.name}]`;
   return {lines, notes: [changed(text), ...(unknown.length === 0 ? [] : [changed(lost)])]};
 }
 

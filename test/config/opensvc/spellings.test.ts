@@ -280,7 +280,9 @@ describe('a service file', () => {
   it('is told where to write the addresses of name servers', () => {
     const {codes, findings} = readService(`${head}[app#1]\nstart = /opt/a {dns[0]}\n`);
     expect(codes).toEqual(['4 HA_CONF_REFERENCE']);
-    expect(findings[0]?.hint).toBe('Write dns = 192.0.2.53 in [cluster] of cluster.conf.');
+    expect(findings[0]?.hint).toBe(
+      'Write your name servers into [cluster] of cluster.conf: dns = 192.0.2.53',
+    );
   });
 
   it('is told that a program in the foreground needs Linux', () => {

@@ -343,8 +343,8 @@ describe('[container#N]', () => {
     ],
     [
       '[app#1]\nstart = /a\nuser = www\n',
-      'app#1 can not run inside a container: without the key "group", the groups of the user ' +
-        'in the container are unknown',
+      'app#1 can not run inside a container: ha can not look up the group of the user inside ' +
+        'the container. Write the key "group" too',
     ],
     [
       '[container#1]\ntype = lxc\n[app#1]\nstart = /a\n',
@@ -391,7 +391,7 @@ describe('[container#N] of an image', () => {
     ['run_args = --restart=always', 'run_args must not let the engine restart the container'],
     ['run_args = --restart always', 'run_args must not let the engine restart the container'],
     ['run_args = --restart=no --restart=always', 'the container, found "--restart=always"'],
-    ['command = a | b', 'command expected words without shell syntax'],
+    ['command = a | b', 'command can not be split into words'],
     ['image@node1 = -v', 'the key "image" expected the name of an image, found "-v"'],
   ])('refuses %j', (line, expected) => {
     expect(said(`${image}${line}\n`).join('\n')).toContain(expected);
