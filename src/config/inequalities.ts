@@ -101,7 +101,13 @@ export function watchedWaitMs(
   return leaseWaitMs(leaseMs + 2 * watchdogMs, clockErrorRatio);
 }
 
-/** The longest daemon stall that is sure not to trigger the watchdog, ms (timing rule I6). */
+/** How often the watchdog is fed per timeout. So one feed may be lost, and one may be late. */
+export const feedsPerTimeout = 4;
+
+/**
+ * The longest daemon stall that is sure not to trigger the watchdog, ms (timing rule I6). It must
+ * be less than the timeout minus the interval between two feeds.
+ */
 export function feedSlackMs(watchdogMs: number): number {
   return Math.floor((watchdogMs * 2) / 3);
 }

@@ -11,6 +11,7 @@ import {
   promiseReserveMs,
   stopBudgetMs,
   stopReserveMs,
+  feedsPerTimeout,
 } from '../config/inequalities.ts';
 import {mainNodes} from '../config/sites.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
@@ -77,7 +78,7 @@ function watchdogOf({config, owner, service}: Ground): number | null {
  * reset comes three quarters of the timeout later at the earliest. If a stall had delayed the last
  * feed, the reset comes a little sooner.
  */
-const feedShare = 0.25;
+const feedShare = 1 / feedsPerTimeout;
 
 function withoutDaemon(
   ground: Ground,

@@ -130,7 +130,10 @@ export class LinkTrack {
     return behind < 32 && ((this.#window >>> behind) & 1) === 1 ? 'again' : 'old';
   }
 
-  /** Stores the number of a verified heartbeat that was `new`. */
+  /**
+   * Stores the number of a verified heartbeat that was `new`. A gap is no sign of loss, because the
+   * sender uses one counter for all its links and disks.
+   */
   commitSequence(sequence: number): void {
     const ahead = sequence - this.sequence;
     this.#window = (ahead < 32 ? this.#window << ahead : 0) | 1;

@@ -7,7 +7,7 @@
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
-import {feedSlackMs} from '../../config/inequalities.ts';
+import {feedSlackMs, feedsPerTimeout} from '../../config/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
@@ -20,10 +20,6 @@ import {Rights} from './rights.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
-/**
- * The watchdog is fed this many times per timeout. So one feed may be lost, and one may be late.
- */
-const feedsPerTimeout = 4;
 const retryAfterMs = 10_000;
 
 export function createWatchdog(): WatchdogRuntime {
