@@ -95,8 +95,12 @@ const fileCodes = {
     'A command uses shell syntax, but ha runs commands without a shell.',
     'Write the command into a script, or write /bin/sh -c with the command in quotes.',
   ),
+  HA_CONF_ONLY_TASKS: warning(
+    'A service has tasks, but nothing to start. Its tasks run on one node at a time.',
+    'If one node is right, add [fs#1] with type = flag. If not, write one service for each node.',
+  ),
   HA_CONF_IN_SHELL: note(
-    'A command of an application joins several programs, so it runs in /bin/sh, as in OpenSVC.',
+    'The command of an application or a task joins several programs, so it runs in /bin/sh.',
     'No action is needed. "ha check" does not look at the programs in such a command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
@@ -104,7 +108,7 @@ const fileCodes = {
     'Write the value that you want.',
   ),
   HA_CONF_COMMENT: warning(
-    'A command is cut off at " ;", because " ;" begins a comment.',
+    'A command is cut off at " ;", which begins a comment, or its lines are joined into one.',
     'If the text after ";" is a comment, use "#" instead. If it is a second command, put both ' +
       'commands into a script.',
   ),

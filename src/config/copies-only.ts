@@ -1,24 +1,49 @@
 /**
- * Adds a `flag` resource to services that have only `[sync#N]` resources, such as a service that
- * clones disks for other servers. Sync resources are neither up nor down, so without the flag
- * nothing would show where such a service runs. The flag is a file that exists only on the active
- * node.
+ * Adds a `flag` resource to services that have only `[sync#N]` and `[task#N]` resources, such as a
+ * service that clones disks for other servers. These resources are neither up nor down, so without
+ * the flag nothing would show where such a service runs. The flag is a file that exists only on the
+ * active node.
  */
 
+import type {Report} from './findings.ts';
 import {flagKind} from './resources/fs-flag.ts';
-import type {SortedSections} from './service-sections.ts';
+import type {KnownSection, SortedSections} from './service-sections.ts';
 
 /** The name of the added resource, in the form of a section name. */
-export const ownFlag = 'fs#i0';
+const ownFlag = 'fs#i0';
 
-/** Adds the flag if all resources are `[sync#N]` sections. */
-export function withOwnFlag(sorted: SortedSections): SortedSections {
+const isOf = (family: string, {kind}: KnownSection): boolean =>
+  kind.sections.some(({section}) => section === family);
+
+/** Adds the flag if all resources are copies or tasks. */
+export function withOwnFlag(
+  sorted: SortedSections,
+  hasLaunchers: boolean,
+  report: Report,
+): SortedSections {
   const {resources, file, unsupported} = sorted;
-  const isCopies = resources.every(({kind}) =>
-    kind.sections.some(({section}) => section === 'sync'),
-  );
-  if (resources.length === 0 || unsupported > 0 || !isCopies) return sorted;
+  const isNeutral = resources.every((one) => isOf('sync', one) || isOf('task', one));
+  if (resources.length === 0 || unsupported > 0 || !isNeutral) return sorted;
+  const task = resources.find((one) => isOf('task', one));
+  if (task !== undefined) {
+    // The launchers in SERVICE.d already show where the service runs.
+    if (hasLaunchers) return sorted;
+    const message =
+      'the tasks of this service run only on the one node where it is started; ' +
+      'in OpenSVC, every node may run them';
+    report('HA_CONF_ONLY_TASKS', task.section, message);
+  }
   const entry = {file, line: 0, key: 'type', scope: null, raw: 'flag'};
   const section = {file, line: 0, name: ownFlag, entries: [entry]};
   return {...sorted, resources: [...resources, {section, kind: flagKind}]};
+}
+
+/**
+ * True if the service has copies and the added flag. By default only an operator starts such a
+ * service, because the start decides which node overwrites the data of the others.
+ */
+export function startsByOrder({resources}: SortedSections): boolean {
+  const flag = resources.find(({section}) => section.name === ownFlag)?.section;
+  // A section that the user named fs#i0 has always had this effect too.
+  return flag !== undefined && (flag.line > 0 || resources.some((one) => isOf('sync', one)));
 }

@@ -96,13 +96,15 @@ interface TextKey extends KeyBase {
     | 'word'
     | 'text';
 }
-/** A program with its arguments. It is run without a shell. */
+/** A program with its arguments. It is run without a shell, unless `joins` is set. */
 interface CommandKey extends KeyBase {
   readonly type: 'command';
   /**
    * True if the program must be given by absolute path, because the wrong one could cause damage.
    */
   readonly pathOnly?: true;
+  /** True if commands that are joined, as in `A && B`, run in a shell. */
+  readonly joins?: true;
 }
 /** Absolute paths, separated by blanks. */
 interface PathsKey extends KeyBase {

@@ -18,6 +18,7 @@ import type {KeyFate} from './known-keys.ts';
 import {canonicalKey} from './language/aliases.ts';
 import type {Language} from './language/language.ts';
 import {inForce, isEmptyScope, nobody, scopeWords} from './language/members.ts';
+import {checkSources} from './language/shell-command.ts';
 import {mayRefer} from './language/template.ts';
 import {nearest} from './nearest.ts';
 import type {Place} from './place.ts';
@@ -215,6 +216,7 @@ function evaluated(
     report('HA_CONF_EXPRESSION', entry, message);
     return null;
   }
+  if (runs && !checkSources(found, language.sourcesOf(entry, {section, node}), report)) return null;
   return checkValue(found, spec, report);
 }
 

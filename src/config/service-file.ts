@@ -1,7 +1,7 @@
 /** Reads `SERVICE.conf` or `SERVICE.env` of OpenSVC, as far as this version supports it. */
 
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
-import {ownFlag, withOwnFlag} from './copies-only.ts';
+import {startsByOrder, withOwnFlag} from './copies-only.ts';
 import {
   actionMsDefault,
   monitorMsDefault,
@@ -18,6 +18,7 @@ import {defaultKeyFate, resourceKeyFate, type KeyFate} from './known-keys.ts';
 import type {LauncherFolder} from './launcher-folder.ts';
 import {resourcesMax} from './limits.ts';
 import {checkMembers} from './members.ts';
+import {withPauseImages} from './pause-image.ts';
 import type {Place} from './place.ts';
 import {serviceActions, serviceTriggerKeys} from './resources/action-keys.ts';
 import {
@@ -78,7 +79,8 @@ export function readServiceFile(
   const around = {...options, service: source.name};
   const written = readIni(source.file, source.text, options.report);
   const text = readServiceText(written, around, options.report);
-  const sections = withOwnFlag(sortSections(text.document, options.report));
+  const sorted = sortSections(withPauseImages(text.document, options.report), options.report);
+  const sections = withOwnFlag(sorted, source.folder !== null, options.report);
   const defaults = readDefaults(text, {source, sections}, options);
   const mainSite = readNodes(defaults, source, options);
   const drpnodes = readDrpNodes(defaults, mainSite, options);
@@ -112,7 +114,7 @@ export function readServiceFile(
   const {report} = options;
   const context = {report, nodes: options.clusterNodes, language: text.language};
   const service = {
-    ...identity(source, nodes, {defaults, report, hasOwnFlag: own.some(isOwnFlag)}),
+    ...identity(source, nodes, {defaults, report, isByOrder: startsByOrder(sections)}),
     placement: plainPlacement,
     drpnodes,
     filesCopy: readFilesCopy(sections.filesCopy, options.ownNode, context),
@@ -138,8 +140,6 @@ export function readServiceFile(
   options.onPlacement?.(service.name, writtenPlacement(defaults));
   return {...service, digest: serviceDigest(service, variants)};
 }
-
-const isOwnFlag = ({rid}: ResourceConfig): boolean => rid === ownFlag;
 
 function priorityOf(defaults: Defaults): Pick<ServiceConfig, 'priority'> {
   const priority = defaults.get('priority');
@@ -352,8 +352,8 @@ function identity(
   {
     defaults,
     report,
-    hasOwnFlag,
-  }: {readonly defaults: Defaults; readonly report: Report; readonly hasOwnFlag: boolean},
+    isByOrder,
+  }: {readonly defaults: Defaults; readonly report: Report; readonly isByOrder: boolean},
 ): Omit<
   ServiceConfig,
   'serviceClass' | 'resources' | 'digest' | 'drpnodes' | 'filesCopy' | 'placement'
@@ -361,7 +361,7 @@ function identity(
   return {
     name: serviceName(source.name),
     nodes,
-    orchestrate: defaults.get('orchestrate') ?? (hasOwnFlag ? 'no' : 'ha'),
+    orchestrate: defaults.get('orchestrate') ?? (isByOrder ? 'no' : 'ha'),
     monitorMs: defaults.get('monitor') ?? defaults.get('monitor_schedule') ?? monitorMsDefault,
     restarts: defaults.get('restarts') ?? defaults.get('restart') ?? restartsDefault,
     monitorActions: defaults.get('monitor_action') ?? [],

@@ -13,6 +13,7 @@ import {didYouMean} from './nearest.ts';
 import type {ResourceKind, SectionMatch} from './resources/kind.ts';
 import {reservationKeys, scsiReservationKind} from './resources/scsi-reservation.ts';
 import {kindList} from './resources/table.ts';
+import {readBoolean} from './value.ts';
 
 /** A section of a supported type. */
 export interface KnownSection {
@@ -79,6 +80,7 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
     if (section.name === 'DEFAULT' || section.name === 'env') continue;
     const base = reservationBase(section, document);
     if (base !== null) {
+      reportMisplaced(section, {base, document}, report);
       resources.push({section: settingsIn(section, base), kind: scsiReservationKind});
       continue;
     }
@@ -118,6 +120,21 @@ function reservationBase(section: IniSection, {sections}: IniDocument): IniSecti
   return sections.find(({name}) => `${name}pr` === section.name) ?? null;
 }
 
+/** As in OpenSVC, `scsireserv` only counts in the section of the disk (`base`) or in [DEFAULT]. */
+function reportMisplaced(
+  section: IniSection,
+  {base, document}: {readonly base: IniSection; readonly document: IniDocument},
+  report: Report,
+): void {
+  const keyIn = (one?: IniSection) => one?.entries.find(({key}) => key === 'scsireserv');
+  const isOff = (raw: string): boolean => raw === '' || readBoolean(unquote(raw)) === false;
+  const own = keyIn(section);
+  const counts = keyIn(base) ?? keyIn(document.sections.find(({name}) => name === 'DEFAULT'));
+  if (own === undefined || isOff(own.raw) || !isOff(counts?.raw ?? '')) return;
+  const message = `${base.name} is not reserved: scsireserv has no effect in [${section.name}]`;
+  report('HA_CONF_UNKNOWN_KEY', own, message, `Move this line to [${base.name}].`);
+}
+
 /**
  * True for `[sync#N]` with `type = docker`, which in OpenSVC copies container images to other
  * nodes. The service can do without it, if each node pulls the images itself.
@@ -132,7 +149,7 @@ function isImageCopy({entries}: IniSection, family: string): boolean {
  * (`base`) sets. So the order of precedence is `[disk#1pr]`, `[disk#1]`, [DEFAULT].
  */
 function settingsIn(section: IniSection, base: IniSection): IniSection {
-  const own = section.entries.filter(({key}) => key !== 'type');
+  const own = section.entries.filter(({key}) => key !== 'type' && key !== 'scsireserv');
   const more = base.entries.filter(
     ({key}) => Object.hasOwn(reservationKeys, key) && !own.some((entry) => entry.key === key),
   );

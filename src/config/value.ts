@@ -53,7 +53,10 @@ export function checkValue(entry: IniEntry, spec: KeySpec, report: Report): Chec
     case 'instances':
       return checkNames({...entry, raw: text}, isInstance, report);
     case 'command':
-      return checkCommand(entry, spec.pathOnly ?? false, report);
+      return (
+        (spec.joins === true ? inShell(entry, report)?.words : null) ??
+        checkCommand(entry, spec.pathOnly ?? false, report)
+      );
     case 'addresses':
       return checkAddresses({...entry, raw: text}, report);
     case 'paths':
@@ -318,8 +321,8 @@ function isOrigin(text: string): boolean {
   return port > 0 && port < 65_536;
 }
 
-/** Reads a command of an application that needs a shell, as OpenSVC does. Null for all others. */
-function inShell(entry: IniEntry, report: Report): Verb | null {
+/** Reads a command that needs a shell, as OpenSVC does. Null for all others. */
+function inShell(entry: IniEntry, report: Report): (Verb & {readonly kind: 'command'}) | null {
   const operator = shellOperator(entry);
   if (operator === null) return null;
   const message = `${entry.key} runs in /bin/sh, because it contains ${quote(operator)}`;

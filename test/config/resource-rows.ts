@@ -28,12 +28,17 @@ mnt = /srv
     at: 'web.conf:3',
   },
   {
-    code: 'HA_CONF_NO_RESOURCE',
+    code: 'HA_CONF_ONLY_TASKS',
     texts: {
       'cluster.conf': twoLinks,
       'web.conf': '[DEFAULT]\nnodes = node1 node2\n[task#1]\ncommand = /bin/true\n',
     },
-    at: 'web.conf:0',
+    at: 'web.conf:3',
+  },
+  {
+    code: 'HA_CONF_NO_START',
+    texts: withResource('[app#2]\ncheck = /bin/true'),
+    at: 'web.conf:8',
   },
   {
     code: 'HA_CONF_STANDBY',

@@ -233,7 +233,6 @@ describe('a service', () => {
     expect(await written({'cluster.conf': cluster})).toBe(
       text
         .replace('/a {name} | /b "c"', "/bin/sh -c '$&'")
-        .replace('hostname; df -h', "/bin/sh -c '$&'")
         .replace('[container#0]\n', '$&image = ghcr.io/opensvc/pause\n'),
     );
   });

@@ -86,6 +86,23 @@ export class Language {
     return this.#evaluate(entry, where, []);
   }
 
+  /** The entries whose whole value becomes part of `entry`, also through other references. */
+  sourcesOf(entry: IniEntry, where: Where): readonly IniEntry[] {
+    const links = new Map([[entry, where.section]]);
+    for (const [one, section] of links) {
+      const at = {entry: one, where: {...where, section}, chain: []};
+      for (const part of this.#partsOf(one)) {
+        const name = part.kind === 'reference' ? this.#fill(part.name, at) : null;
+        if (name?.ok !== true) continue;
+        const {counts, target, index} = splitReference(name.value);
+        const isNamed = namedValue(target, this.#options.around, at.where) !== null;
+        const found = counts || index !== null || isNamed ? null : this.#entryOf(target, at.where);
+        if (found !== null && !links.has(found.entry)) links.set(found.entry, found.section);
+      }
+    }
+    return [...links.keys()].slice(1);
+  }
+
   #evaluate(entry: IniEntry, where: Where, chain: readonly Link[]): Evaluated {
     if (!mayRefer(entry.raw)) return ok(entry.raw);
     const circle = circleOf(chain, {entry, section: where.section});
@@ -269,8 +286,9 @@ export class Language {
     const message = `${entry.key}: can not resolve the reference {${target}}`;
     if (target === 'svcmgr' || target === 'nodemgr') {
       const hint =
-        'In OpenSVC this is the path of its own program. Write the command with ha instead, ' +
-        'such as /usr/bin/ha status web.';
+        'This is the program of OpenSVC, and ha has other arguments. Write the command with ha, ' +
+        'such as /usr/bin/ha stop {name} --rid app#1. For a command in a container, write ' +
+        'podman exec or docker exec.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (target === 'dns') {

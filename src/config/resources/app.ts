@@ -249,7 +249,13 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
     const refused = (['start', 'stop'] as const).some(
       (key) => values.has(key) && values.get(key) === null,
     );
-    if (!refused) {
+    if (!refused && resource.check !== null && !values.has('script')) {
+      const message = `[${values.name}] has only "check", so ha could neither start nor stop it`;
+      const hint =
+        'Add start = COMMAND and stop = COMMAND. To only run the check regularly, ' +
+        'write it as [task#N] with command = COMMAND and schedule = @1m.';
+      options.report('HA_CONF_NO_START', values.place, message, hint);
+    } else if (!refused) {
       const message = `[${values.name}] has neither a start nor a stop command`;
       options.report('HA_CONF_NO_START', values.place, message, 'Write start = yes, stop = yes.');
     }

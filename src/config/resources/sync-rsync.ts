@@ -91,7 +91,13 @@ function readRsync(
   if (src === null || dst === null || targets === null) {
     reportMissing(values, 'src', '/srv/web/', {report});
     reportMissing(values, 'dst', '/srv/web', {report});
-    reportMissing(values, 'target', targetExample, {report});
+    if (!values.has('target')) {
+      const message = `[${values.name}] lacks the key "target", which says who gets the copy`;
+      const hint =
+        `Write target = ${targetExample} to overwrite dst on all other nodes. ` +
+        'If nothing should be copied, remove the section.';
+      report('HA_CONF_MISSING_KEY', values.place, message, hint);
+    }
     return null;
   }
   const dstfs = values.get('dstfs');

@@ -24,7 +24,7 @@ interface TaskBase extends ResourceBase {
 
 export interface TaskResource extends TaskBase, WithStored {
   readonly type: 'task';
-  /** The command and its arguments. It is run without a shell. */
+  /** The command and its arguments. */
   readonly command: readonly string[];
   /** The user, folder and limits of the command and of `onError`. */
   readonly runAs: RunAs;
@@ -58,12 +58,12 @@ const digestStopMs = 5_000;
 const whenKeys = {
   schedule: {type: 'schedule', fallback: 'never', scoped: true},
   run_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '1h', scoped: true},
-  on_error: {type: 'command', fallback: '-', scoped: true},
+  on_error: {type: 'command', fallback: '-', scoped: true, joins: true},
 } as const satisfies KeyTable;
 
 const taskKeys = {
   type: {type: 'choice', choices: ['host'], fallback: '`host`'},
-  command: {type: 'command', fallback: '-', scoped: true},
+  command: {type: 'command', fallback: '-', scoped: true, joins: true},
   ...whenKeys,
   // A task does not inherit the user and limits in [DEFAULT]. They are for applications, and a task
   // such as a backup may need others.

@@ -6,6 +6,7 @@
 import type {KeyPath} from '../../config/edit-ini.ts';
 import type {IniSection} from '../../config/ini.ts';
 import {shellOperator} from '../../config/language/shell-command.ts';
+import {pauseImage} from '../../config/pause-image.ts';
 import type {IniView} from '../ini-view.ts';
 
 export interface Rewrite {
@@ -15,19 +16,14 @@ export interface Rewrite {
   readonly why: string;
 }
 
-const pauseImage = 'ghcr.io/opensvc/pause';
-
 export function rewritesOf(file: IniView): readonly Rewrite[] {
   const sections = file.sections.filter(({name}) => name === 'DEFAULT' || name.includes('#'));
   return [...sections.flatMap(shellCommands), ...defaultImages(file)];
 }
 
-/** Triggers and tasks: early versions of 1.x run them without a shell. */
+/** Triggers: early versions of 1.x run them without a shell. */
 function shellCommands({name, entries}: IniSection): readonly Rewrite[] {
-  const type = entries.find(({key}) => key === 'type')?.raw ?? 'host';
-  const isCommand = (key: string): boolean =>
-    /^(?:blocking_)?(?:pre|post)_/.test(key) ||
-    (name.startsWith('task#') && (key === 'on_error' || (key === 'command' && type === 'host')));
+  const isCommand = (key: string): boolean => /^(?:blocking_)?(?:pre|post)_/.test(key);
   // A reference is replaced inside the new quotes, and a quote in its value would end them.
   const isPlain = (raw: string): boolean => !/'|\{(?!(?:svc)?name\}|nodename\})/.test(raw);
   return entries

@@ -84,7 +84,7 @@ describe('the hint of a finding', () => {
     ['a mode that is none', '[fs#1]\ntype = directory\npath = /srv/a\nperm = rwx\n'],
     ['a mode of a volume that is none', '[volume#1]\ndirperm = rwx\n'],
     ['a task without a command', '[task#1]\nschedule = @10\n'],
-    ['a container without an image', '[container#1]\ntype = docker\n'],
+    ['a container without an image', '[container#1]\ntype = docker\ncommand = run\n'],
   ])('of %s leads to a service that starts', (_, section) => {
     let text = `${head}${app}${section}`;
     const worst = (): Finding | undefined => {

@@ -2,7 +2,11 @@
 
 import {execFileSync} from 'node:child_process';
 import {describe, expect, it} from 'vitest';
+import {withOwnFlag} from '../../../src/config/copies-only.ts';
+import {silent} from '../../../src/config/findings.ts';
+import {readIni} from '../../../src/config/ini.ts';
 import type {AppResource} from '../../../src/config/resources/app.ts';
+import {sortSections} from '../../../src/config/service-sections.ts';
 import {accepted, readService} from './read.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
@@ -41,6 +45,76 @@ describe('a command of an application', () => {
   ])('is refused if versions of OpenSVC disagree, or if a part may be lost: %s', (line) => {
     expect(readService(app(`start = ${line}`)).codes).toContain('4 HA_CONF_SHELL');
   });
+});
+
+describe('a value that a command refers to', () => {
+  const read = (start: string, value: string) =>
+    readService(`${app(`start = ${start}`)}[env]\na = {env.b}\nb = ${value}\n`);
+
+  it.each([
+    ['{env.a} && /c', '/a ; /b'],
+    ['{env.a} && /c', '/a\n  /b'],
+    ['{env.b}', '/a && /b\n  /c'],
+  ])('is refused if a shell would get less than was written: %s, %s', (start, value) => {
+    const {service, codes} = read(start, value);
+    expect(codes).toContain('8 HA_CONF_SHELL');
+    expect(service).toBeNull();
+  });
+
+  it.each([
+    ['{env.a}', '/a ; /b', ['8 HA_CONF_COMMENT']],
+    ["/bin/sh -c '{env.a}'", '/a\n  /b', ['8 HA_CONF_COMMENT']],
+    ['/a {env.a}', '-b\n  -c', []],
+    ['/a {env.b[0]} && /c', 'b\n  c', ['4 HA_CONF_IN_SHELL']],
+  ])('is read, with a warning if something is lost: %s, %s', (start, value, codes) => {
+    expect(read(start, value)).toMatchObject({service: {name: expect.any(String)}, codes});
+  });
+});
+
+describe('a service with only tasks', () => {
+  const tasks = `${head}[task#1]\ncommand = echo a; echo b\n`;
+
+  it('gets a flag, starts by itself, and says that one node runs the tasks', () => {
+    const {service, codes} = readService(tasks);
+    expect(service).toMatchObject({orchestrate: 'ha', serviceClass: 'exclusive'});
+    expect(service?.resources).toMatchObject([
+      {rid: 'fs#i0'},
+      {command: ['/bin/sh', '-c', 'echo a; echo b']},
+    ]);
+    expect(codes).toEqual(['3 HA_CONF_ONLY_TASKS', '4 HA_CONF_IN_SHELL']);
+  });
+
+  it('gets no warning with a flag of its own', () => {
+    expect(readService(`${tasks}[fs#1]\ntype = flag\n`).codes).toEqual(['4 HA_CONF_IN_SHELL']);
+  });
+
+  it('waits for an order if it also copies data', () => {
+    const copy = '[sync#1]\nsrc = /srv/a/\ndst = /srv/a\ntarget = nodes\n';
+    expect(accepted(tasks + copy).orchestrate).toBe('no');
+  });
+
+  it('gets no flag beside launchers, as in version 0.1', () => {
+    const sorted = sortSections(readIni('web.conf', tasks, silent), silent);
+    expect(withOwnFlag(sorted, true, silent).resources).toHaveLength(1);
+  });
+});
+
+it('gives the pause image only to a container that has nothing to run', () => {
+  const text = `${head}[container#0]\ntype = podman\n`;
+  expect(accepted(text).resources).toMatchObject([{image: 'ghcr.io/opensvc/pause'}]);
+  expect(readService(text).codes).toEqual(['3 HA_CONF_VALUE_REPLACED']);
+  expect(readService(`${text}imgae = nginx\n`).codes).toContain('3 HA_CONF_MISSING_KEY');
+  const inherited = text.replace('[cont', 'image = nginx\n[cont');
+  expect(accepted(inherited).resources).toMatchObject([{image: 'nginx'}]);
+});
+
+it('warns of scsireserv in [disk#1pr] only if the disk is not reserved', () => {
+  const text = `${head}[disk#1pr]\nscsireserv = true\n[disk#1]\ntype = vg\nname = a\n`;
+  expect(readService(text).codes).toContain('4 HA_CONF_UNKNOWN_KEY');
+  expect(accepted(text).resources).toMatchObject([{rid: 'disk#1'}]);
+  const {service, codes} = readService(`${text}scsireserv = true\n`);
+  expect(service?.resources).toMatchObject([{rid: 'disk#1pr'}, {rid: 'disk#1'}]);
+  expect(codes).toEqual([]);
 });
 
 it('reads a timeout that is too short as the shortest one, with a warning', () => {
