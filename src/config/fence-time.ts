@@ -7,9 +7,6 @@ import {isBlind} from './fence-seen.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import type {ClusterConfig, FenceConfig, Timing} from './types.ts';
 
-/** After the command `off`, the pause between two `status` calls while the node is still on, ms. */
-export const powerPollMs = 500;
-
 type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;
 
 const levelsOf = (fences: readonly FenceConfig[], node: NodeName): readonly FenceConfig[] =>

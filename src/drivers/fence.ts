@@ -8,11 +8,10 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../config/fence-seen.ts';
-import {powerPollMs} from '../config/fence-time.ts';
 import type {FenceConfig, FenceMethod} from '../config/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
-import {whyNoPower} from '../kernel/fence-agent.ts';
+import {powerPollMs, whyNoPower} from '../kernel/fence-agent.ts';
 import {isSecretName} from '../kernel/secret-names.ts';
 import {agentInput, powerStateOf, scrub, type FenceAction} from './fence-protocol.ts';
 import {settled} from './host/faults.ts';

@@ -228,3 +228,6 @@ function writtenAs(parameters: ReadonlyMap<string, string>, name: string): strin
 function agentName(agent: string): string {
   return agent.split('/').at(-1)!;
 }
+
+/** After the command `off`, the pause between two `status` calls while the node is still on, ms. */
+export const powerPollMs = 500;

@@ -6,7 +6,7 @@
  */
 
 import {SeenOn} from '../config/fence-seen.ts';
-import {powerPollMs} from '../config/fence-time.ts';
+import {powerPollMs} from '../kernel/fence-agent.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
