@@ -54,7 +54,9 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
     await set({tags: [], volumes: ['app-log'], volumeTags: {'app-log': ['other']}});
     const [strange] = await node1.drive(conf, {}, 'start lv#1');
     expect(strange).toMatchObject({kind: 'failed', untouched: true});
-    expect(strange?.detail).toContain('vg-1/app-log is tagged other: no node of this service');
+    expect(strange?.detail).toContain(
+      'vg-1/app-log is tagged other, which is not a node of this service',
+    );
     await set({tags: ['node2'], volumes: ['app-log']});
     const [group] = await node1.drive(conf, {}, 'start lv#1');
     expect(group).toMatchObject({kind: 'failed', untouched: true});

@@ -29,8 +29,8 @@ export const starts: readonly Defect[] = [
   {
     name: 'of two that are ordered to start it, neither yields',
     file: 'engine/service/rank.ts',
-    find: 'if (outrun !== null) return',
-    replace: 'if (outrun !== null && service.ordered === null) return',
+    find: 'if (outrun !== null)',
+    replace: 'if (outrun !== null && service.ordered === null)',
     by: {scenario: 'start-ordered-twice'},
   },
   {

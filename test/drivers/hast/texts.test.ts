@@ -132,7 +132,7 @@ describe('the state of a service on its roles', () => {
       [lead('a'), sight('b', 'primary')],
       'a primary resource has no device in /dev/hast: ',
     ],
-    ['unknown', [sight('a', 'secondary', true)], 'a device still exists: '],
+    ['unknown', [sight('a', 'secondary', true)], 'a device still exists in /dev/hast: '],
     ['unknown', [follow('a'), sight('b', null)], 'hastd does not report the role: '],
     [
       'unknown',

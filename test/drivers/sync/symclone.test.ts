@@ -219,7 +219,7 @@ describe('the way back', () => {
 
 test.each<[string, readonly [string, string], string, string]>([
   ['up', ['Copied', 'Copied'], new Date(Date.now() - 60_000).toString(), 'up: last sync on'],
-  ['old', ['Copied', 'Copied'], changed, 'unknown: older than 1d'],
+  ['old', ['Copied', 'Copied'], changed, 'unknown: more than 1d ago'],
   ['half active', ['Copied', 'PreCopy'], changed, 'unknown: 1 of 2 clones are active'],
   [
     'in a state of its own',

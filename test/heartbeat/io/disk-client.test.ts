@@ -169,7 +169,7 @@ describe('the process of a disk', () => {
     await until('the fault is told', () => side.last('write') !== '');
     expect(side.last('write')).toMatch(/: a write timed out after 200 ms$/);
     process.kill(pid, 'SIGCONT');
-    await until('it is refused', () => side.last('write').endsWith('was cancelled'));
+    await until('it is refused', () => side.last('write').includes('was cancelled'));
     expect(side.last('write')).toMatch(
       /: the write was cancelled, because it could not begin in time$/,
     );
