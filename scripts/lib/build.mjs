@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import {join} from 'node:path';
-import {joinFirstFile} from './first-file.mjs';
+import {joinModules} from './join-modules.mjs';
 import {root, run, say} from './process.mjs';
 
 const dist = join(root, 'dist');
@@ -52,7 +52,7 @@ export async function build() {
     if (pageCode !== 0) {
       return pageCode;
     }
-    await joinFirstFile(fresh);
+    await joinModules(fresh);
     // A source that was saved while tsc ran must count as newer than this build.
     writeFileSync(join(fresh, '.built'), `${startedAt.toISOString()}\n`);
     utimesSync(join(fresh, '.built'), startedAt, startedAt);

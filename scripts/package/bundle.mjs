@@ -2,7 +2,8 @@
 // program keeps its place below dist, because the others start it by that path.
 
 import {readdirSync, readFileSync} from 'node:fs';
-import {dirname, join, posix, relative} from 'node:path';
+import {dirname, join, posix} from 'node:path';
+import {keepPlaces} from '../lib/join-modules.mjs';
 
 /** Stays in node_modules, because it loads a library by its path. */
 const external = ['koffi', '*.node'];
@@ -18,22 +19,6 @@ export function programsIn(dist) {
     return [...text.matchAll(ownUrl)].map(([, path]) => posix.join(posix.dirname(name), path));
   });
   return [...new Set([...launched, ...started])];
-}
-
-/** Each module finds its neighbours from the place that it has below `dist`. */
-function keepPlaces(folder) {
-  return {
-    name: 'keep-places',
-    setup({onLoad}) {
-      onLoad({filter: /\.js$/}, ({path}) => {
-        const text = readFileSync(path, 'utf8');
-        if (path.includes('node_modules') || !text.includes('import.meta.url')) return undefined;
-        const place = JSON.stringify(relative(folder, path));
-        const url = `new URL(${place}, import.meta.url).href`;
-        return {contents: text.replaceAll('import.meta.url', url), loader: 'js'};
-      });
-    },
-  };
 }
 
 // Packages in the older form of modules call `require`.

@@ -6,6 +6,9 @@
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined);
 
 const {boot} = await import('./boot.ts');
+// Node.js writes its cache of compiled code only at a normal exit. Write it now, so that the start
+// after a power loss can use it too.
+process.getBuiltinModule('node:module').flushCompileCache();
 await boot().catch((error: unknown) => {
   // Startup failed halfway, before the daemon managed any service. Exit, so that systemd restarts
   // it.
