@@ -8,8 +8,10 @@ import {describe, expect, test} from 'vitest';
 import {readFiles} from '../tidy/files.ts';
 import {page} from './pages.ts';
 
-/** Lines that a reader of one row has to read. */
-const linesMax = 400;
+/** Lines that one row may ask for. Of 400 in all, 150 are left for searches and the test. */
+const linesMax = 250;
+/** Of a longer file, a row must name the parts that matter. */
+const wholeFileLinesMax = 110;
 
 interface Reading {
   /** From the root of the project. */
@@ -35,17 +37,22 @@ const isComment = (line: string | undefined): boolean => /^ *(?:\/\*\*|\*|\/\/)/
 function partOf(lines: readonly string[], name: string): readonly string[] | null {
   const words = '(?:(?:export|async|static|readonly|function\\*?|const|class|interface|type) )*';
   const declared = new RegExp(`^ *${words}['#]?${name}'?(?:[<(:;? ]|$)`);
-  const isCall = (line: string): boolean => line.endsWith(');');
-  const declaredAt = lines.findIndex((line) => declared.test(line) && !isCall(line));
-  // Some tables are lists: an entry begins one line above its name.
-  const namedAt = lines.findIndex((line) => line.trim() === `name: '${name}',`);
+  const isCall = (line: string): boolean => line.endsWith(');') && !line.includes('const ');
+  // The outermost one: the function `start`, not the field `start` of an object above it.
+  const [outermost] = lines
+    .filter((line) => declared.test(line) && !isCall(line))
+    .sort((left, right) => indentOf(left) - indentOf(right));
+  const declaredAt = outermost === undefined ? -1 : lines.indexOf(outermost);
+  // In a list or a union, an entry begins one line above its name.
+  const namings = [`name: '${name}',`, `readonly op: '${name}';`];
+  const namedAt = lines.findIndex((line) => namings.includes(line.trim()));
   const at = declaredAt === -1 ? namedAt - 1 : declaredAt;
   if (at < 0) return null;
   const indent = indentOf(lines[at]!);
   const isInside = (line: string): boolean =>
     line === '' ||
     indentOf(line) > indent ||
-    (indentOf(line) === indent && /^[)\]}]/.test(line.trim()));
+    (indentOf(line) === indent && /^[)\]}>]/.test(line.trim()));
   const length = lines.slice(at + 1).findIndex((line) => !isInside(line));
   let from = at;
   while (isComment(lines[from - 1])) from -= 1;
@@ -89,6 +96,13 @@ describe('docs/where-to-change.md', () => {
       .filter(({lines}) => lines > linesMax);
     expect(long).toEqual([]);
   });
+
+  test(`names the parts that matter of each file over ${wholeFileLinesMax} lines`, () => {
+    const whole = rows
+      .flatMap(({read}) => read)
+      .filter((one) => one.names.length === 0 && linesOf(one) > wholeFileLinesMax);
+    expect(whole.map(({path}) => path)).toEqual([]);
+  });
 });
 
 describe('the lines of', () => {
@@ -116,6 +130,20 @@ const rules = {
 };
 type Kind =
   | 'one';
+type Request =
+  | (Base & {
+      readonly op: 'view';
+    });
+const driver = {
+  start: () => start(),
+};
+function start(): Omit<
+  Outcome,
+  'detail'
+> {
+  act();
+}
+const cause = (reason) => ({reason});
 `;
 
   test.each([
@@ -124,6 +152,9 @@ type Kind =
     ['an entry of a list', 'ha_up', 4],
     ['an entry of a table', 'last-owner', 2],
     ['a type', 'Kind', 2],
+    ['a member of a union', 'view', 3],
+    ['a function below a field of its name', 'start', 6],
+    ['a function in one line', 'cause', 1],
     ['a call, which declares nothing,', 'act', null],
   ])('%s are counted', (_title, name, count) => {
     const part = partOf(source.split('\n'), name);
