@@ -55,7 +55,7 @@ export function fitsPattern(key: string, pattern: string): boolean {
   return new RegExp(`^${first}${middle}${last === undefined ? '' : `.*${last}`}$`).test(key);
 }
 
-/** The file with the value, or the pattern of the files. */
+/** The path of the file that holds a stored value. If `key` is a pattern, so is the path. */
 export const storedPath = ({folder, key}: Pick<StoredValue, 'folder' | 'key'>): string =>
   `${folder}/${key}`;
 

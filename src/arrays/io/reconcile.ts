@@ -207,8 +207,7 @@ const outputLinesMax = 20;
 /**
  * Interprets the response to a command, and returns null on success. If the response is unclear,
  * the result is `look`: the caller must read the arrays' state to see whether the command worked.
- * That does not work for a `sync` command, which leaves no trace in the state. So an unclear `sync`
- * is reported as `unknown` or `failed`.
+ * A `sync` command never gives `look`, because its effect can not be seen in that state.
  */
 function failureOf(reply: ArrayReply, kind: CopyCommandKind, head: string): Failure | null {
   if (reply.kind === 'unsent') return {kind: 'unsent', text: `${head}not sent: ${reply.why}`};

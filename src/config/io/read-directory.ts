@@ -201,8 +201,8 @@ async function entriesOf(
   const message = `the directory has ${names.length} entries; the limit is ${directoryEntriesMax}`;
   const hint = `Keep only configuration files in ${directory}.`;
   report('HA_CONF_TOO_MANY', place, message, hint);
-  // Still read the configuration files, up to the limit. Otherwise they would also be reported as
-  // missing.
+  // Read the configuration files despite this error, up to the limit. Otherwise the user would get
+  // a second, false error that they are missing.
   return names.filter(isConfigFile).slice(0, directoryEntriesMax);
 }
 
