@@ -13,6 +13,9 @@ import type {Key, PlannedSection} from '../plan.ts';
 import {effectiveMeta, isFalse, type Operation, type Primitive, type Values} from './cib.ts';
 import {withOldNames} from './instance-names.ts';
 
+const cloneOption =
+  'ha does not coordinate clone instances across nodes, so it needs no clone options';
+
 /**
  * Keys that are reserved in an `[ocf#N]` section. An agent parameter with one of these names can
  * not be a separate key, so it is written into the value of `params`.
@@ -45,49 +48,19 @@ const metaWays: ReadonlyMap<string, string> = new Map([
 /** Meta attributes that are not needed here. */
 const needlessMeta: ReadonlyMap<string, string> = new Map([
   ['resource-stickiness', 'a running service never moves back by itself'],
-  [
-    'interleave',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  ['notify', 'ha does not coordinate clone instances across nodes, so it needs no clone options'],
-  [
-    'clone-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'clone-node-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  ['ordered', 'ha does not coordinate clone instances across nodes, so it needs no clone options'],
-  [
-    'globally-unique',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'promotable',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'promoted-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'promoted-node-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'master-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'master-node-max',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  [
-    'clone-min',
-    'ha does not coordinate clone instances across nodes, so it needs no clone options',
-  ],
-  ['priority', 'ha has no service priorities: it never stops one service in favour of another'],
+  ['interleave', cloneOption],
+  ['notify', cloneOption],
+  ['clone-max', cloneOption],
+  ['clone-node-max', cloneOption],
+  ['ordered', cloneOption],
+  ['globally-unique', cloneOption],
+  ['promotable', cloneOption],
+  ['promoted-max', cloneOption],
+  ['promoted-node-max', cloneOption],
+  ['master-max', cloneOption],
+  ['master-node-max', cloneOption],
+  ['clone-min', cloneOption],
+  ['priority', 'ha never stops one service in favour of another'],
   ['critical', 'use the key "optional" instead'],
 ]);
 
