@@ -179,10 +179,8 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
     await isStarted();
     await order();
     const boot = await inside('cat /proc/sys/kernel/random/boot_id');
-    await inside('systemctl reboot');
-    await eventually(async () => {
-      expect(await inside('cat /proc/sys/kernel/random/boot_id')).not.toBe(boot);
-    }, deadlineMs);
+    await machine.reboot();
+    expect(await inside('cat /proc/sys/kernel/random/boot_id')).not.toBe(boot);
     await isStarted();
     expect(await order()).toEqual([...downOrder, ...upOrder]);
   });

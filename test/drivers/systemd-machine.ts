@@ -4,10 +4,12 @@
  * mount namespace of its own and dies with whoever made it, so that nothing of it is left behind.
  */
 
+import assert from 'node:assert';
 import {execFile, spawn} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {readFile} from 'node:fs/promises';
 import {promisify} from 'node:util';
+import {eventually} from '../eventually.ts';
 import {makeFolder, until} from './scripts.ts';
 
 export const hasNspawn = existsSync('/usr/bin/systemd-nspawn') && process.getuid?.() === 0;
@@ -17,8 +19,13 @@ export interface Machine {
   readonly systemctl: string;
   /** Runs a command line inside; its standard output. */
   inside(line: string): Promise<string>;
+  /** Shuts it down in order, as `systemctl reboot` does, and waits until it has booted again. */
+  reboot(): Promise<void>;
   remove(): Promise<void>;
 }
+
+/** Seconds on a quiet machine. */
+const shutdownMs = 120_000;
 
 const target = `[Unit]
 Requires=basic.target
@@ -58,17 +65,27 @@ export async function startMachine(
   const enter = async (): Promise<string> => `nsenter -t ${await first()} -m -p -n -u -i`;
   const inside = async (line: string): Promise<string> =>
     (await call('sh', ['-c', `${await enter()} sh -c '${line}'`])).stdout;
-  await until('systemd has booted', async () => {
-    if (child.exitCode !== null) throw new Error(await readFile(output, 'utf8'));
-    return inside('systemctl is-active own.target').then(
-      () => true,
-      () => false,
-    );
-  });
+  const booted = (): Promise<void> =>
+    until('systemd has booted', async () => {
+      if (child.exitCode !== null) throw new Error(await readFile(output, 'utf8'));
+      return inside('systemctl is-active own.target').then(
+        () => true,
+        () => false,
+      );
+    });
+  await booted();
   const systemctl = await folder.script('systemctl', `exec ${await enter()} systemctl "$@"`);
   return {
     systemctl,
     inside,
+    // Nothing may enter a machine that shuts down. systemd sends SIGSTOP to all that is inside,
+    // nsenter stops with its child, and the machine waits for ever for that child to be reaped.
+    async reboot() {
+      const systemd = await first();
+      await call('kill', ['-s', 'RTMIN+5', systemd]);
+      await eventually(() => assert(!existsSync(`/proc/${systemd}`), 'still up'), shutdownMs);
+      await booted();
+    },
     async remove() {
       process.kill(Number(await first()), 'SIGKILL');
       await gone;
