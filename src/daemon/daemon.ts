@@ -5,27 +5,20 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
-import {randomBytes} from 'node:crypto';
 import {Watchdog} from '../arbitration/io/watchdog.ts';
 import type {UnixServer} from '../control/io/unix-server.ts';
-import type {ClusterConfig, ServiceConfig, WatchdogConfig} from '../config/types.ts';
+import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
-import {createRegistry, type DriverRegistry} from '../drivers/registry.ts';
-import {arrayIn} from '../config/array.ts';
-import {createEngine, nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
+import {nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
-import {doubtUnheard} from '../engine/proof/unheard-nodes.ts';
-import {createRunner, type Runner} from '../failover/io/runner.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
 import type {Hint} from '../kernel/hint.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import {ok, type Result} from '../kernel/result.ts';
-import {ActionNews} from './log/action-news.ts';
 import {Arbiter} from './node/arbiter.ts';
 import type {Boundary} from './process/boundary.ts';
-import {daemonView, Labels, resourceLabels, type LifeFacts} from './requests/daemon-view.ts';
+import {daemonView, type LifeFacts} from './requests/daemon-view.ts';
 import {dropEffect, performEffect, type EffectPorts} from './loop/effects.ts';
 import {Executor} from './loop/executor.ts';
 import type {BothClocks} from './saved-state/facts-format.ts';
@@ -34,7 +27,7 @@ import {levelsOf} from './log/findings-text.ts';
 import {EventFeed} from './requests/follow-events.ts';
 import {atOnce, closeInTurn, inTurn} from './process/in-turn.ts';
 import {pidFilePath, removePid, writePid} from './start/instance-lock.ts';
-import {leftoversOf, type Leftovers} from './node/leftovers.ts';
+import {createLocalServices, type LocalServices} from './node/local-services.ts';
 import type {Log} from './log/log.ts';
 import {Loop} from './loop/loop.ts';
 import {Media} from './node/media.ts';
@@ -50,17 +43,14 @@ import {ConfFiles, type ConfFilesPorts} from './config-files/conf-files.ts';
 import {createTasks} from './tasks/create-tasks.ts';
 import type {Tasks} from './tasks/tasks.ts';
 import {loadFor, Senses} from './node/system-watch.ts';
-import {orderEnd} from './requests/order-end.ts';
 import {endNode} from './node/self-fence.ts';
 import {SideProcesses} from './node/side-processes.ts';
-import {shutdownMs} from './start/shutdown-time.ts';
+import {createShutdown, type Shutdown} from './shutdown.ts';
+import {startEngine} from './start/start-engine.ts';
 import type {ServiceManager} from './start/service-manager.ts';
 import type {StartFailure} from './process/start-failure.ts';
 import {DiskStorage} from './saved-state/storage.ts';
 import {ViewFile} from './saved-state/view-file.ts';
-
-/** Maximum time to close sockets and files at the end, ms. */
-const closeMsMax = 5_000;
 
 export interface DaemonSetup {
   readonly options: DaemonOptions;
@@ -80,35 +70,26 @@ export class Daemon {
   readonly #orders = new Orders();
   readonly #loop: Loop;
   readonly #executor: Executor;
-  readonly #registry: DriverRegistry;
-  readonly #leftovers: Leftovers;
-  readonly #runner: Runner;
-  readonly #news: ActionNews;
+  readonly #services: LocalServices;
   #release: () => void = () => undefined;
   readonly #media: Media;
   readonly #watchdog: Watchdog;
   readonly #fencer: Fencer;
   readonly #senses: Senses;
   readonly #arbiter: Arbiter;
-  readonly #beside: SideProcesses;
+  readonly #sideProcesses: SideProcesses;
   readonly #peers: Peers;
   readonly #tasks: Tasks;
   readonly #copies: Copies;
   readonly #auth: HmacAuthenticator;
   readonly #requests: Requests;
-  readonly #labels = new Labels(() =>
-    resourceLabels(this.#config, (one) => this.#registry.driverFor(one).label(one)),
-  );
-  /** The configured services, and removed ones that may still have to be stopped. */
-  readonly #services = new Map<ServiceName, ServiceConfig>();
   #config: ClusterConfig;
   #keys: readonly ClusterKey[];
   #engine: Engine | null = null;
   #server: UnixServer | null = null;
   #viewFile: ViewFile | null = null;
   readonly #files: ConfFiles;
-  #leaving = false;
-  #ended = false;
+  readonly #shutdown: Shutdown;
 
   constructor(setup: DaemonSetup) {
     const {prepared, options, log} = setup;
@@ -124,33 +105,14 @@ export class Daemon {
       submit: (effects, done) => this.#submit(effects, done),
     });
     const give = (input: Input): boolean => this.#loop.give(input);
-    const environment = {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run};
-    const findArray = arrayIn(() => this.#config);
-    const hostIds = () => this.#copies.hostIds().others;
-    const host = {node: this.#node, environment, actions: prepared.actions, findArray, hostIds};
-    this.#registry = createRegistry({...host, relabelled: () => this.#labels.drop()});
-    this.#leftovers = leftoversOf(prepared, {
-      give,
-      log: (line) => log.warn({reason: 'left-running'}, line),
-    });
-    this.#learnServices(this.#config);
-    this.#news = new ActionNews({
-      node: this.#node,
+    this.#services = createLocalServices({
+      options,
+      prepared,
       log,
       wallMs: () => setup.clocks().wallMs,
-      service: (name) => this.#services.get(name),
-    });
-    this.#runner = createRunner({
-      driverFor: (resource) => this.#registry.driverFor(resource),
-      runTriggers: (call) => this.#registry.runTriggers(call),
-      leftovers: this.#leftovers,
-      onProgress: (progress) => {
-        this.#news.step(progress);
-        this.#loop.give({type: 'plan-progress', progress});
-      },
-      onResult: (plan, outcome) =>
-        this.#loop.give({type: 'plan-result', plan: plan.id, service: plan.service, outcome}),
-      onLog: (line) => this.#news.line(line),
+      config: () => this.#config,
+      hostIds: () => this.#copies.hostIds().others,
+      give,
     });
     this.#media = new Media({node: this.#node, give, log});
     this.#watchdog = new Watchdog({
@@ -164,7 +126,7 @@ export class Daemon {
     });
     const heed = (hint: Hint): unknown => this.#requests.heed(hint);
     this.#senses = new Senses(this.#node, give, heed);
-    this.#beside = new SideProcesses({node: this.#node, options, log});
+    this.#sideProcesses = new SideProcesses({node: this.#node, options, log});
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
     this.#executor = this.#createExecutor();
     this.#peers = new Peers({
@@ -179,6 +141,15 @@ export class Daemon {
     this.#copies = this.#createCopies();
     this.#requests = this.#createRequests();
     this.#files = this.#createFiles();
+    this.#shutdown = createShutdown({
+      log,
+      manager: setup.manager,
+      orders: this.#orders,
+      give,
+      services: () => this.#services.known.values(),
+      closeAll: () => this.#closeAll(),
+      onEnd: setup.onEnd,
+    });
   }
 
   /** Resolves when the daemon is up. Rejects only if the engine could not be created. */
@@ -192,7 +163,7 @@ export class Daemon {
     for (const [line, level] of levelsOf(prepared.findings)) log[level](line);
     this.#media.apply(this.#config);
     this.#arbiter.apply(this.#config);
-    this.#beginLife();
+    this.#startEngine();
     this.#loop.start();
     const watchdog = this.#config.watchdogs.get(this.#node);
     apart('checking the watchdog', () => this.#watchdog.lookForLeft(watchdog));
@@ -215,20 +186,7 @@ export class Daemon {
 
   /** Handles SIGTERM: stops the services, informs the other nodes, and ends the daemon. */
   shutdown(actor: string): void {
-    const {log, manager} = this.#setup;
-    if (this.#leaving) {
-      log.warn(`${actor}: the daemon is already shutting down and is stopping its services`);
-      return;
-    }
-    this.#leaving = true;
-    apart('notifying the service manager', () => manager.stopping());
-    log.info(`${actor}: stopping the services, then informing the other nodes`);
-    orderEnd(actor, {log, orders: this.#orders, give: (input) => this.#loop.give(input)});
-    const deadlineMs = shutdownMs(this.#services.values());
-    setTimeout(() => {
-      log.error(`shutdown timed out after ${deadlineMs} ms: exiting, but services may still run`);
-      void this.#end(exitCodes.failed);
-    }, deadlineMs).unref();
+    this.#shutdown.begin(actor);
   }
 
   /** Handles SIGHUP and `ha daemon reload`. */
@@ -237,7 +195,7 @@ export class Daemon {
   }
 
   /** Applies a new configuration, first to the components that the engine needs. */
-  async #takeOver(
+  async #applyConfig(
     config: ClusterConfig,
     keys: readonly ClusterKey[],
   ): Promise<readonly string[] | null> {
@@ -246,7 +204,7 @@ export class Daemon {
     this.#keys = keys;
     const failed = atOnce({
       'loading the cluster keys': () => this.#auth.replaceKeys(keys),
-      'updating the service list': () => this.#learnServices(config),
+      'updating the service list': () => this.#services.apply(config),
       'configuring the heartbeat links and disks': () => this.#media.apply(config),
       'configuring the arbiter': () => this.#arbiter.apply(config),
       'configuring the ping targets and the load report': () => this.#senses.apply(config),
@@ -260,7 +218,7 @@ export class Daemon {
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
       'scheduling the tasks': () => this.#tasks.apply(this.#config),
       'configuring the sync resources': () => this.#copies.apply(),
-      'configuring the HTTP port and the alerts': () => this.#beside.apply(this.#config),
+      'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
     });
   }
 
@@ -269,13 +227,10 @@ export class Daemon {
    * all queued packets read. Service starts are held back until that is done.
    */
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
-    if (effects.some(({type}) => type === 'drain')) this.#release = this.#runner.hold();
+    if (effects.some(({type}) => type === 'drain')) this.#release = this.#services.runner.hold();
     this.#executor.submit(effects, done);
     for (const effect of effects) {
-      if (effect.type !== 'run-plan') continue;
-      const service = this.#services.get(effect.plan.service);
-      if (service === undefined) continue;
-      apart('a probe before a start', () => this.#runner.lookAhead(effect.plan, service));
+      if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);
     }
   }
 
@@ -299,16 +254,16 @@ export class Daemon {
     return {
       log: this.#setup.log,
       orders: this.#orders,
-      runner: this.#runner,
+      runner: this.#services.runner,
       media: this.#media,
       watchdog: this.#watchdog,
       fencer: this.#fencer,
       arbiter: this.#arbiter,
       selfFence: (method) => this.#fence(method),
-      service: (name) => this.#services.get(name),
+      service: (name) => this.#services.known.get(name),
       give: (input) => this.#loop.give(input),
       drain: () => this.#loop.drain(this.#release),
-      exit: (code) => void this.#end(code),
+      exit: (code) => void this.#shutdown.end(code),
       changed: (text) => {
         this.#viewFile?.changed();
         this.#tasks.changed();
@@ -327,8 +282,8 @@ export class Daemon {
       log: (where, text) => log.info(where, text),
       peer: (node) => this.#peers.get(node),
       engine: () => this.#live(),
-      runner: this.#runner,
-      driver: this.#registry.tasks,
+      runner: this.#services.runner,
+      driver: this.#services.registry.tasks,
     });
   }
 
@@ -344,9 +299,9 @@ export class Daemon {
       reload: (actor) => this.reload(actor),
       log,
       keys: () => this.#keys,
-      registry: this.#registry,
-      news: this.#news.copies,
-      look: (service) => this.#runner.probe(service),
+      registry: this.#services.registry,
+      news: this.#services.news.copies,
+      look: (service) => this.#services.runner.probe(service),
       changed: () => this.#viewFile?.changed(),
     });
   }
@@ -359,7 +314,7 @@ export class Daemon {
       start: prepared,
       config: () => this.#config,
       barrier: (config) => this.#engine && reloadBarrier(this.#engine, config),
-      takeOver: (config, keys) => this.#takeOver(config, keys),
+      takeOver: (config, keys) => this.#applyConfig(config, keys),
       note: this.#note,
       changed: () => this.#viewFile?.changed(),
     });
@@ -371,14 +326,14 @@ export class Daemon {
       node: this.#node,
       log,
       orders: this.#orders,
-      events: new EventFeed(prepared.journal, this.#news),
-      news: this.#news,
+      events: new EventFeed(prepared.journal, this.#services.news),
+      news: this.#services.news,
       clocks,
       config: () => this.#config,
       view: (about) => this.#view(about),
       identity: () => ({cluster: this.#config.name, node: this.#node, ...life}),
       give: (input, done) => this.#loop.give(input, done),
-      registry: this.#registry,
+      registry: this.#services.registry,
       peer: (node) => this.#peers.get(node),
       tasks: this.#tasks,
       copies: this.#copies,
@@ -391,29 +346,16 @@ export class Daemon {
     });
   }
 
-  #beginLife(): void {
+  #startEngine(): void {
     const {prepared, clocks, log} = this.#setup;
-    const {nowMs, wallMs} = clocks();
-    for (const entry of prepared.alarms)
-      log.error({reason: entry.cause.reason}, entry.cause.detail);
-    const {engine, effects} = createEngine({
-      config: this.#config,
-      node: this.#node,
-      incarnation: prepared.facts.incarnation,
-      nonce: randomBytes(4).readUInt32BE(),
-      bootId: prepared.bootId,
-      facts: {services: prepared.facts.services, node: prepared.facts.nodeFacts},
-      leftovers: this.#leftovers.kinds(),
-      load: loadFor(this.#config),
-      auth: this.#auth,
-      wallOffsetMs: wallMs - nowMs,
-      nowMs,
-    });
-    if (prepared.former?.differs === true) doubtUnheard(engine);
+    const {leftovers} = this.#services;
+    const config = this.#config;
+    for (const {cause} of prepared.alarms) log.error({reason: cause.reason}, cause.detail);
+    const found = {config, leftovers: leftovers.kinds(), load: loadFor(config), auth: this.#auth};
+    const {engine, effects} = startEngine(prepared, found, clocks());
     this.#engine = engine;
-    const alarms: readonly Effect[] = prepared.alarms.map((entry) => ({type: 'record', entry}));
-    this.#executor.submit([...alarms, ...effects]);
-    this.#leftovers.begin();
+    this.#executor.submit(effects);
+    leftovers.begin();
   }
 
   /** Writes a record to the journal about an event outside of the engine, such as a reload. */
@@ -434,7 +376,7 @@ export class Daemon {
       loopLag: this.#loop.lag,
       drops: {'queue-full': this.#loop.refusedCount, 'peer-refused': this.#peers.refusedCount},
       mediaPids: this.#media.pids(),
-      resources: this.#labels.get(),
+      resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],
       faultCount: this.#setup.boundary.faultCount,
       ...this.#copies.shown(about),
@@ -451,39 +393,17 @@ export class Daemon {
     endNode(method, {...this.#setup, order, watchdog: this.#watchdog});
   }
 
-  #learnServices(config: ClusterConfig): void {
-    for (const service of config.services) this.#services.set(service.name, service);
-    this.#labels.drop();
-  }
-
-  async #end(code: number): Promise<void> {
-    if (this.#ended) return;
-    this.#ended = true;
-    const {log, manager, onEnd} = this.#setup;
-    apart('notifying the service manager', () => manager.stopping());
-    const late = new Promise<void>((resolve) => {
-      setTimeout(resolve, closeMsMax);
-    });
-    await inTurn({
-      'closing everything': () => Promise.race([this.#closeAll(), late]),
-      'reporting the end': () => log.info(`this daemon ended with exit code ${code}`),
-    });
-    onEnd(code);
-  }
-
   async #closeAll(): Promise<void> {
     const {options, prepared, manager} = this.#setup;
     const {journal, store, actions, lock} = prepared;
-    await closeInTurn([this.#leftovers, this.#news]);
-    // A start in progress is rolled back, because no daemon would manage the half-started service.
-    if (this.#runner.counts().running > 0) await closeInTurn([this.#runner]);
+    await this.#services.endActions();
     this.#loop.stop();
     await closeInTurn([
-      this.#beside,
+      this.#sideProcesses,
       this.#files,
       this.#tasks,
       this.#copies,
-      this.#registry.arrays,
+      this.#services.registry.arrays,
       this.#senses,
     ]);
     await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#arbiter, this.#media]);

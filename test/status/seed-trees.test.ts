@@ -5,7 +5,7 @@
 
 import {describe, expect, test} from 'vitest';
 import type {ResourceLabel} from '../../src/control/daemon-view.ts';
-import {resourceLabels} from '../../src/daemon/requests/daemon-view.ts';
+import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {MediumView} from '../../src/engine/state/view.ts';
 import {linkId, nodeName, resourceId} from '../../src/kernel/ids.ts';

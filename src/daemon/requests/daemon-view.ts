@@ -1,17 +1,16 @@
 /** Adds the data from other parts of the daemon to the engine's status. */
 
-import type {DaemonView, ResourceLabel} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../control/daemon-view.ts';
 import {readFileSync} from 'node:fs';
 import {gradeOf} from '../../config/takeover.ts';
-import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
 import type {LoopLag} from '../loop/lag.ts';
+import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';
 import {lateCopies} from '../sync/late-copies.ts';
 import type {CopyView} from '../../kernel/copy-view.ts';
 import type {TaskView} from '../../kernel/schedule/types.ts';
-
-type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;
 
 /** Data that does not change while the daemon runs. */
 export interface LifeFacts {
@@ -75,44 +74,4 @@ export function daemonView(
     differences,
     faultCount,
   };
-}
-
-/** Caches the labels of all resources. `drop` clears the cache. */
-export class Labels {
-  readonly #make: () => ResourceLabels;
-  #made: ResourceLabels | null = null;
-
-  constructor(make: () => ResourceLabels) {
-    this.#make = make;
-  }
-
-  get(): ResourceLabels {
-    this.#made ??= this.#make();
-    return this.#made;
-  }
-
-  drop(): void {
-    this.#made = null;
-  }
-}
-
-/** Creates the labels of all resources. The driver of each resource supplies the text. */
-export function resourceLabels(
-  config: ClusterConfig,
-  labelOf: (resource: ResourceConfig) => string,
-): ResourceLabels {
-  const labels: Record<string, readonly ResourceLabel[]> = {};
-  for (const service of config.services) {
-    labels[service.name] = service.resources.map((resource) => ({
-      rid: resource.rid,
-      label: labelOf(resource),
-      optional: resource.optional,
-      disabled: resource.disabled,
-      ...(resource.encap ? {encap: true} : {}),
-      ...(resource.inside === undefined ? {} : {inside: resource.inside}),
-      ...(resource.standby ? {standby: true} : {}),
-      monitored: resource.monitor,
-    }));
-  }
-  return labels;
 }

@@ -1,0 +1,102 @@
+/**
+ * The services of this node: their configurations, the drivers of their resources, and the runner
+ * that starts, stops and probes them. The engine gets the progress and the result of each plan.
+ */
+
+import {arrayIn} from '../../config/array.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {DriverHost} from '../../drivers/call.ts';
+import {apart} from '../../drivers/host/faults.ts';
+import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
+import type {Input} from '../../engine/index.ts';
+import {createRunner, type Runner} from '../../failover/io/runner.ts';
+import type {ActionPlan} from '../../failover/types.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {ActionNews} from '../log/action-news.ts';
+import type {Log} from '../log/log.ts';
+import {closeInTurn} from '../process/in-turn.ts';
+import type {DaemonOptions} from '../process/options.ts';
+import type {Prepared} from '../start/prepare.ts';
+import {leftoversOf, type Leftovers} from './leftovers.ts';
+import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
+
+export interface LocalServicesPorts {
+  readonly options: DaemonOptions;
+  readonly prepared: Prepared;
+  readonly log: Log;
+  readonly wallMs: () => number;
+  readonly config: () => ClusterConfig;
+  readonly hostIds: NonNullable<DriverHost['hostIds']>;
+  readonly give: (input: Input) => boolean;
+}
+
+export interface LocalServices {
+  readonly registry: DriverRegistry;
+  readonly leftovers: Leftovers;
+  readonly news: ActionNews;
+  readonly runner: Runner;
+  /** The configured services, and removed ones that may still have to be stopped. */
+  readonly known: ReadonlyMap<ServiceName, ServiceConfig>;
+  apply(config: ClusterConfig): void;
+  labels(): ResourceLabels;
+  /** Probes the first resource of a start while the plan is still being written to disk. */
+  lookAhead(plan: ActionPlan): void;
+  /** Ends the actions in progress. Call it while the engine still takes their results. */
+  endActions(): Promise<void>;
+}
+
+export function createLocalServices(ports: LocalServicesPorts): LocalServices {
+  const {options, prepared, log, wallMs, config, hostIds, give} = ports;
+  const {node, actions} = prepared;
+  const known = new Map(config().services.map((service) => [service.name, service]));
+  let labels: ResourceLabels | null = null;
+  const registry = createRegistry({
+    node,
+    environment: {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run},
+    actions,
+    findArray: arrayIn(config),
+    hostIds,
+    relabelled: () => {
+      labels = null;
+    },
+  });
+  const leftovers = leftoversOf(prepared, {
+    give,
+    log: (line) => log.warn({reason: 'left-running'}, line),
+  });
+  const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
+  const runner = createRunner({
+    driverFor: (resource) => registry.driverFor(resource),
+    runTriggers: (call) => registry.runTriggers(call),
+    leftovers,
+    onProgress: (progress) => {
+      news.step(progress);
+      give({type: 'plan-progress', progress});
+    },
+    onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
+    onLog: (line) => news.line(line),
+  });
+  return {
+    registry,
+    leftovers,
+    news,
+    runner,
+    known,
+    apply({services}) {
+      for (const service of services) known.set(service.name, service);
+      labels = null;
+    },
+    labels: () =>
+      (labels ??= resourceLabels(config(), (one) => registry.driverFor(one).label(one))),
+    lookAhead(plan) {
+      const service = known.get(plan.service);
+      if (service === undefined) return;
+      apart('a probe before a start', () => runner.lookAhead(plan, service));
+    },
+    async endActions() {
+      await closeInTurn([leftovers, news]);
+      // A start in progress is rolled back: no daemon would manage the half-started service.
+      if (runner.counts().running > 0) await closeInTurn([runner]);
+    },
+  };
+}

@@ -1,0 +1,28 @@
+/** What the status shows of each configured resource. */
+
+import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
+import type {ResourceLabel} from '../../control/daemon-view.ts';
+
+/** By the name of the service. */
+export type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;
+
+/** Creates the labels of all resources. The driver of each resource supplies the text. */
+export function resourceLabels(
+  config: ClusterConfig,
+  labelOf: (resource: ResourceConfig) => string,
+): ResourceLabels {
+  const labels: Record<string, readonly ResourceLabel[]> = {};
+  for (const service of config.services) {
+    labels[service.name] = service.resources.map((resource) => ({
+      rid: resource.rid,
+      label: labelOf(resource),
+      optional: resource.optional,
+      disabled: resource.disabled,
+      ...(resource.encap ? {encap: true} : {}),
+      ...(resource.inside === undefined ? {} : {inside: resource.inside}),
+      ...(resource.standby ? {standby: true} : {}),
+      monitored: resource.monitor,
+    }));
+  }
+  return labels;
+}

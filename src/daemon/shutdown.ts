@@ -1,0 +1,67 @@
+/** Ends the daemon: first the services, then its own sockets and files, each within a deadline. */
+
+import type {ServiceConfig} from '../config/types.ts';
+import {apart} from '../drivers/host/faults.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import type {Log} from './log/log.ts';
+import {inTurn} from './process/in-turn.ts';
+import {orderEnd, type EndPorts} from './requests/order-end.ts';
+import type {ServiceManager} from './start/service-manager.ts';
+import {shutdownMs} from './start/shutdown-time.ts';
+
+/** Maximum time to close sockets and files at the end, ms. */
+const closeMsMax = 5_000;
+
+export interface ShutdownPorts extends EndPorts {
+  readonly log: Log;
+  readonly manager: Pick<ServiceManager, 'stopping'>;
+  readonly services: () => Iterable<ServiceConfig>;
+  readonly closeAll: () => Promise<void>;
+  /** Called when the process may end. */
+  readonly onEnd: (code: number) => void;
+}
+
+export interface Shutdown {
+  /** Tells the engine to stop the services. When they are stopped, the engine asks for `end`. */
+  begin(actor: string): void;
+  /** Closes the daemon's sockets and files, and lets the process end. It stops no service. */
+  end(code: number): Promise<void>;
+}
+
+export function createShutdown(ports: ShutdownPorts): Shutdown {
+  const {log, manager} = ports;
+  let hasBegun = false;
+  let hasEnded = false;
+
+  function begin(actor: string): void {
+    if (hasBegun) {
+      log.warn(`${actor}: the daemon is already shutting down and is stopping its services`);
+      return;
+    }
+    hasBegun = true;
+    apart('notifying the service manager', () => manager.stopping());
+    log.info(`${actor}: stopping the services, then informing the other nodes`);
+    orderEnd(actor, ports);
+    const deadlineMs = shutdownMs(ports.services());
+    setTimeout(() => {
+      log.error(`shutdown timed out after ${deadlineMs} ms: exiting, but services may still run`);
+      void end(exitCodes.failed);
+    }, deadlineMs).unref();
+  }
+
+  async function end(code: number): Promise<void> {
+    if (hasEnded) return;
+    hasEnded = true;
+    apart('notifying the service manager', () => manager.stopping());
+    const late = new Promise<void>((resolve) => {
+      setTimeout(resolve, closeMsMax);
+    });
+    await inTurn({
+      'closing everything': () => Promise.race([ports.closeAll(), late]),
+      'reporting the end': () => log.info(`this daemon ended with exit code ${code}`),
+    });
+    ports.onEnd(code);
+  }
+
+  return {begin, end};
+}

@@ -1,0 +1,31 @@
+/** Creates the engine from what the daemon found at its start. */
+
+import {randomBytes} from 'node:crypto';
+import {createEngine, type Effect, type Engine} from '../../engine/index.ts';
+import {doubtUnheard} from '../../engine/proof/unheard-nodes.ts';
+import type {BothClocks} from '../saved-state/facts-format.ts';
+import type {Prepared} from './prepare.ts';
+
+type Found = Pick<Parameters<typeof createEngine>[0], 'config' | 'leftovers' | 'load' | 'auth'>;
+
+/** The first effects record the alarms about damaged files. */
+export function startEngine(
+  prepared: Prepared,
+  found: Found,
+  {nowMs, wallMs}: BothClocks,
+): {readonly engine: Engine; readonly effects: readonly Effect[]} {
+  const {node, bootId, facts} = prepared;
+  const {engine, effects} = createEngine({
+    ...found,
+    node,
+    incarnation: facts.incarnation,
+    nonce: randomBytes(4).readUInt32BE(),
+    bootId,
+    facts: {services: facts.services, node: facts.nodeFacts},
+    wallOffsetMs: wallMs - nowMs,
+    nowMs,
+  });
+  if (prepared.former?.differs === true) doubtUnheard(engine);
+  const alarms = prepared.alarms.map((entry): Effect => ({type: 'record', entry}));
+  return {engine, effects: [...alarms, ...effects]};
+}
