@@ -94,7 +94,7 @@ export function senderOfOtherVersion(bytes: Uint8Array, auth: Authenticator): nu
 }
 
 /**
- * Decodes a heartbeat with all checks that do not depend on earlier heartbeats. `PeerView` does the
+ * Decodes a heartbeat with all checks that do not depend on earlier heartbeats. `Receiver` does the
  * other checks.
  */
 export function decodeFrame(

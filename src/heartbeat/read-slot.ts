@@ -1,6 +1,6 @@
 /**
  * Decodes the records of a slot on a shared disk, with all checks that do not depend on earlier
- * reads. `PeerView` compares the slot with earlier reads.
+ * reads. `Receiver` compares the slot with earlier reads.
  */
 
 import {servicesMax} from '../kernel/limits.ts';

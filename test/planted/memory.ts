@@ -92,7 +92,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'an older frame in a slot than one that is known counts',
-    file: 'heartbeat/peer-view.ts',
+    file: 'heartbeat/receiver.ts',
     find: 'header.sequence < floor.sequence',
     replace: 'header.sequence < 0',
     by: {scenario: 'kept-rolled-back'},

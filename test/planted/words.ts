@@ -5,7 +5,7 @@ import type {Defect} from './defect.ts';
 export const words: readonly Defect[] = [
   {
     name: 'who speaks another version is taken for silent',
-    file: 'heartbeat/peer-view.ts',
+    file: 'heartbeat/receiver.ts',
     find: 'peer?.tracks[mediumIndex]!.noteUnreadable(nowMs);',
     replace: '',
     by: {scenario: 'release-left-out'},

@@ -1,0 +1,310 @@
+/**
+ * Checks each heartbeat that comes from a link or a shared disk, and notes in the track of its
+ * sender what it proves. Every heartbeat must pass the same checks. A heartbeat that fails a check
+ * is counted, and changes nothing else.
+ *
+ * A heartbeat only proves that its sender is alive if it confirms a recent heartbeat of ours. So
+ * replays, links that work in one direction only, and delayed packets prove nothing.
+ */
+
+import {assert} from '../kernel/assert.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import {isOurCluster, isZero, peekHeader} from './decode-frame.ts';
+import {senderOfOtherVersion, verifyTag} from './decode-frame.ts';
+import type {FrameHeader} from './decode-frame.ts';
+import {readFrame} from './read-frame.ts';
+import type {LaterLife, OwnLife} from './later-life.ts';
+import {recordBytes} from './layout.ts';
+import {noLife, type PeerTrack} from './peer-track.ts';
+import {peekLiveness, readPages} from './read-slot.ts';
+import type {Dropped, ReceiveOptions, Received, ReceivedSlot} from './received.ts';
+import {never, type SentRing} from './sent-ring.ts';
+import {slotFault} from './slot.ts';
+import {dropReasons} from './types.ts';
+import type {Authenticator, DropReason, Frame} from './types.ts';
+
+/** The state of this node against which heartbeats are checked. */
+export interface OwnTrack extends OwnLife {
+  readonly node: NodeName;
+  readonly nonce: number;
+  readonly sent: SentRing;
+  readonly later: LaterLife;
+  incarnation: number;
+  /** When another machine last used our name. */
+  duplicateMs: number;
+}
+
+interface ReceiverOptions {
+  readonly own: OwnTrack;
+  readonly peers: readonly PeerTrack[];
+  /** The name hashes of the links and disks, in the order of each peer's tracks. */
+  readonly mediumHashes: readonly number[];
+  readonly auth: Authenticator;
+}
+
+/** Another node and one of its links or disks. */
+interface Seat {
+  readonly peer: PeerTrack;
+  readonly mediumIndex: number;
+  readonly nowMs: number;
+}
+
+export class Receiver {
+  /** How many heartbeats were ignored since the start, by reason. */
+  readonly drops: Readonly<Record<DropReason, number>>;
+  readonly #drops: Record<DropReason, number>;
+  readonly #own: OwnTrack;
+  readonly #auth: Authenticator;
+  readonly #peerByHash = new Map<number, PeerTrack>();
+  readonly #mediumIndexByHash = new Map<number, number>();
+  readonly #mediumHashes: readonly number[];
+
+  constructor({own, peers, mediumHashes, auth}: ReceiverOptions) {
+    this.#drops = Object.fromEntries(dropReasons.map((reason) => [reason, 0])) as Record<
+      DropReason,
+      number
+    >;
+    this.drops = this.#drops;
+    this.#own = own;
+    this.#auth = auth;
+    this.#mediumHashes = mediumHashes;
+    for (const peer of peers) this.#peerByHash.set(peer.hash, peer);
+    mediumHashes.forEach((hash, index) => this.#mediumIndexByHash.set(hash, index));
+    assert(
+      this.#peerByHash.size === peers.length &&
+        !this.#peerByHash.has(own.hash) &&
+        this.#mediumIndexByHash.size === mediumHashes.length,
+      'the names of two nodes or links have the same hash: rename one of them',
+    );
+  }
+
+  /** Handles a packet from a link. */
+  receive(
+    mediumIndex: number,
+    bytes: Uint8Array,
+    nowMs: number,
+    options: ReceiveOptions,
+  ): Received {
+    const header = peekHeader(bytes);
+    const auth = this.#auth;
+    if (header === 'bad-version') {
+      // A heartbeat with another format version can not be verified. But its sender is probably
+      // alive, so it does not count as silent.
+      const peer = this.#peerByHash.get(senderOfOtherVersion(bytes, auth) ?? this.#own.hash);
+      peer?.tracks[mediumIndex]!.noteUnreadable(nowMs);
+      return this.#drop(header, peer?.node ?? null);
+    }
+    if (typeof header === 'string') return this.#drop(header, null);
+    if (!isOurCluster(header, auth)) return this.#drop('other-cluster', null);
+    if (header.sender === this.#own.hash) return this.#receiveOwnName(header, bytes, nowMs);
+    const peer = this.#peerByHash.get(header.sender);
+    if (peer === undefined) return this.#drop('unknown-sender', null);
+    if (header.medium !== this.#mediumHashes[mediumIndex]) {
+      return this.#drop('wrong-medium', peer.node);
+    }
+    const seat: Seat = {peer, mediumIndex, nowMs};
+    if (peer.isStranger(header)) return this.#receiveStranger(seat, header, bytes);
+    const track = peer.tracks[mediumIndex]!;
+    if (header.incarnation === peer.incarnation) {
+      const order = track.judgeSequence(header.sequence);
+      if (order === 'again') return {kind: 'unchanged', node: peer.node};
+      if (order === 'old') return this.#drop('replayed', peer.node);
+    }
+    const verified = verifyTag(bytes, header, auth);
+    const frame = verified === 'ok' ? readFrame(header) : verified;
+    if (typeof frame === 'string') {
+      // A node whose heartbeats can not be read does not count as silent.
+      track.noteUnreadable(nowMs);
+      return this.#drop(frame, peer.node);
+    }
+    const firstOfLife = this.#commit(seat, frame);
+    if (options.draining) this.#own.later.noteAlive(nowMs);
+    else track.hear(nowMs);
+    return {kind: 'accepted', node: peer.node, frame, firstOfLife, fresh: !options.draining};
+  }
+
+  /**
+   * Handles a slot that was just read from a shared disk: first the record with the heartbeat, then
+   * the further pages.
+   */
+  receiveSlot(seat: Seat, bytes: Uint8Array, options: ReceiveOptions): ReceivedSlot {
+    const {peer, mediumIndex, nowMs} = seat;
+    const track = peer.tracks[mediumIndex]!;
+    if (bytes.length < recordBytes) return this.#dropSlot(seat, 'truncated');
+    const record = bytes.subarray(0, recordBytes);
+    const image = peer.images[mediumIndex] ?? null;
+    if (image === null ? isZero(record, 0) : equals(image, record)) {
+      track.noteRead(nowMs, {valid: image !== null});
+      track.clearFault(nowMs);
+      return {kind: 'unchanged', node: peer.node};
+    }
+    const header = this.#checkRecord(seat, record);
+    const frame = typeof header === 'string' ? header : readFrame(header);
+    if (typeof header === 'string' || typeof frame === 'string') {
+      return this.#dropSlot(seat, frame as DropReason);
+    }
+    const firstOfLife = this.#commit(seat, frame);
+    peer.keepImage(mediumIndex, record);
+    // Is the record a sign of life? On the first read it may be years old, so it only counts if it
+    // acknowledges a recent heartbeat of ours. On later reads, any change of the record counts.
+    const fresh = !options.draining && (track.isWatched || track.isProven(nowMs));
+    track.noteRead(nowMs, {valid: true});
+    track.clearFault(nowMs);
+    if (fresh) track.hear(nowMs);
+    const pages = readPages(header, bytes, this.#auth);
+    for (const reason of pages.dropped) this.#drops[reason] += 1;
+    const frames = [frame, ...pages.frames];
+    return {kind: 'accepted', node: peer.node, frames, firstOfLife, fresh};
+  }
+
+  /** Updates the node with a valid heartbeat. Returns true if the other daemon was restarted. */
+  #commit(seat: Seat, frame: Frame): boolean {
+    const {peer, mediumIndex, nowMs} = seat;
+    const firstOfLife = frame.incarnation > peer.incarnation;
+    if (firstOfLife) peer.beginLife(frame, nowMs);
+    peer.hasLeft = frame.flags.leaving || frame.flags.keeping;
+    peer.commit(mediumIndex, frame.sequence);
+    peer.committedMs = nowMs;
+    this.#own.later.hear(frame, this.#own, nowMs);
+    const echoedMs = this.#readEchoes(frame, peer);
+    if (echoedMs === never) return firstOfLife;
+    const track = peer.tracks[mediumIndex]!;
+    track.prove(echoedMs);
+    // This heartbeat acknowledges one of ours, so it comes from the peer's current daemon. If its
+    // incarnation is lower than the one we have saved (`floor`), the peer must have lost its state
+    // directory. Our saved value then no longer applies.
+    if (frame.incarnation < peer.floor.incarnation) peer.floor = noLife;
+    peer.echoSentMs = Math.max(peer.echoSentMs, echoedMs);
+    peer.heardProven = true;
+    if (peer.provenSequence === 0) peer.provenSequence = frame.sequence;
+    return firstOfLife;
+  }
+
+  /**
+   * Reads the acknowledgements in `frame`. Returns when we sent the newest acknowledged heartbeat,
+   * or `never`. If `peer` is given, also records on which links our heartbeats have reached it.
+   */
+  #readEchoes(frame: Frame, peer: PeerTrack | null): number {
+    let newestMs = never;
+    for (const entry of frame.heard) {
+      if (entry.peer !== this.#own.hash) continue;
+      if (entry.incarnation !== this.#own.incarnation) continue;
+      const sentMs = this.#own.sent.dateOf(entry.sequence);
+      if (sentMs === never) continue;
+      newestMs = Math.max(newestMs, sentMs);
+      const mediumIndex = this.#mediumIndexByHash.get(entry.medium);
+      if (mediumIndex !== undefined) peer?.tracks[mediumIndex]!.acknowledge(sentMs);
+    }
+    return newestMs;
+  }
+
+  /**
+   * Handles a heartbeat with our own name. Our own multicast packets may come back and are ignored.
+   * Any other one may come from a second machine with our name.
+   */
+  #receiveOwnName(header: FrameHeader, bytes: Uint8Array, nowMs: number): Received {
+    const {node: self, nonce, incarnation} = this.#own;
+    if (header.incarnation === incarnation && header.nonce === nonce) {
+      return {kind: 'unchanged', node: self};
+    }
+    const verified = verifyTag(bytes, header, this.#auth);
+    const frame = verified === 'ok' ? readFrame(header) : verified;
+    if (typeof frame === 'string') return this.#drop(frame, self);
+    if (header.incarnation > incarnation) this.#own.later.noteAlive(nowMs);
+    // Does a second machine use our name? If the incarnation is lower than ours, this may just be a
+    // replay from our previous daemon. It then only counts if it was sent after our start.
+    if (header.incarnation >= incarnation || this.#isOfOurTime(frame)) {
+      this.#own.duplicateMs = nowMs;
+    }
+    return this.#drop('own-name', self);
+  }
+
+  /**
+   * True if `frame` was certainly sent after this daemon started. That is so if it acknowledges a
+   * peer's heartbeat which we know to be from after our start.
+   */
+  #isOfOurTime(frame: Frame): boolean {
+    return frame.heard.some((entry) => {
+      const peer = this.#peerByHash.get(entry.peer);
+      if (peer === undefined || peer.provenSequence === 0) return false;
+      return entry.incarnation === peer.incarnation && entry.sequence >= peer.provenSequence;
+    });
+  }
+
+  /**
+   * Drops a heartbeat that uses the peer's name but comes from an old daemon or a second machine.
+   * As long as that sender is alive, the peer does not count as silent on this link.
+   */
+  #receiveStranger(seat: Seat, header: FrameHeader, bytes: Uint8Array): Dropped {
+    const {peer, mediumIndex, nowMs} = seat;
+    const track = peer.tracks[mediumIndex]!;
+    const verified = verifyTag(bytes, header, this.#auth);
+    const frame = verified === 'ok' ? readFrame(header) : verified;
+    const sameLife = header.incarnation === peer.incarnation;
+    if (typeof frame === 'string') {
+      if (sameLife) track.noteUnreadable(nowMs);
+      return this.#drop(sameLife ? frame : 'older-life', peer.node);
+    }
+    // The heartbeat may just be a delayed one from the peer's old daemon. That daemon is only known
+    // to be alive if it acknowledges a heartbeat that we sent after the new daemon appeared.
+    const echoedMs = this.#readEchoes(frame, null);
+    const alive = echoedMs > peer.lifeSinceMs && nowMs - echoedMs < track.medium.deadMs;
+    if (alive || sameLife) {
+      peer.noteStranger(header.nonce, nowMs);
+      track.noteUnreadable(nowMs);
+    }
+    return this.#drop('older-life', peer.node);
+  }
+
+  /**
+   * Checks the first record of a slot. Its signature is verified before its numbers are compared,
+   * because a record that was not written completely may contain any number.
+   */
+  #checkRecord(seat: Seat, record: Uint8Array): FrameHeader | DropReason {
+    const {peer, mediumIndex, nowMs} = seat;
+    const auth = this.#auth;
+    const disk = this.#mediumHashes[mediumIndex]!;
+    const header = peekLiveness(record, {self: this.#own.hash, owner: peer.hash, disk}, auth);
+    if (typeof header === 'string') return header;
+    const track = peer.tracks[mediumIndex]!;
+    const verified = verifyTag(record, header, auth);
+    if (verified !== 'ok') {
+      if (peer.garbled[mediumIndex] !== header.sequence) track.noteUnreadable(nowMs);
+      peer.garbled[mediumIndex] = header.sequence;
+      return verified;
+    }
+    if (peer.isStranger(header)) return 'older-life';
+    const {floor} = peer;
+    if (header.incarnation < floor.incarnation) return 'older-life';
+    if (header.incarnation === floor.incarnation && header.sequence < floor.sequence) {
+      return 'replayed';
+    }
+    if (header.incarnation > peer.incarnation) return header;
+    return track.judgeSequence(header.sequence) === 'new' ? header : 'replayed';
+  }
+
+  #dropSlot(seat: Seat, reason: DropReason): Dropped {
+    const {peer, mediumIndex, nowMs} = seat;
+    const track = peer.tracks[mediumIndex]!;
+    const goneBack = reason === 'older-life' || reason === 'replayed';
+    // On the first read, the slot may still hold a record from the peer's previous daemon. That is
+    // not a fault: the new daemon has not written to the disk yet.
+    if (reason !== 'older-life' || peer.images[mediumIndex] !== null) {
+      const untilMs = goneBack ? nowMs + track.medium.deadMs : nowMs;
+      track.setFault(slotFault(peer.node, reason), untilMs);
+    }
+    return this.#drop(reason, peer.node);
+  }
+
+  #drop(reason: DropReason, node: NodeName | null): Dropped {
+    this.#drops[reason] += 1;
+    return {kind: 'dropped', reason, node};
+  }
+}
+
+function equals(left: Uint8Array, right: Uint8Array): boolean {
+  for (let index = 0; index < left.length; index += 1) {
+    if (left[index] !== right[index]) return false;
+  }
+  return true;
+}
