@@ -1,5 +1,5 @@
 /**
- * Replicates the data of a running service to other nodes, and records the age of each replica.
+ * Replicates the data of a running service to other nodes. `ReplicaStatus` records the results.
  * Before each transfer, the receiver must confirm that the service does not run there, and that the
  * target file system is mounted (or the data would fill up the root file system). A node that does
  * not respond is skipped.
@@ -7,14 +7,10 @@
 
 import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {copyReceivers, mainNodes} from '../../config/sites.ts';
-import {isWithin, mountAround, mountAt} from '../../drivers/fs/mount-table.ts';
-import {readMounts} from '../../drivers/fs/read-mounts.ts';
 import {settled} from '../../drivers/host/faults.ts';
-import type {Copier, DatasetTime} from '../../drivers/sync/copier.ts';
-import {RunHistory} from '../../failover/io/run-history.ts';
+import type {Copier} from '../../drivers/sync/copier.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {CopyLag, CopyView} from '../../kernel/copy-view.ts';
+import type {CopyView} from '../../kernel/copy-view.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {LagTrace} from '../../kernel/lag-trace.ts';
@@ -23,20 +19,16 @@ import type {Progress} from '../../kernel/progress.ts';
 import type {SyncVerb} from '../../kernel/sync-verbs.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
 import type {CopyFeed} from '../log/copy-news.ts';
+import {notMounted, sourceAway} from './copy-mounts.ts';
+import {copyTargets, type DataCopy} from './copy-targets.ts';
 import {copyActionOf, copyBetween, partsOf, type WorkPorts} from './copy-work.ts';
-import {LagHistory} from './lag-history.ts';
-import {isLate, lagText} from './late-copies.ts';
 import {askPeer, type End, type SyncPorts} from './ports.ts';
+import {ReplicaStatus} from './replica-status.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
   readonly epochOf: (service: ServiceConfig['name']) => number;
   readonly news: Pick<CopyFeed, 'take'>;
-}
-
-export interface DataCopy {
-  readonly service: ServiceConfig;
-  readonly resource: DataCopyResource;
 }
 
 interface CopyHow {
@@ -53,7 +45,6 @@ interface CopyPart extends CopyHow {
 
 /** How long to wait for an answer of the receiver, ms. */
 const readyMs = 10_000;
-const historyName = 'copied.json';
 
 export class DataCopies {
   readonly #ports: DataPorts;
@@ -62,35 +53,19 @@ export class DataCopies {
     readonly services: readonly ServiceConfig[];
     readonly copies: readonly DataCopy[];
   } | null = null;
-  /**
-   * The last successful transfers. Outgoing transfers have the key `SERVICE/RID@NODE`, where NODE
-   * is the receiver. Incoming transfers have the key `SERVICE/RID`.
-   */
-  readonly #history: RunHistory;
-  /** The ages of the replicas over the last days. */
-  readonly #lags: LagHistory;
+  readonly #status: ReplicaStatus;
   readonly #running = new Set<string>();
-  /** Why the last transfer to each node failed. A successful transfer removes the entry. */
-  readonly #faults = new Map<string, string>();
-  /**
-   * For each replica, how recent each of its datasets was after the last transfer from this node.
-   */
-  readonly #datasets = new Map<string, readonly DatasetTime[]>();
-  /** Progress of each running transfer. */
-  readonly #progress = new Map<string, string>();
   /** For each sync resource, the service's epoch when `noteUse` last ran. */
   #noted: ReadonlyMap<string, number> = new Map();
   readonly #closing = new AbortController();
 
   constructor(ports: DataPorts) {
     this.#ports = ports;
-    this.#history = new RunHistory(ports.state, historyName);
-    this.#lags = new LagHistory(ports.state);
+    this.#status = new ReplicaStatus(ports);
   }
 
   async load(): Promise<void> {
-    await this.#history.load();
-    await this.#lags.load();
+    await this.#status.load();
   }
 
   all(): readonly DataCopy[] {
@@ -127,19 +102,8 @@ export class DataCopies {
   }
 
   /** Returns the nodes to which a command copies. Null stands for a replica on this node. */
-  targetsOf({service, resource}: DataCopy, verb: SyncVerb): readonly (NodeName | null)[] {
-    const {node} = this.#ports;
-    const hasOriginal = resource.type === 'task.zfs' || resource.type === 'task.btrfs';
-    if (verb === 'verify') return hasOriginal ? [node] : [];
-    const isResync = verb === 'resync' && resource.type === 'task.zfs';
-    const all = verb === 'all' || verb === 'update' || isResync;
-    const has = (word: 'nodes' | 'drpnodes' | 'local'): boolean => resource.targets.includes(word);
-    const words = [
-      ...((all || verb === 'nodes') && has('nodes') ? ['nodes'] : []),
-      ...((all || verb === 'drp') && has('drpnodes') ? ['drpnodes'] : []),
-    ];
-    const others = copyReceivers(service, {targets: words, from: node});
-    return [...others, ...((all || verb === 'nodes') && has('local') ? [null] : [])];
+  targetsOf(copy: DataCopy, verb: SyncVerb): readonly (NodeName | null)[] {
+    return copyTargets(copy, verb, this.#ports.node);
   }
 
   /** Runs a `ha sync` command. Data is only sent from the node where the service is up. */
@@ -194,23 +158,16 @@ export class DataCopies {
   /** Call this when this node has received a complete transfer. `ageMs` is the age of its data. */
   received({service, resource}: DataCopy, ageMs = 0): void {
     const nowMs = this.#ports.wallMs();
-    this.#note(`${service.name}/${resource.rid}`, {asOfMs: nowMs - ageMs, detail: 'received'});
+    this.#status.note(`${service.name}/${resource.rid}`, {
+      asOfMs: nowMs - ageMs,
+      detail: 'received',
+    });
   }
 
   /** Returns how old the replicas were over the last days, for one service or for all. */
   traces(service: string | null): readonly LagTrace[] {
     const copies = this.all().filter((one) => service === null || one.service.name === service);
-    return copies.flatMap((copy) => {
-      const {service: owner, resource} = copy;
-      const {rid, maxDelayMs: maxMs, disabled} = resource;
-      return (disabled ? [] : this.#placesOf(copy)).map(({key, node}) => ({
-        service: owner.name,
-        rid,
-        node,
-        maxMs,
-        hours: this.#lags.of(key),
-      }));
-    });
+    return copies.flatMap((copy) => this.#status.traces(copy));
   }
 
   /** Tests a replica for `ha dr test`. Returns undefined if its type can not be tested. */
@@ -227,15 +184,16 @@ export class DataCopies {
       const {service, resource} = copy;
       const {rid, optional, disabled} = resource;
       const label = this.#ports.copierOf(resource).label(resource);
-      const judged = disabled ? {state: 'n/a' as const, logs: ['disabled']} : this.#judged(copy);
+      const judged = disabled
+        ? {state: 'n/a' as const, logs: ['disabled']}
+        : this.#status.judge(copy);
       return {service: service.name, rid, label, optional, disabled, ...judged};
     });
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#history.close();
-    await this.#lags.close();
+    await this.#status.close();
   }
 
   /**
@@ -305,7 +263,7 @@ export class DataCopies {
 
   #failed({service, resource}: DataCopy, node: NodeName | null, why: string): End {
     const name = node ?? 'local';
-    this.#faults.set(`${service.name}/${resource.rid}@${name}`, why);
+    this.#status.noteFault(`${service.name}/${resource.rid}@${name}`, why);
     return {exit: exitCodes.failed, text: `${name}: ${why}`};
   }
 
@@ -329,7 +287,7 @@ export class DataCopies {
         ? await notMounted(resource)
         : await this.#askReady(copy, node, context.signal));
     if (refused !== null) {
-      this.#faults.set(key, refused);
+      this.#status.noteFault(key, refused);
       return {exit: exitCodes.unsafe, text: `${name}: refused: ${refused}`};
     }
     if (dryRun) {
@@ -342,30 +300,24 @@ export class DataCopies {
     const {kind, detail, asOfMs, datasets} = await this.#ports
       .copierOf(resource)
       .copy(resource, node, {...context, deadlineMs: resource.runMs}, ({text, share}) => {
-        this.#progress.set(key, text);
+        this.#status.noteProgress(key, text);
         this.#ports.news.take({...about, text, phase: 'running'});
         tell?.({text: `${resource.rid}: ${name}: ${text}`, share});
       })
-      .finally(() => this.#progress.delete(key));
+      .finally(() => this.#status.noteProgress(key, null));
     this.#ports.news.take({...about, text: detail, phase: kind === 'done' ? 'done' : 'failed'});
     // Even a failed transfer may have delivered newer data, so its age is recorded too.
     const isAsOfMs = kind === 'done' ? (asOfMs ?? begunMs) : (asOfMs ?? null);
-    if (isAsOfMs !== null) this.#note(key, {asOfMs: isAsOfMs, detail});
-    if (datasets !== undefined) this.#datasets.set(key, datasets);
+    if (isAsOfMs !== null) this.#status.note(key, {asOfMs: isAsOfMs, detail});
+    if (datasets !== undefined) this.#status.noteDatasets(key, datasets);
     if (kind !== 'done') {
       return this.#failed(copy, node, detail);
     }
-    this.#faults.delete(key);
+    this.#status.noteFault(key, null);
     const ageMs = Math.max(0, this.#ports.wallMs() - isAsOfMs!);
     const told = {op: 'copy-done', service: service.name, rid: resource.rid, ageMs} as const;
     if (node !== null) await unlessEnded(askPeer(this.#ports, node, told, readyMs), context.signal);
     return {exit: exitCodes.done, text: `${name}: copied (${detail})`};
-  }
-
-  #note(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
-    const atMs = this.#ports.wallMs();
-    this.#history.renew(key, {begunMs: asOfMs, endedMs: atMs, ok: true, detail});
-    this.#lags.note(key, {atMs, asOfMs});
   }
 
   async #askReady(
@@ -377,62 +329,6 @@ export class DataCopies {
     const answer = await unlessEnded(askPeer(this.#ports, node, question, readyMs), signal);
     if (answer === null) return 'the service is being stopped';
     return answer.exit === exitCodes.done ? null : answer.text;
-  }
-
-  /**
-   * Returns the status of a resource's replicas. On the active node, it depends on how old the data
-   * on each receiver is. On a passive node, it depends on how old the local replica is.
-   */
-  #judged(copy: DataCopy): Pick<CopyView, 'state' | 'logs' | 'lags'> {
-    const {service, resource} = copy;
-    const key = `${service.name}/${resource.rid}`;
-    const lags = this.#placesOf(copy).map((place) => this.#lag(place.key, place.node, resource));
-    if (!this.#ports.isUp(service.name)) {
-      const [lag] = lags;
-      if (lag === undefined) return {state: 'n/a', logs: ['paused, service not up']};
-      return isLate(lag)
-        ? {state: 'warn', logs: [`passive node needs update (${lagText(lag)})`], lags}
-        : {state: 'up', logs: [], lags};
-    }
-    const progress = lags.flatMap(({node: name}) => {
-      const far = this.#progress.get(`${key}@${name}`);
-      return far === undefined ? [] : [`${name}: ${far}`];
-    });
-    const late = lags.filter(isLate).map((lag) => `${lag.node} need update (${lagText(lag)})`);
-    return {state: late.length === 0 ? 'up' : 'warn', logs: [...progress, ...late], lags};
-  }
-
-  /**
-   * Returns the nodes whose replicas appear in this node's status, each with its key in `#history`.
-   * The active node shows all receivers. A passive node shows only itself, if it is a receiver.
-   */
-  #placesOf(copy: DataCopy): readonly {readonly key: string; readonly node: string}[] {
-    const {service, resource} = copy;
-    const {node} = this.#ports;
-    const key = `${service.name}/${resource.rid}`;
-    if (this.#ports.isUp(service.name)) {
-      const names = this.targetsOf(copy, 'all').map((target) => target ?? 'local');
-      return names.map((name) => ({key: `${key}@${name}`, node: name}));
-    }
-    const from =
-      this.#ports.ownerOf(service.name) ?? mainNodes(service).find((one) => one !== node);
-    const isTarget =
-      from !== undefined &&
-      copyReceivers(service, {targets: resource.targets, from}).some((one) => one === node);
-    return isTarget ? [{key, node}] : [];
-  }
-
-  #lag(key: string, node: string, {maxDelayMs: maxMs}: DataCopyResource): CopyLag {
-    const last = this.#history.lastOf(key);
-    // After the clock was set back, the age could be negative. Do not let that pass for fresh.
-    const since = (asOfMs: number): number => Math.abs(this.#ports.wallMs() - asOfMs);
-    const ageMs = last === null ? null : since(last.begunMs);
-    const datasets = (this.#datasets.get(key) ?? []).map(({name, asOfMs}) => ({
-      name,
-      ageMs: asOfMs === null ? null : since(asOfMs),
-    }));
-    const several = datasets.length === 0 ? {} : {datasets};
-    return {node, ageMs, maxMs, fault: this.#faults.get(key) ?? null, ...several};
   }
 }
 
@@ -454,43 +350,4 @@ async function unlessEnded<Answer>(
   } finally {
     over.abort();
   }
-}
-
-/**
- * Checks that all source file systems are mounted. Returns an error message, or null if they are. A
- * transfer deletes from the receiver whatever the source lacks, so an unmounted source file system
- * would wipe its replica.
- */
-async function sourceAway({service, resource}: DataCopy): Promise<string | null> {
-  if (resource.type !== 'task.rsync') return null;
-  const folders = resource.src.map((path) => path.replace(/\/+$/, '') || '/');
-  const points = service.resources.flatMap((one) =>
-    one.type === 'fs' && !one.encap && !one.disabled ? [one.mountPoint] : [],
-  );
-  const meant = points.filter((point) =>
-    folders.some((folder) => isWithin(folder, point) || isWithin(point, folder)),
-  );
-  if (meant.length === 0) return null;
-  const mounts = await readMounts();
-  if (typeof mounts === 'string') return mounts;
-  const away = meant.find((point) => mountAt(mounts, point) === null);
-  return away === undefined
-    ? null
-    : `${away} is not mounted on this node, so a transfer would delete the files below it on ` +
-        'the other nodes';
-}
-
-/**
- * Checks that the receiver's target file system is mounted and writable. Returns an error message,
- * or null if it is.
- */
-async function notMounted(resource: DataCopyResource): Promise<string | null> {
-  const dstfs = resource.type === 'task.rsync' ? resource.dstfs : null;
-  if (dstfs === null) return null;
-  const mounts = await readMounts();
-  if (typeof mounts === 'string') return mounts;
-  const path = dstfs.replace(/\/+$/, '') || '/';
-  const mount = mountAround(mounts, path);
-  if (mount === null || mount.mountPoint !== path) return `${dstfs} is not mounted`;
-  return mount.isReadOnly ? `${dstfs} is mounted read-only` : null;
 }

@@ -1,0 +1,31 @@
+/** Decides which nodes get the data of a sync resource. */
+
+import type {DataCopyResource} from '../../config/resources/table.ts';
+import {copyReceivers} from '../../config/sites.ts';
+import type {ServiceConfig} from '../../config/types.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import type {SyncVerb} from '../../kernel/sync-verbs.ts';
+
+export interface DataCopy {
+  readonly service: ServiceConfig;
+  readonly resource: DataCopyResource;
+}
+
+/** Returns the nodes to which a command on `node` copies. Null stands for a replica on `node`. */
+export function copyTargets(
+  {service, resource}: DataCopy,
+  verb: SyncVerb,
+  node: NodeName,
+): readonly (NodeName | null)[] {
+  const hasOriginal = resource.type === 'task.zfs' || resource.type === 'task.btrfs';
+  if (verb === 'verify') return hasOriginal ? [node] : [];
+  const isResync = verb === 'resync' && resource.type === 'task.zfs';
+  const all = verb === 'all' || verb === 'update' || isResync;
+  const has = (word: 'nodes' | 'drpnodes' | 'local'): boolean => resource.targets.includes(word);
+  const words = [
+    ...((all || verb === 'nodes') && has('nodes') ? ['nodes'] : []),
+    ...((all || verb === 'drp') && has('drpnodes') ? ['drpnodes'] : []),
+  ];
+  const others = copyReceivers(service, {targets: words, from: node});
+  return [...others, ...((all || verb === 'nodes') && has('local') ? [null] : [])];
+}

@@ -1,0 +1,143 @@
+/**
+ * Records how old each replica is, how far a running transfer has come and why the last one failed,
+ * and derives the status of a sync resource from that. A replica to which this node sends has the
+ * key `SERVICE/RID@NODE`, where NODE is the receiver. One that it receives has the key
+ * `SERVICE/RID`.
+ */
+
+import type {DataCopyResource} from '../../config/resources/table.ts';
+import {copyReceivers, mainNodes} from '../../config/sites.ts';
+import type {DatasetTime} from '../../drivers/sync/copier.ts';
+import {RunHistory} from '../../failover/io/run-history.ts';
+import type {CopyLag, CopyView} from '../../kernel/copy-view.ts';
+import type {LagTrace} from '../../kernel/lag-trace.ts';
+import {copyTargets, type DataCopy} from './copy-targets.ts';
+import {LagHistory} from './lag-history.ts';
+import {isLate, lagText} from './late-copies.ts';
+import type {SyncPorts} from './ports.ts';
+
+const historyName = 'copied.json';
+
+export class ReplicaStatus {
+  readonly #ports: SyncPorts;
+  /** The last successful transfers. */
+  readonly #history: RunHistory;
+  /** The ages of the replicas over the last days. */
+  readonly #lags: LagHistory;
+  /** Why the last transfer to each node failed. A successful transfer removes the entry. */
+  readonly #faults = new Map<string, string>();
+  /**
+   * For each replica, how recent each of its datasets was after the last transfer from this node.
+   */
+  readonly #datasets = new Map<string, readonly DatasetTime[]>();
+  /** Progress of each running transfer. */
+  readonly #progress = new Map<string, string>();
+
+  constructor(ports: SyncPorts) {
+    this.#ports = ports;
+    this.#history = new RunHistory(ports.state, historyName);
+    this.#lags = new LagHistory(ports.state);
+  }
+
+  async load(): Promise<void> {
+    await this.#history.load();
+    await this.#lags.load();
+  }
+
+  async close(): Promise<void> {
+    await this.#history.close();
+    await this.#lags.close();
+  }
+
+  /** Records that the replica has the data of the time `asOfMs`. */
+  note(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
+    const atMs = this.#ports.wallMs();
+    this.#history.renew(key, {begunMs: asOfMs, endedMs: atMs, ok: true, detail});
+    this.#lags.note(key, {atMs, asOfMs});
+  }
+
+  noteDatasets(key: string, datasets: readonly DatasetTime[]): void {
+    this.#datasets.set(key, datasets);
+  }
+
+  /** `why` is null after a successful transfer. */
+  noteFault(key: string, why: string | null): void {
+    if (why === null) this.#faults.delete(key);
+    else this.#faults.set(key, why);
+  }
+
+  /** `text` is null when the transfer has ended. */
+  noteProgress(key: string, text: string | null): void {
+    if (text === null) this.#progress.delete(key);
+    else this.#progress.set(key, text);
+  }
+
+  /** Returns how old the replicas of a resource were over the last days. */
+  traces(copy: DataCopy): readonly LagTrace[] {
+    const {service, resource} = copy;
+    const {rid, maxDelayMs: maxMs, disabled} = resource;
+    return (disabled ? [] : this.#placesOf(copy)).map(({key, node}) => ({
+      service: service.name,
+      rid,
+      node,
+      maxMs,
+      hours: this.#lags.of(key),
+    }));
+  }
+
+  /**
+   * Returns the status of a resource's replicas. On the active node, it depends on how old the data
+   * on each receiver is. On a passive node, it depends on how old the local replica is.
+   */
+  judge(copy: DataCopy): Pick<CopyView, 'state' | 'logs' | 'lags'> {
+    const {service, resource} = copy;
+    const key = `${service.name}/${resource.rid}`;
+    const lags = this.#placesOf(copy).map((place) => this.#lag(place.key, place.node, resource));
+    if (!this.#ports.isUp(service.name)) {
+      const [lag] = lags;
+      if (lag === undefined) return {state: 'n/a', logs: ['paused, service not up']};
+      return isLate(lag)
+        ? {state: 'warn', logs: [`passive node needs update (${lagText(lag)})`], lags}
+        : {state: 'up', logs: [], lags};
+    }
+    const progress = lags.flatMap(({node: name}) => {
+      const far = this.#progress.get(`${key}@${name}`);
+      return far === undefined ? [] : [`${name}: ${far}`];
+    });
+    const late = lags.filter(isLate).map((lag) => `${lag.node} need update (${lagText(lag)})`);
+    return {state: late.length === 0 ? 'up' : 'warn', logs: [...progress, ...late], lags};
+  }
+
+  /**
+   * Returns the nodes whose replicas appear in this node's status, each with its key in `#history`.
+   * The active node shows all receivers. A passive node shows only itself, if it is a receiver.
+   */
+  #placesOf(copy: DataCopy): readonly {readonly key: string; readonly node: string}[] {
+    const {service, resource} = copy;
+    const {node} = this.#ports;
+    const key = `${service.name}/${resource.rid}`;
+    if (this.#ports.isUp(service.name)) {
+      const names = copyTargets(copy, 'all', node).map((target) => target ?? 'local');
+      return names.map((name) => ({key: `${key}@${name}`, node: name}));
+    }
+    const from =
+      this.#ports.ownerOf(service.name) ?? mainNodes(service).find((one) => one !== node);
+    const isTarget =
+      from !== undefined &&
+      copyReceivers(service, {targets: resource.targets, from}).some((one) => one === node);
+    return isTarget ? [{key, node}] : [];
+  }
+
+  #lag(key: string, node: string, {maxDelayMs: maxMs}: DataCopyResource): CopyLag {
+    const last = this.#history.lastOf(key);
+    // After the clock was set back, the age could be negative. Do not let that pass for fresh.
+    const since = (asOfMs: number): number => Math.abs(this.#ports.wallMs() - asOfMs);
+    const ageMs = last === null ? null : since(last.begunMs);
+    const datasets = (this.#datasets.get(key) ?? []).map(({name, asOfMs}) => ({
+      name,
+      ageMs: asOfMs === null ? null : since(asOfMs),
+    }));
+    const several = datasets.length === 0 ? {} : {datasets};
+    return {node, ageMs, maxMs, fault: this.#faults.get(key) ?? null, ...several};
+  }
+}
