@@ -1,6 +1,7 @@
 /** Parses the command in a request. Each type of command has its own fields. */
 
-import type {Command, FreezeInfo, Scope} from '../engine/state/types.ts';
+import type {FreezeInfo} from '../engine/state/saved-state.ts';
+import type {Command, Scope} from '../engine/state/types.ts';
 import {unreachable} from '../kernel/assert.ts';
 import {nodeName, serviceName} from '../kernel/ids.ts';
 import type {ServiceName} from '../kernel/ids.ts';

@@ -20,7 +20,7 @@ import type {EngineOptions} from './state/ports.ts';
 import {createReach} from './placement/reach.ts';
 import {markAllDirty} from './state/state.ts';
 import type {Engine, MediumRuntime} from './state/state.ts';
-import type {ServiceFacts} from './state/types.ts';
+import type {ServiceFacts} from './state/saved-state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
 import {factsOf} from './state/facts.ts';
 import type {PeerRuntime} from './state/peer.ts';

@@ -17,6 +17,7 @@ export {rehearse} from './rehearse.ts';
 export {reloadBarrier} from './reload.ts';
 export type {Engine} from './state/state.ts';
 export type * from './state/ports.ts';
+export type * from './state/saved-state.ts';
 export type * from './state/types.ts';
 export type * from './state/view.ts';
 

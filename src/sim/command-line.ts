@@ -1,6 +1,7 @@
 /** Parses the operator's commands in a scenario into engine commands, as `ha` does. */
 
-import type {Command, FreezeInfo, Scope} from '../engine/state/types.ts';
+import type {FreezeInfo} from '../engine/state/saved-state.ts';
+import type {Command, Scope} from '../engine/state/types.ts';
 import {nodeName, serviceName} from '../kernel/ids.ts';
 
 const freeze: FreezeInfo = {

@@ -6,13 +6,8 @@
 import type {Chance} from '../kernel/chance.ts';
 import type {VirtualClock} from '../kernel/virtual-clock.ts';
 import {frozenFacts, traceServices} from '../engine/service/lost-facts.ts';
-import type {
-  DurableFacts,
-  Effect,
-  NodeFacts,
-  RecordEntry,
-  ServiceFacts,
-} from '../engine/state/types.ts';
+import type {DurableFacts, NodeFacts, ServiceFacts} from '../engine/state/saved-state.ts';
+import type {Effect, RecordEntry} from '../engine/state/types.ts';
 import {nextIncarnation} from '../heartbeat/next-life.ts';
 import type {ServiceName} from '../kernel/ids.ts';
 

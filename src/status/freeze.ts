@@ -1,6 +1,6 @@
 /** Says who set a freeze, when, why and until when. */
 
-import type {FreezeInfo} from '../engine/state/types.ts';
+import type {FreezeInfo} from '../engine/state/saved-state.ts';
 
 export function freezeSentence(freeze: FreezeInfo): string {
   const why = freeze.why === '' ? '' : `: ${freeze.why}`;

@@ -14,7 +14,7 @@ import type {
   TakeoverView,
   WatchdogView,
 } from '../engine/state/view.ts';
-import type {FreezeInfo} from '../engine/state/types.ts';
+import type {FreezeInfo} from '../engine/state/saved-state.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {CopyView} from '../kernel/copy-view.ts';
 import type {LagTrace} from '../kernel/lag-trace.ts';

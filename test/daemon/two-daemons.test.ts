@@ -2,7 +2,8 @@
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
-import type {Command, FreezeInfo} from '../../src/engine/state/types.ts';
+import type {FreezeInfo} from '../../src/engine/state/saved-state.ts';
+import type {Command} from '../../src/engine/state/types.ts';
 import type {LogRecord} from '../../src/status/log-line.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';

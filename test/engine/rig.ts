@@ -15,7 +15,7 @@ import type {
   NodeFacts,
   ServiceFacts,
 } from '../../src/engine/index.ts';
-import type {FenceFact} from '../../src/engine/state/types.ts';
+import type {FenceFact} from '../../src/engine/state/saved-state.ts';
 import type {PlanOutcome, ProbeOutcome} from '../../src/failover/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';

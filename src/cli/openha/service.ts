@@ -1,6 +1,7 @@
 /** OpenHA's command `service`. */
 
-import type {FreezeInfo, Command} from '../../engine/state/types.ts';
+import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+import type {Command} from '../../engine/state/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import {openhaColumns, openhaInfo, openhaServices} from '../../status/openha.ts';

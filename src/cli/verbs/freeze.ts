@@ -5,7 +5,8 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import type {Command, FreezeInfo, Scope} from '../../engine/state/types.ts';
+import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+import type {Command, Scope} from '../../engine/state/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';

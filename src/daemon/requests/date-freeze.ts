@@ -3,7 +3,8 @@
  * times come from the daemon's clocks, because the client's clock may be wrong.
  */
 
-import type {Command, FreezeInfo} from '../../engine/state/types.ts';
+import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+import type {Command} from '../../engine/state/types.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 
 /**

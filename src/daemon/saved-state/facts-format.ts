@@ -12,7 +12,7 @@ import type {
   PeerFacts,
   PeerLatch,
   ServiceFacts,
-} from '../../engine/state/types.ts';
+} from '../../engine/state/saved-state.ts';
 import {err, ok} from '../../kernel/result.ts';
 import {nodeName, resourceId, serviceName} from '../../kernel/ids.ts';
 import {resourcesMax} from '../../config/limits.ts';

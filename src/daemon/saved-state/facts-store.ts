@@ -15,7 +15,7 @@ import type {FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {err, ok} from '../../kernel/result.ts';
-import type {NodeFacts, ServiceFacts} from '../../engine/state/types.ts';
+import type {NodeFacts, ServiceFacts} from '../../engine/state/saved-state.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {HaError, Result} from '../../kernel/result.ts';
 import {openNew, replaceWhole, syncDirectory} from '../../drivers/host/durable-file.ts';

@@ -21,7 +21,8 @@ import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {frozenOf} from '../state/facts.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Command, FreezeInfo, NodeFacts, Scope, Asked} from '../state/types.ts';
+import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
+import type {Command, Scope, Asked} from '../state/types.ts';
 
 export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
   switch (command.verb) {

@@ -28,13 +28,8 @@ import {dateOf, markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {
-  activeStates,
-  type Answer,
-  type Command,
-  type FreezeInfo,
-  type Asked,
-} from '../state/types.ts';
+import type {FreezeInfo} from '../state/saved-state.ts';
+import {activeStates, type Answer, type Command, type Asked} from '../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {

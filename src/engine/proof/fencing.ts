@@ -20,7 +20,8 @@ import type {FenceRuntime, PeerRuntime} from '../state/peer.ts';
 import {createPowerLook, hasSaidOn} from './power-check.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
-import type {FenceFact, Asked} from '../state/types.ts';
+import type {FenceFact} from '../state/saved-state.ts';
+import type {Asked} from '../state/types.ts';
 import type {FenceView} from '../state/view.ts';
 
 /**

@@ -15,7 +15,7 @@ import {afterFailure, afterRestart} from './retry-pace.ts';
 import {isUntilCleared, type Pace} from '../state/facts.ts';
 import {isOff} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
-import type {ServiceFacts} from '../state/types.ts';
+import type {ServiceFacts} from '../state/saved-state.ts';
 
 /**
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,

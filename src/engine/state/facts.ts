@@ -2,7 +2,7 @@
 
 import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceRuntime} from './service.ts';
-import type {ServiceFacts} from './types.ts';
+import type {ServiceFacts} from './saved-state.ts';
 
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};

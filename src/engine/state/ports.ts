@@ -4,7 +4,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import type {Authenticator} from '../../heartbeat/types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
-import type {DurableFacts} from './types.ts';
+import type {DurableFacts} from './saved-state.ts';
 
 /** What the previous daemon was still running when it exited: a start, a stop or a task. */
 export type LeftoverKind = 'start' | 'stop' | 'run';

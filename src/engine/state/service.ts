@@ -10,7 +10,7 @@ import type {ResourceId, NodeName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState, Cause} from '../../kernel/words.ts';
 import type {LeftoverKind} from './ports.ts';
-import type {FreezeInfo, PeerLatch} from './types.ts';
+import type {FreezeInfo, PeerLatch} from './saved-state.ts';
 
 export interface ServiceRuntime {
   /**

@@ -13,7 +13,8 @@ import type {Cause} from '../../kernel/words.ts';
 import type {ArbiterRuntime, WatchdogRuntime, RightsLeft, PingRuntime} from './own-rights.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
-import type {Effect, Input, NodeFacts, ServiceFacts} from './types.ts';
+import type {NodeFacts, ServiceFacts} from './saved-state.ts';
+import type {Effect, Input} from './types.ts';
 import type {Alarm} from './alarm.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */

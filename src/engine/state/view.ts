@@ -9,7 +9,7 @@ import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FaultKind} from './service.ts';
-import type {FreezeInfo} from './types.ts';
+import type {FreezeInfo} from './saved-state.ts';
 
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**

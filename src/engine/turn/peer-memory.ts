@@ -11,7 +11,7 @@ import type {NodeName} from '../../kernel/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
-import type {NodeFacts, PeerFacts} from '../state/types.ts';
+import type {NodeFacts, PeerFacts} from '../state/saved-state.ts';
 
 /** The longest maintenance time that is accepted from another node, ms: one day. */
 export const keepingMsMax = 86_400_000;

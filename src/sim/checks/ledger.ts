@@ -4,7 +4,8 @@
  * from the events of the simulation, never from an engine's internal state.
  */
 
-import type {RecordEntry, ServiceFacts} from '../../engine/state/types.ts';
+import type {ServiceFacts} from '../../engine/state/saved-state.ts';
+import type {RecordEntry} from '../../engine/state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {ServiceState} from '../../kernel/words.ts';

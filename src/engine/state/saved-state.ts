@@ -1,0 +1,144 @@
+/** What the engine saves to disk about services and nodes, and starts with after a restart. */
+
+import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
+
+/** A freeze as it is stored and shown: who set it, why, since when and until when. */
+export interface FreezeInfo {
+  readonly by: string;
+  readonly why: string;
+  /** When the freeze began, as text (RFC 3339). */
+  readonly since: string;
+  /**
+   * When the freeze ends by itself, on the monotonic clock of this daemon, ms. Null if it lasts
+   * until an operator ends it.
+   */
+  readonly untilMs: number | null;
+  /** `untilMs` as text, for people and for the next daemon. Null if `untilMs` is null. */
+  readonly until: string | null;
+}
+
+/**
+ * The state of a service that is saved to disk, so that it survives a restart of the daemon. Saved
+ * state can keep the next daemon from acting, but never makes it start or stop anything.
+ */
+export interface ServiceFacts {
+  /** The number of the last start of the service that this node knows (epoch). */
+  readonly epoch: number;
+  /** True if this node made the start with the number `epoch`. */
+  readonly owner: boolean;
+  /** `stop` means FROZEN_STOP, `start` means FROZEN_START. Null if it is not frozen. */
+  readonly frozen: 'stop' | 'start' | null;
+  readonly freeze: FreezeInfo | null;
+  /** A failure that lasts until an operator clears it or a later start succeeds. */
+  readonly failed: 'start' | 'stop' | null;
+  /**
+   * The last action that was completed here, and the boot id at that time. This determines the
+   * state of a service that can not be probed.
+   */
+  readonly lastAction: 'started' | 'stopped' | null;
+  readonly bootId: string;
+  /**
+   * An action that has begun, and whose end is not known yet. Its scripts may run longer than the
+   * daemon. So the next daemon must not rely on a probe before they have ended.
+   */
+  readonly underWay: 'start' | 'stop' | null;
+  /**
+   * Set if a peer last reported the service as FROZEN_START or STOP_FAILED. These two states forbid
+   * a takeover from that peer, so they must survive a restart of this daemon.
+   */
+  readonly peerLatch: PeerLatch | null;
+  /** Resources that an operator stopped while the service ran. Absent if there are none. */
+  readonly held?: readonly ResourceId[];
+  /** Set if our replica is incomplete: the node that ran the service last and has newer data. */
+  readonly ahead?: NodeName;
+  /**
+   * The other node that last reported that the service runs or may run there. Absent if there is
+   * none.
+   */
+  readonly holder?: NodeName;
+  /**
+   * True if some other node has not probed the service since a freeze ended. Absent if all have.
+   */
+  readonly unlooked?: true;
+  /** How many starts in a row have failed here. Absent if none. */
+  readonly tries?: TriesFacts;
+}
+
+export interface TriesFacts {
+  readonly count: number;
+  /**
+   * The number of pauses after these failed starts. The next daemon needs it, because each pause is
+   * twice as long as the one before.
+   */
+  readonly pauses: number;
+  /**
+   * True if the start is not repeated before an operator clears the failure. Absent if it is
+   * repeated automatically.
+   */
+  readonly latched?: true;
+}
+
+export interface PeerLatch {
+  readonly node: NodeName;
+  readonly state: 'FROZEN_START' | 'STOP_FAILED';
+}
+
+/**
+ * All saved data with which an engine starts. If a service is missing here, nothing was saved about
+ * it.
+ */
+export interface DurableFacts {
+  readonly services: ReadonlyMap<ServiceName, ServiceFacts>;
+  readonly node: NodeFacts;
+}
+
+export interface NodeFacts {
+  readonly frozen: FreezeInfo | null;
+  readonly drained: FreezeInfo | null;
+  /** The freeze of the whole cluster, as this node knows it. */
+  readonly clusterFrozen: FreezeInfo | null;
+  /** Nodes for which there is saved data about fencing. */
+  readonly fences: readonly FenceFact[];
+  /** Saved data about the other nodes, at most one entry for each. */
+  readonly peers: readonly PeerFacts[];
+  /**
+   * The incarnation that this daemon switched to at runtime, because the peers remembered a higher
+   * one than it had started with. The next daemon must use an even higher number.
+   */
+  readonly life?: number;
+}
+
+/**
+ * What this node must know about the fencing of another node, even after a restart of this daemon.
+ */
+export interface FenceFact {
+  readonly node: NodeName;
+  /**
+   * True if the node was reported as off, but was heard after that. So its fence device is not
+   * trusted.
+   */
+  readonly lied: boolean;
+  /** True if the node was recently fenced automatically. */
+  readonly spent: boolean;
+  /**
+   * Identifies the fence device that has reported "on" while the node was alive, by a checksum of
+   * the device's settings. Absent if no device has reported "on".
+   */
+  readonly saidOn?: string;
+}
+
+/** What this node must know about another node, even after a restart of this daemon. */
+export interface PeerFacts {
+  readonly node: NodeName;
+  /**
+   * `incarnation`: the last known incarnation of that node's daemon. `sequence`: the number of the
+   * heartbeat from which this data was saved.
+   */
+  readonly incarnation: number;
+  readonly sequence: number;
+  /**
+   * The announced end of maintenance on the node (RFC 3339). Until then, its services run without a
+   * daemon. Null if no maintenance was announced.
+   */
+  readonly keepingUntil: string | null;
+}
