@@ -1,0 +1,288 @@
+/**
+ * One node of the simulated cluster: its machine, its fence device and its daemon. The node boots,
+ * crashes and is reset, and its daemon starts, pauses, reloads and ends.
+ */
+
+import type {ClusterConfig} from '../config/types.ts';
+import type {Authenticator} from '../heartbeat/types.ts';
+import type {Answer} from '../engine/state/types.ts';
+import type {Chance} from '../kernel/chance.ts';
+import type {LinkId, NodeName, ServiceName} from '../kernel/ids.ts';
+import {plansParallelMax} from '../kernel/limits.ts';
+import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {SimEtcd} from './arbiter.ts';
+import {SimBmc} from './bmc.ts';
+import {Daemon, wallOffsetMs} from './daemon.ts';
+import type {StepFunction} from './daemon-ports.ts';
+import type {SharedDisk} from './disk.ts';
+import {frameOrder} from './frame-order.ts';
+import {applyToMachine} from './machine-actions.ts';
+import type {MachineAction} from './machine-actions.ts';
+import {Machine} from './machine.ts';
+import type {Network, Packet} from './network.ts';
+import type {DaemonEvent, Observer} from './observer.ts';
+import {asRead, asVersion, isReadable} from './other-version.ts';
+import type {Version} from './other-version.ts';
+import type {Behaviour} from './resource.ts';
+import type {SlotNews} from './servant.ts';
+import {defaultService} from './shape.ts';
+import type {ClusterShape} from './shape.ts';
+import {skewed} from './skew.ts';
+import type {SkewKind} from './skew.ts';
+
+/** What a node needs from the cluster around it. */
+export interface NodePorts {
+  readonly clock: VirtualClock;
+  readonly shape: ClusterShape;
+  readonly config: ClusterConfig;
+  readonly network: Network;
+  readonly disks: readonly SharedDisk[];
+  readonly etcd: SimEtcd | null;
+  readonly auth: Authenticator;
+  readonly step: StepFunction;
+  readonly chance: Chance;
+  /** True if clocks differ slightly and timers are late. */
+  readonly noise: boolean;
+  /** True if a daemon that starts now provokes rare events (see rough.ts). */
+  readonly isRough: () => boolean;
+  /** A function, because the observers are created after the nodes. */
+  readonly observer: () => Required<Observer>;
+  readonly bmc: (node: NodeName) => SimBmc;
+  readonly onReply: (node: NodeName, id: number, answer: Answer) => void;
+}
+
+/** The time from power on to the start of the daemon, ms. */
+const bootMs = 5_000;
+const ratePpmMax = 500;
+
+export class SimNode {
+  readonly name: NodeName;
+  readonly machine: Machine;
+  /** The fence device of the node. Null if no node can fence it. */
+  readonly bmc: SimBmc | null;
+  /** The version of the heartbeats that the node sends. */
+  version: Version = 'same';
+  readonly #ports: NodePorts;
+  /** The links whose cable is unplugged at this node. */
+  readonly #unplugged = new Set<LinkId>();
+  /** The configuration on this node, which may differ from that of the cluster. */
+  #config: ClusterConfig;
+  #daemon: Daemon | null = null;
+
+  constructor(name: NodeName, ports: NodePorts) {
+    const {clock, shape, config, chance, noise} = ports;
+    this.name = name;
+    this.#ports = ports;
+    this.#config = config;
+    const ppm = noise ? chance.between(-ratePpmMax, ratePpmMax) : 0;
+    this.machine = new Machine({
+      node: name,
+      config,
+      clock,
+      chance: chance.fork(),
+      rate: 1 + ppm / 1e6,
+      isVirtual: shape.virtual === true,
+      watchdogKind: shape.watchdogKind ?? 'magic-close',
+      behaviour: (service) => this.#behaviour(service),
+      onTruth: (service) => ports.observer().onTruth(name, service, clock.nowMs()),
+      onExpire: () => this.#reset(),
+    });
+    this.bmc = config.fences.length === 0 ? null : this.#createBmc();
+  }
+
+  /** The daemon, running or paused. Null if there is none. */
+  get daemon(): Daemon | null {
+    return this.#daemon;
+  }
+
+  boot(): void {
+    const {machine} = this;
+    const {clock, noise} = this.#ports;
+    if (machine.powered) return;
+    machine.powerOn();
+    const {bootId} = machine;
+    this.#report('power-on');
+    clock.at(clock.nowMs() + (noise ? bootMs : 0), () => {
+      if (machine.powered && machine.bootId === bootId) this.startDaemon();
+    });
+  }
+
+  crash(): void {
+    if (!this.machine.powered) return;
+    this.endDaemon();
+    this.machine.powerOff();
+    this.#report('power-off');
+  }
+
+  endDaemon(): void {
+    if (this.#daemon === null) return;
+    this.#daemon.kill();
+    this.#daemon = null;
+    this.machine.watchdog.close();
+    for (const {name} of this.#ports.config.services) {
+      for (const resource of this.machine.resourcesOf(name)) resource.noteDaemonEnd();
+    }
+    this.#report('down');
+  }
+
+  startDaemon(): void {
+    const {name, machine} = this;
+    const ports = this.#ports;
+    const {clock, auth, chance} = ports;
+    if (this.#daemon !== null || !machine.powered) return;
+    const incarnation = machine.storage.nextIncarnation(
+      wallOffsetMs + clock.nowMs() + machine.dateOffMs,
+    );
+    // The daemon can not start without saving its new incarnation number. If the write has failed,
+    // retry in a second, as systemd would.
+    if (incarnation === null) {
+      const {bootId} = machine;
+      clock.at(clock.nowMs() + 1_000, () => {
+        if (machine.bootId === bootId) this.startDaemon();
+      });
+      return;
+    }
+    this.#report('up');
+    const daemon: Daemon = new Daemon(
+      {
+        clock,
+        machine,
+        config: this.#config,
+        auth,
+        disks: ports.disks,
+        etcd: ports.etcd,
+        bmc: ports.bmc,
+        hasPing: () => machine.hasPing,
+        observer: ports.observer(),
+        onSlotHeard: (disk, news) => this.#onSlotHeard(disk, news),
+        step: ports.step,
+        rough: ports.isRough() ? chance.fork() : null,
+        lateness: ports.noise ? chance.fork() : null,
+        send: (link, bytes) => ports.network.send(link, name, asVersion(bytes, this.version, auth)),
+        onReply: (id, answer) => ports.onReply(name, id, answer),
+        onFence: () => this.#reset(),
+        parallelMax: ports.shape.plans ?? plansParallelMax,
+        onExit: () => {
+          if (this.#daemon === daemon) this.endDaemon();
+        },
+      },
+      incarnation,
+    );
+    this.#daemon = daemon;
+    this.#tellUnplugged();
+  }
+
+  pause(paused: boolean): void {
+    const daemon = this.#daemon;
+    if (daemon === null || daemon.paused === paused) return;
+    this.#report(paused ? 'paused' : 'resumed');
+    if (paused) daemon.pause();
+    else daemon.resume();
+  }
+
+  suspend(suspended: boolean): void {
+    const {watchdog} = this.machine;
+    if (suspended) watchdog.suspend();
+    else watchdog.wake();
+    this.pause(suspended);
+  }
+
+  /**
+   * Changes the saved state of the node. Does nothing while its daemon runs, because the daemon
+   * would overwrite the change.
+   */
+  changeState(action: MachineAction): void {
+    if (this.#daemon !== null) return;
+    applyToMachine(this.machine, action);
+    const {services, node: facts} = this.machine.storage.facts();
+    const observer = this.#ports.observer();
+    const nowMs = this.#ports.clock.nowMs();
+    observer.onDurable(this.name, {type: 'persist-node', facts}, nowMs);
+    for (const [service, one] of services) {
+      observer.onDurable(this.name, {type: 'persist-service', service, facts: one}, nowMs);
+    }
+  }
+
+  reload(kind: SkewKind | null): void {
+    const config = kind === null ? this.#ports.config : skewed(this.#ports.config, kind);
+    if (this.#config.digest === config.digest) return;
+    this.#config = config;
+    this.#daemon?.give({type: 'reload', config});
+    this.#tellUnplugged();
+  }
+
+  /** Sets whether the cable of a link is plugged in at this node, and tells the engine. */
+  setCarrier(link: LinkId, hasCarrier: boolean): void {
+    if (hasCarrier) this.#unplugged.delete(link);
+    else this.#unplugged.add(link);
+    this.#tellLink(link);
+  }
+
+  deliver(packet: Packet): void {
+    const {daemon, version} = this;
+    if (daemon === null) return;
+    const {from, to, link: medium, sentMs} = packet;
+    const atMs = this.#ports.clock.nowMs();
+    if (!daemon.paused && isReadable(packet.bytes)) {
+      const order = frameOrder(packet.bytes);
+      this.#ports.observer().onHeard({from, to, medium, sentMs, order, atMs, isNews: true});
+    }
+    daemon.receive(
+      packet.link,
+      asRead(packet.bytes, {version, engine: daemon.engine}),
+      packet.from,
+    );
+  }
+
+  #onSlotHeard(disk: string, news: SlotNews): void {
+    if (this.#daemon === null || this.#daemon.paused) return;
+    const atMs = this.#ports.clock.nowMs();
+    this.#ports.observer().onHeard({...news, to: this.name, medium: disk, atMs});
+  }
+
+  #createBmc(): SimBmc {
+    const {name, machine} = this;
+    const {clock, config, chance, network} = this.#ports;
+    const link = config.links[0]?.id;
+    return new SimBmc({
+      clock,
+      chance: chance.fork(),
+      isPowered: () => machine.powered,
+      powerOff: () => this.crash(),
+      powerOn: () => this.boot(),
+      hasLink: (from) =>
+        link === undefined ||
+        (!network.path(link, from, name).cut && !network.path(link, name, from).cut),
+    });
+  }
+
+  #behaviour(service: ServiceName): Behaviour {
+    const shape = this.#ports.shape.services.find((one) => one.name === service) ?? defaultService;
+    const {startMs, stopMs} = shape;
+    return {start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs};
+  }
+
+  /** Simulates a watchdog reset or a self-fence: powers the node off, and then boots it again. */
+  #reset(): void {
+    const {clock} = this.#ports;
+    this.crash();
+    clock.at(clock.nowMs() + bootMs, () => this.boot());
+  }
+
+  /**
+   * Tells the engine which links are unplugged. This is needed after a daemon start and after a
+   * configuration change, when the engine has no link state yet.
+   */
+  #tellUnplugged(): void {
+    for (const link of this.#unplugged) this.#tellLink(link);
+  }
+
+  #tellLink(link: LinkId): void {
+    const fault = this.#unplugged.has(link) ? 'no carrier' : null;
+    this.#daemon?.give({type: 'link-state', link, fault});
+  }
+
+  #report(event: DaemonEvent): void {
+    this.#ports.observer().onDaemon(this.name, event, this.#ports.clock.nowMs());
+  }
+}
