@@ -6,35 +6,20 @@
 import {mkdir} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import type {FsResource} from '../../config/resources/fs.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import type {Driver, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
-import {btrfsSources} from './btrfs-sources.ts';
 import {checkCommand, checkPassed, mountCommand, unmountCommand} from './commands.ts';
-import {
-  identify,
-  identifyInside,
-  presentPath,
-  type Identity,
-  type IdentityRead,
-} from './device-identity.ts';
+import {identify, presentPath, type Identity} from './device-identity.ts';
 import {diskAnswers} from './disk-answers.ts';
-import {usedByKernel} from './in-kernel.ts';
-import {
-  isExclusive,
-  isOnDisk,
-  judgeMount,
-  subvolumesBeside,
-  type MountVerdict,
-} from './judge-mount.ts';
-import {mountAt, type Mount} from './mount-table.ts';
+import {hasDevice, inspectMount, keyOf, type Kept, type Order, type Seen} from './inspect-mount.ts';
+import type {Mount} from './mount-table.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from './zfs-dataset.ts';
 import {ownerCommands} from './owner.ts';
-import {placeOf, type MountPlace} from './place.ts';
-import {keptElsewhere, mountAnswers} from './read-mounts.ts';
+import {mountAnswers} from './read-mounts.ts';
 import {unmount} from './unmount.ts';
 
 export function createFsDriver(host: DriverHost): Driver<FsResource> {
@@ -50,18 +35,6 @@ export function createFsDriver(host: DriverHost): Driver<FsResource> {
   };
 }
 
-interface Order {
-  readonly host: DriverHost;
-  /**
-   * The mount that the last probe found for each resource. The key consists of the service, the
-   * device and the mount point. `free` means that the file system is unmounted and no longer in use
-   * on this host.
-   */
-  readonly known: Map<string, Mount | 'free'>;
-  readonly resource: FsResource;
-  readonly context: DriverContext;
-}
-
 function describe(resource: FsResource, action: 'start' | 'stop'): readonly string[] {
   const {mountPoint, fsType, device} = resource;
   if (action === 'stop') return [commandLine(unmountCommand(mountPoint))];
@@ -74,137 +47,10 @@ function describe(resource: FsResource, action: 'start' | 'stop'): readonly stri
   ];
 }
 
-/** What was found out about the device and the mount point. */
-interface Seen {
-  readonly verdict: MountVerdict | Kept;
-  readonly identity: Identity | null;
-  readonly place: MountPlace;
-}
-
-/**
- * A file system that is unmounted but still in use on this host. `how` is a message for the
- * operator that says what is using it.
- */
-interface Kept {
-  readonly kind: 'kept';
-  readonly how: string;
-}
-
-async function see(order: Order): Promise<Seen | string> {
-  const {resource} = order;
-  const place = await placeOf(order);
-  if (typeof place === 'string') return place;
-  const mounts = await place.mounts();
-  if (typeof mounts === 'string') return mounts;
-  const identity = await identityOf(resource, mounts, place);
-  if (identity === 'hung') return `${resource.device} is not responding to stat`;
-  const beside = subvolumesBeside(resource, order.context.service.resources);
-  const judged = judgeMount(resource, mounts, identity, beside);
-  return {verdict: await recall(order, {mounts, judged, identity, place}), identity, place};
-}
-
-/**
- * Prevents a file system that is still in use here from being reported as down, which would let
- * another node mount it too. Two cases need the mount that an earlier probe has recorded:
- * - The configured device name has disappeared after a path failure, or now points to a clone. The
- *   recorded mount is still recognized as ours.
- * - The mount is gone, but the file system is still in use, in a container or after `umount -l`.
- *   Every probe repeats this check until the file system is free.
- */
-async function recall(
-  order: Order,
-  found: Pick<Seen, 'identity' | 'place'> & {
-    readonly mounts: readonly Mount[];
-    readonly judged: MountVerdict;
-  },
-): Promise<MountVerdict | Kept> {
-  const {mounts, judged} = found;
-  const {known, resource} = order;
-  const {mountPoint} = resource;
-  const key = keyOf(order);
-  if (judged.kind === 'mounted') {
-    known.set(key, judged.mount);
-    return judged;
-  }
-  const before = known.get(key);
-  if (before === 'free') return judged;
-  const isKnown = (one: Mount): boolean =>
-    one.numbers === before?.numbers && one.source === before.source && one.root === before.root;
-  const there = mountAt(mounts, mountPoint);
-  if (there !== null && isKnown(there)) return {kind: 'mounted', mount: there};
-  if (judged.kind === 'elsewhere' || !isExclusive(resource)) return judged;
-  const how = await heldHow(resource, found, isKnown);
-  if (how !== null) return {kind: 'kept', how};
-  known.set(key, 'free');
-  return judged;
-}
-
-/**
- * Checks whether the file system is still in use although our mount has disappeared. Returns a
- * message that describes the use, or null if the file system is free.
- */
-async function heldHow(
-  resource: FsResource,
-  {identity, place}: Pick<Seen, 'identity' | 'place'>,
-  isKnown: (mount: Mount) => boolean,
-): Promise<string | null> {
-  const {numbers: disks = [], aliases = []} = identity ?? {};
-  const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
-  if (by !== null) return `still mounted in the mount namespace of process ${by}`;
-  // Skip the kernel check for a btrfs file system that is still mounted elsewhere (`aliases` is not
-  // empty). Such mounts can only be other subvolumes of this service, and the resources for those
-  // subvolumes report them.
-  if (aliases.length > 0) return null;
-  const used = await usedByKernel(disks);
-  if (used === null) return null;
-  // Make sure that the busy device is still ours. The loop device of an image file may have been
-  // reused for a different file in the meantime.
-  const now = await identifyAt(resource, place);
-  if (typeof now !== 'string' && !disks.some((one) => now.numbers.includes(one))) return null;
-  return (
-    'still in use, perhaps after a lazy unmount (umount -l). To list the processes that use ' +
-    `it, type: fuser -vm /dev/${used}`
-  );
-}
-
-function keyOf({context, resource: {device, mountPoint}}: Order): string {
-  return JSON.stringify([context.service.name, device, mountPoint]);
-}
-
-/** True if the source is a device, or a folder of this host. */
-function hasDevice(resource: FsResource): boolean {
-  return isOnDisk(resource) || (resource.fsType === 'bind' && !resource.encap);
-}
-
-/** Finds the device where the resource runs: on this host, or in a container. */
-function identifyAt(
-  {device, statMs, encap}: FsResource,
-  {root}: MountPlace,
-): Promise<IdentityRead> {
-  return encap ? identifyInside(root, device, statMs) : identify(device, statMs);
-}
-
-/**
- * Identifies the device of the resource. Null if the resource has no device, or if the device does
- * not exist.
- */
-async function identityOf(
-  resource: FsResource,
-  mounts: readonly Mount[],
-  place: MountPlace,
-): Promise<Identity | null | 'hung'> {
-  if (!hasDevice(resource)) return null;
-  const {statMs: deadlineMs, fsType} = resource;
-  const found = await identifyAt(resource, place);
-  if (found === 'missing') return null;
-  if (found === 'hung' || fsType !== 'btrfs') return found;
-  return {...found, aliases: await btrfsSources(found.numbers, {mounts, deadlineMs})};
-}
-
 async function probe(order: Order): Promise<ProbeOutcome> {
   const {resource} = order;
   const {device, mountPoint} = resource;
-  const seen = await see(order);
+  const seen = await inspectMount(order);
   if (typeof seen === 'string') return answer('unknown', seen);
   const {verdict} = seen;
   switch (verdict.kind) {
@@ -265,7 +111,7 @@ async function judgeHealth(
  * device.
  */
 async function obstacle(order: Order): Promise<string | null> {
-  const seen = await see(order);
+  const seen = await inspectMount(order);
   if (typeof seen === 'string') return seen;
   const hindrance = hindranceOf(order.resource, seen.verdict);
   if (hindrance !== null) return hindrance.kind === 'done' ? null : hindrance.detail;
@@ -275,7 +121,7 @@ async function obstacle(order: Order): Promise<string | null> {
 async function start(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
   const {resource} = order;
-  const seen = await see(order);
+  const seen = await inspectMount(order);
   if (typeof seen === 'string') return refused(seen);
   const hindrance = hindranceOf(resource, seen.verdict);
   if (hindrance !== null) return hindrance;
@@ -444,7 +290,7 @@ async function check(order: Order, device: string): Promise<Untimed | null> {
 async function stop(order: Order): Promise<Untimed> {
   const {resource} = order;
   const {device, mountPoint} = resource;
-  const seen = await see(order);
+  const seen = await inspectMount(order);
   if (typeof seen === 'string') return {kind: 'failed', detail: seen};
   const {verdict} = seen;
   switch (verdict.kind) {
@@ -473,7 +319,7 @@ async function takeOff(order: Order, {place}: Seen): Promise<Untimed> {
   const isRemote = resource.fsType.startsWith('nfs');
   const fault = await unmount({...order, mountPoint: resource.mountPoint, isRemote, place});
   if (fault !== null) return {kind: fault.lingering ? 'unknown' : 'failed', ...fault};
-  const left = await see(order);
+  const left = await inspectMount(order);
   if (typeof left !== 'string' && left.verdict.kind === 'kept') {
     return {kind: 'failed', detail: keptText(resource, left.verdict)};
   }

@@ -19,7 +19,7 @@ export const programs: readonly Defect[] = [
   },
   {
     name: 'a file system is down after a lazy unmount, and is written',
-    file: 'drivers/fs/fs.ts',
+    file: 'drivers/fs/inspect-mount.ts',
     find: 'const used = await usedByKernel(disks);',
     replace: 'const used = null;',
     by: {test: 'test/drivers/fs/still-written.test.ts', title: 'after a lazy unmount'},
