@@ -212,6 +212,55 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(rig.target().properties['ha:final']).toBe('7');
   });
 
+  describe('whose receiver refuses a property', () => {
+    /** The data arrives, as it does for an account that lacks the right for this property. */
+    function refuse(property: string): () => void {
+      const {node2} = rig.pair;
+      const run = node2.run.bind(node2);
+      node2.run = (words, how) => {
+        if (words[1] === 'set' && words[2]!.startsWith(`${property}=`)) {
+          const err = "cannot set property for 'dr/site/a': permission denied\n";
+          return {code: 1, out: '', err};
+        }
+        const said = run(words, how);
+        if (words[1] === 'receive') delete rig.target().properties[property];
+        return said;
+      };
+      return () => void (node2.run = run);
+    }
+
+    test.each([
+      ['readonly', 'on', 'made read-only'],
+      ['ha:copy', 'web/sync#1', 'marked as a copy'],
+    ])('fails without %s, and says that the data has arrived', async (property, value, what) => {
+      const allow = refuse(property);
+      await rig.copy();
+      rig.source().data = 'one two';
+      const {kind, detail, asOfMs} = await rig.copy();
+      expect(kind).toBe('failed');
+      expect(detail).toMatch(`, but it could not be ${what}: zfs set: cannot set property`);
+      expect(detail).toMatch(/^dr\/site\/a is up to date as of .*"zfs allow" there$/);
+      expect(asOfMs).toBe(rig.target().snapshots.at(-1)!.created * 1_000);
+      // The holds have moved on all the same, so old snapshots do not pile up.
+      expect(rig.target()).toMatchObject({data: 'one two', snapshots: [{tags: ['ha.web.sync.1']}]});
+      allow();
+      expect(await rig.copy()).toMatchObject({kind: 'done'});
+      expect(rig.target().properties[property]).toBe(value);
+    });
+
+    test('is complete after a stop although it stays writable, and the log says so', async () => {
+      const driver = createOriginDriver({node: nodeName('node1'), programs: rig.pair.programs});
+      const origin = originOf(zfsCopy, zfsCopy, false);
+      const logged: string[] = [];
+      refuse('readonly');
+      await driver.start(origin, rig.context());
+      const handed = await driver.stop(origin, rig.context({log: (one) => void logged.push(one)}));
+      expect(handed).toMatchObject({kind: 'done', detail: 'node2 has all data'});
+      expect(rig.target().properties['ha:final']).toBe('7');
+      expect(logged.join('\n')).toMatch(/^node2: dr\/site\/a .* could not be made read-only: /m);
+    });
+  });
+
   describe('on a dataset that no start has used', () => {
     const startWith = (changes: Partial<DriverContext>) => {
       const {programs} = rig.pair;

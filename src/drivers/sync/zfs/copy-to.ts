@@ -28,11 +28,16 @@ const faultsMax = 3;
 /** Maximum number of datasets whose ages are reported for one replica. */
 const timesMax = 16;
 
-export function copyTo(job: CopyJob, place: Place): Promise<CopyOutcome> {
+interface ZfsOutcome extends CopyOutcome {
+  /** Set if the sync failed although the receiver has all data. */
+  readonly hasArrived?: true;
+}
+
+export function copyTo(job: CopyJob, place: Place): Promise<ZfsOutcome> {
   return timed(() => withConnection(job, place, (within) => copyInRounds(within, place)));
 }
 
-type Outcome = Untimed & Pick<CopyOutcome, 'asOfMs' | 'datasets'>;
+type Outcome = Untimed & Pick<ZfsOutcome, 'asOfMs' | 'datasets' | 'hasArrived'>;
 
 async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
   const faults = new Map<string, string>();
@@ -176,13 +181,7 @@ async function settle(settled: Settled): Promise<Outcome> {
     return {kind: 'failed', detail: [first, ...more, ...tail].join('; '), asOfMs, datasets};
   }
   const root = ends.target!.datasets[0]!;
-  // Make the copy read-only. If somebody wrote to it, ZFS would refuse the next incremental
-  // transfer.
-  if (!root.readonly) await order(job, place, ['zfs', 'set', 'readonly=on', ends.dst]);
-  const mark = markOf(copyNameOf(job));
-  if (root.copyOf !== mark) {
-    await order(job, place, ['zfs', 'set', `${markProperty}=${mark}`, ends.dst]);
-  }
+  const lacks = await protect(job, place, root);
   await markCommon(job, place, {goal, source: ends.source});
   await keepCommon(job, place, {goal, source: ends.source.datasets[0]!, target: root});
   await keepSnapshots(job, place, ends.target!);
@@ -190,7 +189,26 @@ async function settle(settled: Settled): Promise<Outcome> {
   const many = count === 1 ? '' : `, child datasets: ${count - 1}`;
   const was = sentCount === 0 ? 'was already' : 'is';
   const detail = `${ends.dst} ${was} up to date as of ${new Date(asOfMs!).toISOString()}${many}`;
-  return {kind: 'done', detail, asOfMs, datasets};
+  if (lacks.length === 0) return {kind: 'done', detail, asOfMs, datasets};
+  const but = `${detail}, but ${lacks.join('; ')}`;
+  return {kind: 'failed', detail: but, asOfMs, datasets, hasArrived: true};
+}
+
+/**
+ * Makes the copy read-only: if somebody wrote to it, ZFS would refuse the next incremental
+ * transfer. Also marks it as a copy, so that no start takes it for the original. Returns what
+ * failed.
+ */
+async function protect(job: CopyJob, place: Place, root: Dataset): Promise<readonly string[]> {
+  const set = (property: string): Promise<string | null> =>
+    order(job, place, ['zfs', 'set', property, job.resource.dst]);
+  const mark = markOf(copyNameOf(job));
+  const writable = root.readonly ? null : await set('readonly=on');
+  const unmarked = root.copyOf === mark ? null : await set(`${markProperty}=${mark}`);
+  return [
+    ...(writable === null ? [] : [`it could not be made read-only: ${writable}`]),
+    ...(unmarked === null ? [] : [`it could not be marked as a copy: ${unmarked}`]),
+  ];
 }
 
 /**

@@ -263,8 +263,10 @@ const unsent = (why: string): Untimed => ({
  * an error message.
  */
 async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
-  const {kind, detail} = await copyTo(job, node);
-  if (kind !== 'done') return detail;
+  const {kind, detail, hasArrived} = await copyTo(job, node);
+  // A copy that has all data but stays writable must not keep the service from starting there.
+  if (hasArrived === true) job.context.log(`${node}: ${detail}`);
+  else if (kind !== 'done') return detail;
   const last = job.context.stillRuns === true ? 0 : job.context.epoch;
   const words = ['zfs', 'set', `${finalProperty}=${last}`, job.resource.dst];
   return order(job, node, words);
