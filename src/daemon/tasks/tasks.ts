@@ -14,7 +14,7 @@ import {printable} from '../../drivers/host/output.ts';
 import {taskLabel, type TaskDriver} from '../../drivers/task.ts';
 import {unmetOf} from '../../failover/conditions.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
-import {Scheduler, type Job} from '../../failover/io/scheduler.ts';
+import {Scheduler, type Job, type RunEnd} from '../../failover/io/scheduler.ts';
 import {localClock} from '../../failover/io/wall-clock.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -86,7 +86,7 @@ export class Tasks {
       node: ports.node,
       history: this.#history,
       jobs: () => this.#eligible(),
-      begin: (job) => this.#begin(job as Task),
+      begin: (job, begunMs) => this.#begin(job as Task, begunMs),
       heldBack: (job) => this.#heldBack(job as Task),
       missed: (job, dueMs) => this.#missed(job as Task, dueMs),
       parallelMax: taskRunsParallelMax,
@@ -252,10 +252,9 @@ export class Tasks {
     this.changed();
   }
 
-  async #begin(task: Task): Promise<{readonly ok: boolean; readonly detail: string}> {
+  async #begin(task: Task, begunMs: number): Promise<RunEnd> {
     const {service, resource} = task;
     const where = {service: service.name, rid: resource.rid};
-    const begunMs = this.#ports.wallMs();
     this.#tell(task, {begunMs, endedMs: null, ok: null, detail: 'begun'});
     const context = {
       service,

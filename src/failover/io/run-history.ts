@@ -41,11 +41,12 @@ export class RunHistory {
 
   /**
    * Records a run that this node or another node reports. If a later run of the task is already
-   * recorded, nothing changes.
+   * recorded, nothing changes. Nor does a late report of a run's beginning replace its result.
    */
   note(job: string, run: JobRun): void {
     const known = this.#runs.get(job);
     if (known !== undefined && known.begunMs > run.begunMs) return;
+    if (known?.begunMs === run.begunMs && run.endedMs === null) return;
     this.#runs.delete(job);
     this.#runs.set(job, {...run, detail: run.detail.slice(0, detailCharsMax)});
     for (const oldest of this.#runs.keys()) {

@@ -30,8 +30,11 @@ export interface SchedulerPorts {
   readonly history: RunHistory;
   /** Returns the tasks that may run on this node now. */
   readonly jobs: () => readonly Job[];
-  /** Runs the task. Resolves when the task has ended, and never rejects. */
-  readonly begin: (job: Job) => Promise<RunEnd>;
+  /**
+   * Runs the task. Resolves when the task has ended, and never rejects. `begunMs` identifies the
+   * run in the history.
+   */
+  readonly begin: (job: Job, begunMs: number) => Promise<RunEnd>;
   /** Returns why the task must wait now, although it is due. Null if it may begin. */
   readonly heldBack?: (job: Job) => string | null;
   /**
@@ -171,7 +174,7 @@ export class Scheduler {
     this.#sinceMs.set(job.id, nowMs);
     const ended = settled<RunEnd>(
       job.id,
-      () => begin(job),
+      () => begin(job, nowMs),
       (detail) => ({ok: false, detail}),
     );
     const run = ended.then((end) => {
