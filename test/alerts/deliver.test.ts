@@ -91,6 +91,25 @@ test('a mail goes over TLS with a password, and has the next command', async () 
   }
 });
 
+test('the mails about one fault form a thread, and ask for no automatic reply', async () => {
+  const {port, mails} = await mailServer();
+  for (const what of ['problem', 'reminder', 'clear'] as const) {
+    await deliver(mailTo(`smtp://localhost:${port}`), messageOf({what}), 1);
+  }
+  const header = (name: string): readonly (string | null)[] =>
+    mails.map(({text}) => {
+      const [head = ''] = text.split('\r\n\r\n');
+      return new RegExp(`^${name}: (.*)`, 'im').exec(head)?.[1] ?? null;
+    });
+  const first = '<blue.id-1@understudy>';
+  expect(header('Auto-Submitted')).toEqual(Array(3).fill('auto-generated'));
+  expect(header('In-Reply-To')).toEqual([null, first, first]);
+  expect(header('References')).toEqual([null, first, first]);
+  // A mail program may drop a mail whose id it has already seen.
+  expect(header('Message-ID')[0]).toBe(first);
+  expect(new Set(header('Message-ID')).size).toBe(3);
+});
+
 test('no password goes to a server without TLS', async () => {
   const {port, mails} = await mailServer({disabledCommands: ['STARTTLS']});
   const passwordFile = secret('password', 'geheim\n');
