@@ -14,7 +14,14 @@ import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts
 import {checkImports} from './tidy/imports.ts';
 import {checkPurity} from './tidy/purity.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
-import {checkFocus, checkLength, checkTraces, checkUnfinished, checkWidth} from './tidy/text.ts';
+import {
+  checkFocus,
+  checkLength,
+  checkPlurals,
+  checkTraces,
+  checkUnfinished,
+  checkWidth,
+} from './tidy/text.ts';
 
 const project = readFiles('.');
 const sample = (path: string, ...lines: readonly string[]): TextFile => ({
@@ -30,6 +37,7 @@ describe('the project', () => {
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
     ['has no work that was put off', checkUnfinished],
+    ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
     ['names no path or host of one machine', checkTraces],
     ['has no source file that nothing reaches', (files) => checkReach(files)],
@@ -156,6 +164,8 @@ describe('text', () => {
     ['a wide comment in a test', checkWidth, sample('test/a.ts', `// ${'x'.repeat(101)}`)],
     ['a long file', checkLength, sample('src/a.ts', ...Array<string>(501).fill('x'))],
     ['put off', checkUnfinished, sample('src/a.ts', '// TODO: later')],
+    ['a plural by hand', checkPlurals, sample('src/a.ts', "n === 1 ? '1 disk' : many")],
+    ['an s by hand', checkPlurals, sample('src/a.ts', "n === 1 ? '' : 's'")],
     ['focused', checkFocus, sample('test/a.test.ts', 'test.only("x", f);')],
     ['skipped', checkFocus, sample('test/a.test.ts', 'describe.skip("x", f);')],
     ['a machine path', checkTraces, sample('docs/a.md', 'see /home/me/main')],

@@ -10,6 +10,7 @@ import {formatDuration} from '../kernel/duration.ts';
 import {actionMsMax} from '../kernel/ending.ts';
 import {startRank} from '../kernel/families.ts';
 import {resourceId, type ResourceId} from '../kernel/ids.ts';
+import {plural} from '../kernel/plural.ts';
 import {err, ok} from '../kernel/result.ts';
 import type {HaError, Result} from '../kernel/result.ts';
 import type {Selection} from '../kernel/selection.ts';
@@ -162,7 +163,7 @@ export function describePlan(plan: ActionPlan): readonly string[] {
 }
 
 function stepCount(plan: ActionPlan): string {
-  return plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
+  return plural(plan.steps.length, 'step');
 }
 
 interface StepPlace {

@@ -13,6 +13,7 @@ import type {
   StepOutcome,
 } from '../failover/types.ts';
 import type {ResourceId} from '../kernel/ids.ts';
+import {plural} from '../kernel/plural.ts';
 import type {Ahead} from './early-probes.ts';
 import {look, isLingering} from './probe.ts';
 import type {RunnerPorts} from './runner-ports.ts';
@@ -279,8 +280,7 @@ function lookText(seen: ProbeOutcome): string {
 }
 
 function counted(plan: ActionPlan, word: string): string {
-  const {length} = plan.steps;
-  return `${length === 1 ? '1 resource' : `${length} resources`} ${word}`;
+  return `${plural(plan.steps.length, 'resource')} ${word}`;
 }
 
 function* passGate(gate: StartGate): Work<void> {

@@ -1,6 +1,7 @@
 /** Finds the snapshot that an operator has specified by name, by part of a name, or by time. */
 
 import {parseDuration} from '../kernel/duration.ts';
+import {plural} from '../kernel/plural.ts';
 import {err, ok, type Result} from '../kernel/result.ts';
 import type {Point} from './types.ts';
 
@@ -35,7 +36,7 @@ export function chooseSnapshot(
   }
   const parts = snapshots.filter(({name}) => name.includes(at));
   if (parts.length === 1) return ok(parts[0]!);
-  const count = parts.length === 0 ? 'no snapshot' : `${parts.length} snapshots`;
+  const count = parts.length === 0 ? 'no snapshot' : plural(parts.length, 'snapshot');
   return err(`${count} with "${at}" in the name: ${there}`);
 }
 

@@ -132,6 +132,11 @@ describe('ha alert list', () => {
     ]);
   });
 
+  test('counts one failed attempt in the singular', async () => {
+    const place = await withBook({...lasting, tellings: {'alert#1': {...untold, tries: 1}}});
+    expect((await place.ha(['alert', 'list'])).stdout).toContain('; 1 failed attempt, next');
+  });
+
   test('has the same facts in JSON', async () => {
     const place = await withBook(lasting, over);
     const {stdout} = await place.ha(['alert', 'list', '--json']);

@@ -49,6 +49,18 @@ export const checkUnfinished: Check = (files) =>
       ),
     );
 
+const ownPlural = /=== 1 \? (?:['`]1 |'' : 's')/g;
+
+/** A number with its noun that is not made by `plural`. */
+export const checkPlurals: Check = (files) =>
+  files
+    .filter(({path}) => path.startsWith('src/'))
+    .flatMap(({path, text}) =>
+      [...text.matchAll(ownPlural)].map(
+        (match) => `${path}:${lineAt(text, match.index)}: use plural() of kernel/plural.ts`,
+      ),
+    );
+
 /** Tests that keep all others from running, or are kept from running without a reason. */
 export const checkFocus: Check = (files) =>
   files.filter(isTypeScript).flatMap(({path, text}) => {

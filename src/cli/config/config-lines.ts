@@ -3,6 +3,7 @@
 import type {Finding} from '../../config/place.ts';
 import type {Line, Tone} from '../../status/lines.ts';
 import {dim, paragraph, strong} from '../../status/lines.ts';
+import {plural} from '../../kernel/plural.ts';
 
 const severityTones: Readonly<Record<Finding['severity'], Tone>> = {
   error: 'bad',
@@ -17,7 +18,7 @@ const severityTones: Readonly<Record<Finding['severity'], Tone>> = {
 export function findingLines(directory: string, findings: readonly Finding[]): readonly Line[] {
   const count = (severity: Finding['severity']): string => {
     const found = findings.filter((finding) => finding.severity === severity).length;
-    return `${found} ${severity}${found === 1 ? '' : 's'}`;
+    return plural(found, severity);
   };
   const refused = findings.some((finding) => finding.severity === 'error');
   const summary = `${directory}: ${count('error')}, ${count('warning')}, ${count('note')}`;

@@ -6,6 +6,7 @@
 import type {Decided, Replayed} from '../../forecast/replay.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 import {formatAge} from '../../kernel/duration.ts';
+import {plural} from '../../kernel/plural.ts';
 import {servicesText} from '../../status/events.ts';
 import type {Line, Piece} from '../../status/lines.ts';
 import {bad, blank, dim, good, paragraph, strong, warn} from '../../status/lines.ts';
@@ -35,7 +36,7 @@ export function replayLines(replay: Replay): readonly Line[] {
   const broken = faults.map((text): Line => [bad('hash chain broken'), ` ${text}`]);
   const lines: Line[] = [...broken, [strong(headline(rows)), ` (${path})`]];
   if (corruptCount > 0) {
-    const what = corruptCount === 1 ? '1 line is damaged' : `${corruptCount} lines are damaged`;
+    const what = plural(corruptCount, 'line is damaged', 'lines are damaged');
     lines.push([warn(`${what} and can not be replayed`)]);
   }
   if (rows.length === 0) {

@@ -12,6 +12,7 @@ import type {Message} from '../../alerts/message.ts';
 import type {AlertConfig} from '../../config/alert.ts';
 import {formatAge} from '../../kernel/duration.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
 import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
@@ -134,6 +135,7 @@ function tellingLine(name: string, telling: Telling, nowMs: number): string {
   const words = {nothing: 'not sent yet', problem: 'sent', clear: 'reported as over'}[said];
   const who = by === null ? '' : ` by ${by}, ${formatAge(Math.max(0, nowMs - atMs))} ago`;
   const next = formatAge(Math.max(0, nextMs - nowMs));
-  const wait = tries === 0 ? '' : `; ${tries} failed attempts, next attempt in ${next}: ${fault}`;
+  const failed = plural(tries, 'failed attempt');
+  const wait = tries === 0 ? '' : `; ${failed}, next attempt in ${next}: ${fault}`;
   return printable(`  ${name}: ${words}${who}${wait}`);
 }

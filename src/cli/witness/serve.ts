@@ -3,6 +3,7 @@
 import {randomBytes} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
 import {printable} from '../../status/text.ts';
 import {table} from '../../status/table.ts';
 import {codeOf} from '../../witness/code.ts';
@@ -107,8 +108,7 @@ async function settled(
 
 const namesOf = ({clusters}: WitnessRecord): readonly string[] => clusters.map(({name}) => name);
 
-const clustersOf = ({clusters: {length}}: WitnessRecord): string =>
-  length === 1 ? '1 cluster' : `${length} clusters`;
+const clustersOf = ({clusters}: WitnessRecord): string => plural(clusters.length, 'cluster');
 
 const newMember = (name: string): Member => ({
   name,

@@ -9,6 +9,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../drivers/host/faults.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {levelsOf, warningLines} from '../log/findings-text.ts';
 import type {Log} from '../log/log.ts';
@@ -97,8 +98,7 @@ export class Reload {
     const failed = await takeOver(config, keys);
     if (failed === null) return this.#refuse(actor, {exit: exitCodes.busy, lines: [busy]});
     judged({taken: conf.value});
-    const count = config.services.length;
-    const services = count === 1 ? '1 service' : `${count} services`;
+    const services = plural(config.services.length, 'service');
     const done = `configuration reloaded: ${services}, digest ${config.digest}`;
     const text = [done, ...warningLines(findings)];
     if (failed.length === 0) return {exit: exitCodes.done, text: text.join('\n')};

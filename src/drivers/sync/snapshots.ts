@@ -11,6 +11,7 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {mountsWithLabel} from './btrfs/mounts.ts';
 import {refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {createCopier, type Copier} from './copier.ts';
+import {plural} from '../../kernel/plural.ts';
 
 interface Job {
   readonly host: DriverHost;
@@ -56,8 +57,7 @@ async function snapshotAll(job: Job): Promise<Untimed> {
     else faults.push(fault);
   }
   if (faults.length > 0) return {kind: 'failed', detail: faults.join('; ')};
-  const count = sources.length === 1 ? '1 snapshot' : `${sources.length} snapshots`;
-  return {kind: 'done', detail: count};
+  return {kind: 'done', detail: plural(sources.length, 'snapshot')};
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import {settled} from '../../drivers/host/faults.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
+import {plural} from '../../kernel/plural.ts';
 import {unmetText} from '../conditions.ts';
 import {withRefusal} from '../refused-start.ts';
 import {byStage, type Placed} from '../stages.ts';
@@ -75,8 +76,7 @@ class PlanRun {
     if (fault !== null) return this.#undo(fault);
     // A cancelled start is undone, even if all its resources are up.
     if (this.#execution.signal.aborted) return this.#undo('the start was cancelled');
-    const {length} = this.#execution.plan.steps;
-    const count = length === 1 ? '1 resource' : `${length} resources`;
+    const count = plural(this.#execution.plan.steps.length, 'resource');
     return {kind: 'done', clean: true, detail: [`${count} started`, ...this.#notes].join('; ')};
   }
 
@@ -111,7 +111,7 @@ class PlanRun {
       else log({rid: null, level: 'error', line: `'stop' action failed: ${detail}`});
       return {kind: 'failed', clean: false, detail};
     }
-    const count = steps.length === 1 ? '1 resource' : `${steps.length} resources`;
+    const count = plural(steps.length, 'resource');
     return {kind: 'done', clean: true, detail: `${count} stopped`};
   }
 

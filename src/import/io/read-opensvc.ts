@@ -9,6 +9,7 @@ import {readBundle} from '../../config/io/service-bundle.ts';
 import {fileBytesMax} from '../../config/limits.ts';
 import {serviceOfFile} from '../../config/service-names.ts';
 import {isName} from '../../kernel/ids.ts';
+import {plural} from '../../kernel/plural.ts';
 import {IniView} from '../ini-view.ts';
 import {convertCluster} from '../opensvc/cluster.ts';
 import {namespaceNotes} from '../opensvc/namespace.ts';
@@ -103,7 +104,7 @@ async function findServices(directory: string): Promise<{
   };
   const count = async (folder: string, path: string): Promise<void> => {
     const objects = (await namesIn(folder)).length;
-    const text = `${path}: ${objects} object${objects === 1 ? '' : 's'}`;
+    const text = `${path}: ${plural(objects, 'object')}`;
     if (objects > 0) notes.push(missing(text));
   };
   await add(directory, null);
