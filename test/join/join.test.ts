@@ -248,6 +248,26 @@ describe('ha join', () => {
     );
   });
 
+  it('can use a code for as long as ha invite says, and no longer', async () => {
+    const place = await configured('node1');
+    vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout']});
+    onTestFinished(() => void vi.useRealTimers());
+    const shown = Promise.withResolvers<string>();
+    const invited = place.ha(['invite', '--port', '0', '--yes'], {onStdout: shown.resolve});
+    const text = await shown.promise;
+    const [, port = '', code = '', minutes = ''] =
+      /--port (\d+)\nCode: (\S+)\nIt is valid for (\d+) minutes,/.exec(text) ?? [];
+    await vi.advanceTimersByTimeAsync(Number(minutes) * 60_000 - 1);
+    const door = {host: here, port: Number(port)};
+    expect(await knock({...door, code: wrongCode(code)})).toMatch(/has refused the code/);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(await knock({...door, code})).toMatch(/^ha invite is not running on /);
+    expect(await invited).toMatchObject({
+      exit: 1,
+      stderr: expect.stringContaining('ha: the code has expired. For a new code, type: ha invite.'),
+    });
+  });
+
   it('never touches a configuration that exists', async () => {
     const place = await configured('node7');
     const {exit, stderr} = await place.ha(['join', here, 'x']);

@@ -11,6 +11,7 @@ import {welcome, type Joined} from '../../join/io/sessions.ts';
 import {joinPort, newCode, openInvitation} from '../../join/io/tls.ts';
 import {joinProtocol} from '../../join/messages.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -89,7 +90,7 @@ function instructions({paths}: Invocation, code: string, port: number): string {
   const own = printable(paths.nodeName ?? hostname());
   return (
     `Type on the other machine: ha join ${own}${more}\nCode: ${code}\n` +
-    'It is valid for 10 minutes, for one machine. Ctrl-C cancels it.\n'
+    `It is valid for ${plural(lifeMs / 60_000, 'minute')}, for one machine. Ctrl-C cancels it.\n`
   );
 }
 
