@@ -5,7 +5,7 @@ import {view} from '../../src/engine/index.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {frameBytesMax, ordersMax} from '../../src/kernel/limits.ts';
 import {bothFences} from './fenced-pair.ts';
 import {clusterConfig, cross, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
@@ -71,6 +71,23 @@ describe('a start that a freeze or a drain forbids', () => {
     desk.command({verb: 'freeze', scope: {kind: 'cluster'}, freeze});
     expect(desk.waiting()).toBe('cluster-frozen');
   });
+});
+
+it('a drain that is refused as one too many does not drain the node', () => {
+  const desk = new Desk(clusterConfig({}));
+  const other = new Desk(clusterConfig({}), {node: node2});
+  desk.probe('up');
+  other.probe('down');
+  run([desk, other], 6_000);
+  desk.command({verb: 'drain', freeze});
+  // A drain only stays open while its own services move, so the others are copies of this one.
+  const open = desk.engine.drains[0]!;
+  desk.engine.drains = Array.from({length: ordersMax}, () => ({...open}));
+  desk.command({verb: 'undrain'});
+  expect(replies(desk)).toEqual(['reply 0: node1 accepts services again']);
+  desk.command({verb: 'drain', freeze});
+  expect(desk.take()).toContain(`reply 109: ${ordersMax} commands are already running; try again`);
+  expect(desk.engine.facts.drained).toBeNull();
 });
 
 describe('a stop that failed', () => {

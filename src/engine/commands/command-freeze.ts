@@ -9,7 +9,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import {keepClaim} from '../state/claims.ts';
 import {answer, cause, notice, persistChanged, reply} from '../state/emit.ts';
-import {drainServices} from './drain.ts';
+import {drainRefusal, drainServices} from './drain.ts';
 import {noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isAlive} from '../state/peer.ts';
@@ -45,8 +45,7 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
       return;
     }
     case 'drain':
-      setNodeFacts(engine, {...engine.facts, drained: command.freeze});
-      drainServices(engine, asked);
+      drainNode(engine, command.freeze, asked);
       return;
     case 'undrain':
       liftFromNode(engine, {...engine.facts, drained: null});
@@ -55,6 +54,16 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
     default:
       reply(engine, asked.id, answer(exitCodes.usage, `the command ${command.verb} is unknown`));
   }
+}
+
+function drainNode(engine: Engine, drained: FreezeInfo, asked: Asked): void {
+  const refusal = drainRefusal(engine);
+  if (refusal !== null) {
+    reply(engine, asked.id, refusal);
+    return;
+  }
+  setNodeFacts(engine, {...engine.facts, drained});
+  drainServices(engine, asked);
 }
 
 function freezeScope(engine: Engine, scope: Scope, freeze: FreezeInfo | null, asked: Asked): void {

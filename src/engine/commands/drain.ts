@@ -6,7 +6,7 @@
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {ordersMax} from '../../kernel/limits.ts';
-import type {Asked} from '../state/types.ts';
+import type {Answer, Asked} from '../state/types.ts';
 import {answer, cause, reply} from '../state/emit.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
@@ -19,16 +19,14 @@ import type {Engine, Drain} from '../state/state.ts';
 /** The drain is complete once no service has moved for `restDeads` times the dead time. */
 const restDeads = 2;
 
+/** Returns the answer that refuses one more drain, or null if it may begin. */
+export function drainRefusal(engine: Engine): Answer | null {
+  if (engine.drains.length < ordersMax) return null;
+  return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
+}
+
 /** Moves the services that another node can take. The others continue to run here. */
 export function drainServices(engine: Engine, asked: Asked): void {
-  if (engine.drains.length >= ordersMax) {
-    reply(
-      engine,
-      asked.id,
-      answer(exitCodes.busy, `${ordersMax} commands are already running; try again`),
-    );
-    return;
-  }
   const why = cause('node-drained', `drained by ${asked.actor}`);
   const staying: string[] = [];
   const moving: ServiceRuntime[] = [];
