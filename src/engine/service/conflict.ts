@@ -150,7 +150,7 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
 function freezeDual(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
   const why = cause(
     'dual-active',
-    `STARTED here and on ${peer.name}: the service is frozen on both nodes, ` +
+    `STARTED here and on ${peer.name}: the service is frozen on this node, ` +
       'and an operator must choose which node keeps it',
   );
   service.dual = true;

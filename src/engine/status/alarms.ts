@@ -154,7 +154,7 @@ function addOfService(standing: Map<string, Alarm>, service: ServiceRuntime): vo
         ? `${name} runs here and on another node; this node keeps it, ` +
           'and the other node stops it automatically unless the service is frozen there'
         : `${name} runs on two nodes; ` +
-          'it is frozen on both until an operator chooses which node keeps it';
+          'it is frozen on this node until an operator chooses which node keeps it';
     const remedies = [`ha freeze-stop ${name} --node NODE`, `ha unfreeze ${name}`];
     standing.set(`dual/${name}`, {...critical('DUAL_ACTIVE', text, remedies), service: name});
   }
