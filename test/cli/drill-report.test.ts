@@ -44,7 +44,9 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const skipped = {...report.entries[2]!, result: 'left out'} as const;
   const partly = reportText({...whole, entries: [...whole.entries, skipped]});
   expect(partly).toMatch(/result +passed, but some faults were left out\n/);
-  expect(partly).toContain('Faults left out, because a service would stay down or run twice: 1.');
+  expect(partly).toContain(
+    'The drill left out 1 fault that would make a service stay down or run twice.',
+  );
 });
 
 test('does not call a drill failed that an operator ended', () => {

@@ -278,6 +278,14 @@ describe('values of the store', () => {
     expect(textsOf(imported)).toContain('sec/db and test/sec/db would share secrets/db');
   });
 
+  it('are left to ha check if the import can not tell their names', async () => {
+    const imported = await read(folderOf({'shop.conf': user('A={nodename}')}));
+    expect(textsOf(imported)).toContain(
+      'shop uses values from the store of OpenSVC, but the import can not tell which ones. ' +
+        'Type "ha check" to see which files you must create in secrets/ or configs/',
+    );
+  });
+
   it('are also found in "environment", and behind a reference to [env]', async () => {
     const text =
       `${web}environment = A=1 {env.word} B from other/cfg/app key mode C from sec/top key c\n` +

@@ -88,6 +88,11 @@ describe('what is not converted', () => {
     ],
     ['property wobble=3', 'wobble=3'],
     ['xml <meta_attributes id="late"/>', '<defaults>: the crm output does not show'],
+    [
+      'order o inf: a:stop b:start',
+      'this constraint is not converted, because it has first-action=stop. ' +
+        'The import converts only constraints on started or promoted resources',
+    ],
     ['location l gone 5: node1', 'gone: no resource has this name'],
     ['location l a 5: node9', 'node9: no node has this name'],
     ['group g a gone', '<member id="gone">: no resource has this name'],

@@ -1,6 +1,7 @@
 /** The report of `ha drill --all`, as text and as one HTML file without scripts. */
 
 import {formatDuration} from '../../kernel/duration.ts';
+import {plural} from '../../kernel/plural.ts';
 
 export interface Entry {
   /** A description of the fault for the reader. */
@@ -53,7 +54,10 @@ function verdictOf(report: DrillReport): string {
       'faults were tested and had the forecast result.',
     ...(left === 0
       ? []
-      : [`Faults left out, because a service would stay down or run twice: ${left}.`]),
+      : [
+          `The drill left out ${plural(left, 'fault')} that would make a service stay down ` +
+            'or run twice.',
+        ]),
     ...(stopped === null ? [] : [`The drill ended early: ${stopped}`]),
     ...(stopped === null ? [] : [interrupted ? afterwards : advice]),
   ].join('\n');

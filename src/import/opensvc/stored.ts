@@ -22,6 +22,10 @@ type Used = StoredWord & {readonly store: Store; readonly path: string};
 
 const stores: readonly Store[] = ['configs', 'secrets'];
 
+const unknownValues = (service: string): string =>
+  `${service} uses values from the store of OpenSVC, but the import can not tell which ones. ` +
+  'Type "ha check" to see which files you must create in secrets/ or configs/';
+
 export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] {
   const notes = new Map<string, ImportNote>();
   const add = (note: ImportNote): void => void notes.set(note.text, note);
@@ -33,7 +37,7 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
     for (const [at, here] of usedBy(file, name, 'root').entries()) {
       const there = before[at] ?? null;
       if (here === null || there === null) {
-        add(changed(`${name} needs files in secrets/ or configs/; "ha check" lists their names`));
+        add(changed(unknownValues(name)));
         continue;
       }
       const folder = `${here.store}/${here.object}`;

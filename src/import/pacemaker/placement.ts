@@ -138,8 +138,8 @@ export class Placement {
       .find(([name, value]) => /(?:role|action)$/.test(name) && !isActive(value));
     if (strange !== undefined) {
       const text =
-        `${strange.join('=')}: the constraint is not converted, because ha runs a service ` +
-        'on one node only';
+        `this constraint is not converted, because it has ${strange.join('=')}. ` +
+        'The import converts only constraints on started or promoted resources';
       this.#notes.missing(this.#cib.placeOf(element), text);
       return [];
     }
