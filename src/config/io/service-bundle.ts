@@ -100,6 +100,9 @@ async function readFile(
   file: Pick<BundleEntry, 'path' | 'mode' | 'changedMs'>,
 ): Promise<void> {
   const read = await readBounded(`${reader.directory}/${file.path}`, fileBytesMax);
+  if ('failure' in read && read.failure === 'too-large') {
+    throw new BundleError(`${file.path} exceeds the limit of ${fileBytesMax} bytes`);
+  }
   if ('failure' in read) throw new BundleError(`can not read ${file.path} (${read.failure})`);
   const content = read.bytes.toString('base64');
   reader.bytes += bytesOf(content);

@@ -177,4 +177,13 @@ describe('files of a service', () => {
     });
     expect(await readBundle(conf, 'nobody')).toEqual({ok: true, value: null});
   });
+
+  test('are refused with the limit if one is too large', async () => {
+    make(conf, {...folder, 'web.d/dump': 'x'.repeat(512 * 1024 + 1)});
+    expect(await readBundle(conf, 'web')).toMatchObject({
+      error: {
+        message: 'the files of web can not be copied: web.d/dump exceeds the limit of 524288 bytes',
+      },
+    });
+  });
 });
