@@ -38,6 +38,7 @@ export function readServiceText(
   const language = new Language({...options, document, members});
   reportCircles(document, language, report);
   reportIdleEncapnodes(document, report);
+  reportSvcmgr(document, report);
   return {document, defaults, language};
 }
 
@@ -135,6 +136,23 @@ function reportIdleEncapnodes(document: IniDocument, report: Report): void {
   if (document.sections.some(({entries}) => entries.some(mayDepend))) return;
   const message = 'encapnodes has no effect, because no key is written as KEY@encapnodes';
   report('HA_CONF_NOT_USED', entry, message);
+}
+
+/** `{svcmgr}` calls ha, which does not have all actions of OpenSVC. */
+function reportSvcmgr({sections}: IniDocument, report: Report): void {
+  const entries = sections.flatMap((section) => section.entries);
+  // A key of this name takes the place of the predefined name.
+  if (entries.some(({key}) => key === 'svcmgr')) return;
+  const hint =
+    'Try the command once. To run a command in a container, write podman exec or docker exec.';
+  for (const entry of entries) {
+    // Commands around provisioning never run.
+    if (!entry.raw.includes('{svcmgr}') || entry.key.endsWith('provision')) continue;
+    const message =
+      `${entry.key}: {svcmgr} calls ha, which has actions such as start, stop and run, ` +
+      'but not docker, oci or compliance';
+    report('HA_CONF_VALUE_REPLACED', entry, message, hint);
+  }
 }
 
 /** Reports references that form a cycle. Values that nothing uses are checked too. */

@@ -257,7 +257,7 @@ const scopes: readonly Row[] = [
 const references: readonly Row[] = [
   ...(
     '{nothing} {env.x} {app#9.start} {script.x} {nodes[9]} {nodes[-9]} {#x} {upper:x} ' +
-    '{node.prkey} {cluster.x} {svcmgr} {dns} {safe://x} {a.b.c.d} {fs#1.exposed_devs[0]} ' +
+    '{node.prkey} {cluster.x} {nodemgr} {dns} {safe://x} {a.b.c.d} {fs#1.exposed_devs[0]} ' +
     '{{nodename}} {x{rindex}} {env.} {uppr:nodename}'
   )
     .split(' ')

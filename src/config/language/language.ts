@@ -284,11 +284,10 @@ export class Language {
 
   #unknown(target: string, {entry, where}: At): Evaluated {
     const message = `${entry.key}: can not resolve the reference {${target}}`;
-    if (target === 'svcmgr' || target === 'nodemgr') {
+    if (target === 'nodemgr') {
       const hint =
         'This is the program of OpenSVC, and ha has other arguments. Write the command with ha, ' +
-        'such as /usr/bin/ha stop {name} --rid app#1. For a command in a container, write ' +
-        'podman exec or docker exec.';
+        'such as /usr/bin/ha status.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (target === 'dns') {

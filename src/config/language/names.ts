@@ -25,7 +25,6 @@ export const absentNames: readonly string[] = [
   'dnsuxsock',
   'dnsuxsockd',
   'nodemgr',
-  'svcmgr',
 ];
 
 const perNode = ['nodename', 'short_nodename'];
@@ -51,6 +50,7 @@ export const knownNames: readonly string[] = [
   'rindex',
   'scaler_name',
   'short_name',
+  'svcmgr',
   'svcname',
   'svcpath',
   'var',
@@ -58,6 +58,12 @@ export const knownNames: readonly string[] = [
 
 /** The folder in which OpenSVC's agent keeps its files. */
 const agentFolder = '/var/lib/opensvc';
+
+/**
+ * Calls ha under the name `svcmgr`. A path would need a link, and might lead to the program of
+ * OpenSVC, which would start and stop resources without the daemon.
+ */
+const asSvcmgr = '/usr/bin/env HA_PROGRAM=svcmgr ha';
 
 /**
  * True if the value of a name differs between nodes. Keys that must be the same on all nodes can
@@ -148,6 +154,8 @@ export function weakName(name: string, around: Surroundings): string | null {
     case 'dns':
     case 'cluster.dns':
       return clusterValues['dns'] ?? null;
+    case 'svcmgr':
+      return asSvcmgr;
     case 'scaler_name':
       // In OpenSVC the instances of a service have a number before its name: `1.web`.
       return service.replaceAll(/\d+\./g, '');

@@ -49,7 +49,7 @@ describe('a reference', () => {
   it.each([
     ['{nodes[3]}', 'value: the index in {nodes[3]} is out of range: the length of nodes is 3'],
     ['{env.lst}', 'value: can not resolve the reference {env.lst}'],
-    ['{svcmgr}', 'value: can not resolve the reference {svcmgr}'],
+    ['{nodemgr}', 'value: can not resolve the reference {nodemgr}'],
     ['{node.prkey}', 'value: can not resolve the reference {node.prkey}'],
     ['{fs#1.exposed_devs[0]}', 'value: can not resolve the reference {fs#1.exposed_devs}'],
     ['{{nodename}}', 'value: can not resolve the reference {node1}'],
