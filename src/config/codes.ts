@@ -99,6 +99,10 @@ const fileCodes = {
     'A service has tasks, but nothing to start. Its tasks run on one node at a time.',
     'If one node is right, add [fs#1] with type = flag. If not, write one service for each node.',
   ),
+  HA_CONF_IDLE_SECTION: warning(
+    'A section lacks a key, so it starts nothing or copies nothing. OpenSVC accepts it too.',
+    'Add the key, or remove the section.',
+  ),
   HA_CONF_IN_SHELL: note(
     'The command of an application or a task joins several programs, so it runs in /bin/sh.',
     'No action is needed. "ha check" does not look at the programs in such a command.',

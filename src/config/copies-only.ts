@@ -6,6 +6,7 @@
  */
 
 import type {Report} from './findings.ts';
+import {checkOnlyKind} from './resources/app.ts';
 import {flagKind} from './resources/fs-flag.ts';
 import type {KnownSection, SortedSections} from './service-sections.ts';
 
@@ -15,14 +16,16 @@ const ownFlag = 'fs#i0';
 const isOf = (family: string, {kind}: KnownSection): boolean =>
   kind.sections.some(({section}) => section === family);
 
-/** Adds the flag if all resources are copies or tasks. */
+/** Adds the flag if all resources are copies, tasks, or applications with `check` alone. */
 export function withOwnFlag(
   sorted: SortedSections,
   hasLaunchers: boolean,
   report: Report,
 ): SortedSections {
   const {resources, file, unsupported} = sorted;
-  const isNeutral = resources.every((one) => isOf('sync', one) || isOf('task', one));
+  const isNeutral = resources.every(
+    (one) => isOf('sync', one) || isOf('task', one) || one.kind === checkOnlyKind,
+  );
   if (resources.length === 0 || unsupported > 0 || !isNeutral) return sorted;
   const task = resources.find((one) => isOf('task', one));
   if (task !== undefined) {

@@ -7,9 +7,11 @@
 
 import {filesRid} from '../kernel/sync-verbs.ts';
 import {quote, type Report} from './findings.ts';
+import {onlyChecks} from './idle-sections.ts';
 import {unquote, type IniDocument, type IniSection} from './ini.ts';
 import {instead} from './language/generations.ts';
 import {didYouMean} from './nearest.ts';
+import {appKind, checkOnlyKind} from './resources/app.ts';
 import type {ResourceKind, SectionMatch} from './resources/kind.ts';
 import {reservationKeys, scsiReservationKind} from './resources/scsi-reservation.ts';
 import {kindList} from './resources/table.ts';
@@ -84,7 +86,8 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
       resources.push({section: settingsIn(section, base), kind: scsiReservationKind});
       continue;
     }
-    const kind = kindOfSection(section, family);
+    const named = kindOfSection(section, family);
+    const kind = named === appKind && onlyChecks(section, document) ? checkOnlyKind : named;
     if (family === 'subset') subsets.push(section);
     else if (section.name.toLowerCase() === filesRid) filesCopy = section;
     else if (kind !== null) {

@@ -364,7 +364,7 @@ const serviceRows: readonly Row[] = [
   },
   {
     code: 'HA_CONF_NO_START',
-    texts: withService('[DEFAULT]\nnodes = node1 node2\n[app#1]\nscript = /opt/x\ncheck = yes\n'),
+    texts: withService('[DEFAULT]\nnodes = node1 node2\n[app#1]\nscript = /opt/x\n'),
     at: 'web.conf:3',
   },
   {

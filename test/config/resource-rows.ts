@@ -37,6 +37,11 @@ mnt = /srv
   },
   {
     code: 'HA_CONF_NO_START',
+    texts: withResource('[app#2]\ncheck = /bin/true\nmonitor = yes'),
+    at: 'web.conf:8',
+  },
+  {
+    code: 'HA_CONF_IDLE_SECTION',
     texts: withResource('[app#2]\ncheck = /bin/true'),
     at: 'web.conf:8',
   },

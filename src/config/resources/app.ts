@@ -12,7 +12,7 @@ import {quote, type Report} from '../findings.ts';
 import {baseDefaults, type ResourceBase} from './base.ts';
 import type {commonKeys} from './common-keys.ts';
 import {asDaemon, readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
+import {defineKind, type KindParts, type ReadOptions, type ResourceDraft} from './kind.ts';
 import {readStored, readStoredLists, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
 import {isPath} from '../value.ts';
@@ -61,7 +61,7 @@ export const appKeys = {
   ...storedKeys,
 } as const satisfies KeyTable;
 
-export const appKind = defineKind<AppResource, typeof appKeys>({
+const appParts: KindParts<AppResource, typeof appKeys> = {
   type: 'app',
   sections: [{section: 'app', types: ['', 'forking']}],
   holdsData: false,
@@ -84,6 +84,17 @@ export const appKind = defineKind<AppResource, typeof appKeys>({
     programs: [...runAsPrograms(resource.runAs), ...namesOf(resource)],
     commands: launchesOf(resource),
   }),
+};
+
+export const appKind = defineKind(appParts);
+
+/**
+ * An application with `check` alone. No stop could bring it down, so its state is shown, but does
+ * not count for the state of the service.
+ */
+export const checkOnlyKind = defineKind<AppResource, typeof appKeys>({
+  ...appParts,
+  read: (values, base, options) => appDraft(values, {...base, neutral: true}, options),
 });
 
 function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): AppDraft | null {
@@ -249,19 +260,29 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
     const refused = (['start', 'stop'] as const).some(
       (key) => values.has(key) && values.get(key) === null,
     );
-    if (!refused && resource.check !== null && !values.has('script')) {
-      const message = `[${values.name}] has only "check", so ha could neither start nor stop it`;
-      const hint =
-        'Add start = COMMAND and stop = COMMAND. To only run the check regularly, ' +
-        'write it as [task#N] with command = COMMAND and schedule = @1m.';
-      options.report('HA_CONF_NO_START', values.place, message, hint);
-    } else if (!refused) {
+    if (resource.neutral && resource.check !== null) return mayOnlyCheck(values, resource, options);
+    if (!refused) {
       const message = `[${values.name}] has neither a start nor a stop command`;
       options.report('HA_CONF_NO_START', values.place, message, 'Write start = yes, stop = yes.');
     }
     return false;
   }
   noteUnchecked(resource, options);
+  return true;
+}
+
+/** Reports an application with `check` alone. Returns false if it has `monitor = yes`. */
+function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOptions): boolean {
+  const what = `[${values.name}] has only "check"`;
+  const add = 'Add start = COMMAND and stop = COMMAND';
+  if (resource.monitor) {
+    const message = `${what}, so it can not have monitor = yes: no stop could bring it down`;
+    const hint = `${add}, or move the check to the resource that starts the program.`;
+    report('HA_CONF_NO_START', values.place, message, hint);
+    return false;
+  }
+  const message = `${what}: ha shows its state, but takes no action if the check fails`;
+  report('HA_CONF_IDLE_SECTION', values.place, message, `${add}, if ha should run a program.`);
   return true;
 }
 
