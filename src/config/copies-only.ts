@@ -26,7 +26,8 @@ export function withOwnFlag(
   const isNeutral = resources.every(
     (one) => isOf('sync', one) || isOf('task', one) || one.kind === checkOnlyKind,
   );
-  if (resources.length === 0 || unsupported > 0 || !isNeutral) return sorted;
+  const isEmpty = resources.length === 0 && !sorted.hasIdleCopy;
+  if (isEmpty || unsupported > 0 || !isNeutral) return sorted;
   const task = resources.find((one) => isOf('task', one));
   if (task !== undefined) {
     // The launchers in SERVICE.d already show where the service runs.

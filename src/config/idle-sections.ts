@@ -6,6 +6,7 @@
 import type {Report} from './findings.ts';
 import type {IniDocument, IniSection} from './ini.ts';
 import {nearest} from './nearest.ts';
+import {targetExample} from './resources/copy.ts';
 
 /** The keys of the section and of [DEFAULT], for any node. */
 function keysFor(section: IniSection, {sections}: IniDocument): readonly string[] {
@@ -25,4 +26,18 @@ function lacks(wanted: readonly string[], section: IniSection, document: IniDocu
 export function onlyChecks(section: IniSection, document: IniDocument): boolean {
   const hasCheck = section.entries.some(({key}) => key === 'check');
   return hasCheck && lacks(['start', 'stop'], section, document);
+}
+
+/**
+ * True for a copy by rsync without `target`, and reports it. OpenSVC 3 copies nothing for such a
+ * section. Version 1.x, whose files end in `.env`, refuses it.
+ */
+export function copiesNothing(section: IniSection, document: IniDocument, report: Report): boolean {
+  if (document.file.endsWith('.env') || !lacks(['target'], section, document)) return false;
+  const message = `[${section.name}] has no key "target", so its files are not copied to any node`;
+  const hint =
+    `Write target = ${targetExample} to overwrite dst on all other nodes. ` +
+    'If nothing should be copied, remove the section.';
+  report('HA_CONF_IDLE_SECTION', section, message, hint);
+  return true;
 }

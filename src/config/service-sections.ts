@@ -7,13 +7,14 @@
 
 import {filesRid} from '../kernel/sync-verbs.ts';
 import {quote, type Report} from './findings.ts';
-import {onlyChecks} from './idle-sections.ts';
+import {copiesNothing, onlyChecks} from './idle-sections.ts';
 import {unquote, type IniDocument, type IniSection} from './ini.ts';
 import {instead} from './language/generations.ts';
 import {didYouMean} from './nearest.ts';
 import {appKind, checkOnlyKind} from './resources/app.ts';
 import type {ResourceKind, SectionMatch} from './resources/kind.ts';
 import {reservationKeys, scsiReservationKind} from './resources/scsi-reservation.ts';
+import {rsyncKind} from './resources/sync-rsync.ts';
 import {kindList} from './resources/table.ts';
 import {readBoolean} from './value.ts';
 
@@ -38,6 +39,8 @@ export interface SortedSections {
    * the service is then `data`.
    */
   readonly hasData: boolean;
+  /** True if a section was left out because it copies nothing. */
+  readonly hasIdleCopy: boolean;
   /** The number of names in `refused`, plus 1 if a required container section is missing. */
   readonly unsupported: number;
   /** Names of the sections whose family or type is not supported. */
@@ -75,6 +78,7 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
   const resources: KnownSection[] = [];
   const subsets: IniSection[] = [];
   let hasData = false;
+  let hasIdleCopy = false;
   let filesCopy: IniSection | null = null;
   const refused: string[] = [];
   for (const section of document.sections) {
@@ -91,7 +95,8 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
     if (family === 'subset') subsets.push(section);
     else if (section.name.toLowerCase() === filesRid) filesCopy = section;
     else if (kind !== null) {
-      if (isResourceName(section, family, report)) resources.push({section, kind});
+      if (kind === rsyncKind && copiesNothing(section, document, report)) hasIdleCopy = true;
+      else if (isResourceName(section, family, report)) resources.push({section, kind});
       const {holdsData} = kind;
       hasData ||= typeof holdsData === 'boolean' ? holdsData : holdsData(section);
     } else if (isImageCopy(section, family)) {
@@ -106,7 +111,8 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
     }
   }
   const unsupported = refused.length + (lacksContainer(document, report) ? 1 : 0);
-  return {file: document.file, resources, subsets, filesCopy, hasData, unsupported, refused};
+  const {file} = document;
+  return {file, resources, subsets, filesCopy, hasData, hasIdleCopy, unsupported, refused};
 }
 
 /**

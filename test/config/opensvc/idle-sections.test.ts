@@ -35,3 +35,32 @@ describe('an application with "check" alone', () => {
     expect(resources).toMatchObject([{rid: 'app#1', neutral: false, start: ['/a']}]);
   });
 });
+
+describe('a copy by rsync without "target"', () => {
+  const copy = '[sync#1]\nsrc = /srv/a/\ndst = /srv/a\n';
+  const ridsOf = (text: string): readonly string[] => accepted(text).resources.map(({rid}) => rid);
+
+  it('copies nothing, with a warning, and keeps the class of its service', () => {
+    const {service, codes} = readService(`${head}${copy}${app}`);
+    expect(service).toMatchObject({serviceClass: 'data', resources: [{rid: 'app#9'}]});
+    expect(codes).toEqual(['3 HA_CONF_IDLE_SECTION']);
+  });
+
+  it('leaves a flag if the service has nothing else', () => {
+    expect(ridsOf(`${head}${copy}`)).toEqual(['fs#i0']);
+  });
+
+  it('copies if it inherits the key', () => {
+    expect(ridsOf(`${head}target = nodes\n${copy}${app}`)).toContain('sync#1');
+  });
+
+  it.each([
+    ['web.env', ''],
+    ['web.conf', 'targets = nodes\n'],
+    ['web.conf', 'target@node2 = nodes\n'],
+  ])('is refused in %s with %j', (name, line) => {
+    const {service, codes} = readService(`${head}${copy}${line}${app}`, {name});
+    expect(service).toBeNull();
+    expect(codes).toContain('3 HA_CONF_MISSING_KEY');
+  });
+});
