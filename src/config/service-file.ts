@@ -1,6 +1,7 @@
 /** Reads `SERVICE.conf` or `SERVICE.env` of OpenSVC, as far as this version supports it. */
 
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
+import {withModeContainer} from './container-mode.ts';
 import {startsByOrder, withOwnFlag} from './copies-only.ts';
 import {
   actionMsDefault,
@@ -78,7 +79,8 @@ export function readServiceFile(
 ): ServiceConfig | null {
   const around = {...options, service: source.name};
   const written = readIni(source.file, source.text, options.report);
-  const text = readServiceText(written, around, options.report);
+  const whole = withModeContainer(written, source.folder, options.report);
+  const text = readServiceText(whole, around, options.report);
   const sorted = sortSections(withPauseImages(text.document, options.report), options.report);
   const sections = withOwnFlag(sorted, source.folder !== null, options.report);
   const defaults = readDefaults(text, {source, sections}, options);

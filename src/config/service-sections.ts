@@ -6,6 +6,7 @@
  */
 
 import {filesRid} from '../kernel/sync-verbs.ts';
+import {lacksContainer} from './container-mode.ts';
 import {quote, type Report} from './findings.ts';
 import {copiesNothing, onlyChecks} from './idle-sections.ts';
 import {unquote, type IniDocument, type IniSection} from './ini.ts';
@@ -163,40 +164,6 @@ function settingsIn(section: IniSection, base: IniSection): IniSection {
     ({key}) => Object.hasOwn(reservationKeys, key) && !own.some((entry) => entry.key === key),
   );
   return {...section, entries: [...own, ...more]};
-}
-
-/**
- * Values of OpenSVC 1.5's key `mode` that put the whole service into a container or virtual
- * machine. Such a file has no `[container#N]` section. A normal service has `mode = hosted`.
- */
-const containerModes = [
-  'esx',
-  'hpvm',
-  'jail',
-  'kvm',
-  'ldom',
-  'lxc',
-  'ovm',
-  'srp',
-  'vz',
-  'xen',
-  'zone',
-];
-
-function lacksContainer({sections}: IniDocument, report: Report): boolean {
-  const defaults = sections.find(({name}) => name === 'DEFAULT');
-  const mode = defaults?.entries.find(({key}) => key === 'mode');
-  const word = unquote(mode?.raw ?? '').toLowerCase();
-  const has = sections.some((section) => familyOf(section) === 'container');
-  if (mode === undefined || !containerModes.includes(word) || has) return false;
-  const message = `mode = ${word} needs a section [container#0]`;
-  report(
-    'HA_CONF_RESOURCE_UNSUPPORTED',
-    mode,
-    message,
-    `Write [container#0] with type = ${word}. Remove each [ip#N] that the container sets itself.`,
-  );
-  return true;
 }
 
 function familyOf(section: IniSection): string {

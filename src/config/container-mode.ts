@@ -1,0 +1,93 @@
+/**
+ * The key `mode` in [DEFAULT] of OpenSVC 1.x, which puts the whole service into a container or a
+ * virtual machine. Such a file has no `[container#N]`. A normal service has `mode = hosted`.
+ */
+
+import {isMeantAsLauncher} from '../kernel/launcher-name.ts';
+import type {Report} from './findings.ts';
+import {unquote, type IniDocument, type IniEntry, type IniSection} from './ini.ts';
+import {familyOfSection} from './language/aliases.ts';
+import {instead} from './language/generations.ts';
+import type {LauncherFolder} from './launcher-folder.ts';
+
+const otherModes = ['esx', 'hpvm', 'jail', 'kvm', 'ldom', 'ovm', 'srp', 'vz', 'xen', 'zone'];
+/** With these tags an address is neither set nor checked. Its triggers still run. */
+const leftAlone = 'noaction nostatus';
+
+const isDefaults = ({name}: IniSection): boolean => name.toUpperCase() === 'DEFAULT';
+const isOf = (family: string, {name}: IniSection): boolean => familyOfSection(name) === family;
+const wordOf = ({raw}: IniEntry): string => unquote(raw).toLowerCase();
+
+/** The entry `mode`, unless the file has a section for its container. */
+function modeOf({sections}: IniDocument): IniEntry | undefined {
+  if (sections.some((section) => isOf('container', section))) return undefined;
+  return sections.find(isDefaults)?.entries.find(({key}) => key === 'mode');
+}
+
+/**
+ * Writes out what `mode = lxc` means: a container named by `vm_name`, which sets the addresses
+ * itself. A service with applications is left as it is, and refused by `lacksContainer`: OpenSVC
+ * would run them in the container, and they would run on the host here.
+ */
+export function withModeContainer(
+  document: IniDocument,
+  folder: LauncherFolder | null,
+  report: Report,
+): IniDocument {
+  const mode = modeOf(document);
+  if (mode === undefined || mode.scope !== null || wordOf(mode) !== 'lxc') return document;
+  const mayLaunch = folder !== null && (folder.names?.some(isMeantAsLauncher) ?? true);
+  if (mayLaunch || document.sections.some((section) => isOf('app', section))) return document;
+  const message =
+    'mode = lxc is read as [container#0] with type = lxc; ' +
+    'ha does not run the launchers in /svc/etc/init.d of the container';
+  const hint = 'Let the container start its programs itself.';
+  report('HA_CONF_VALUE_REPLACED', mode, message, hint);
+  const written = document.sections.find(isDefaults)!.entries.filter(({key}) => key === 'vm_name');
+  const names = written.some(({scope}) => scope === null)
+    ? written
+    : [...written, {...mode, raw: '{svcname}'}];
+  const entries = [{...mode, key: 'type'}, ...names.map((entry) => ({...entry, key: 'name'}))];
+  const sections = document.sections.map((section) => {
+    if (isOf('ip', section)) return leftToContainer(section, report);
+    const rest = section.entries.filter((entry) => entry !== mode && !written.includes(entry));
+    return {...section, entries: rest};
+  });
+  const container = {file: mode.file, line: mode.line, name: 'container#0', entries};
+  return {...document, sections: [...sections, container]};
+}
+
+function leftToContainer(section: IniSection, report: Report): IniSection {
+  const {file, line, name} = section;
+  const message =
+    `with mode = lxc the container sets the address of [${name}]; ` +
+    'ha neither checks it nor looks for it on other hosts before a start';
+  report('HA_CONF_VALUE_REPLACED', section, message, 'Make sure that the container sets it.');
+  const entries = section.entries.map((entry) =>
+    entry.key === 'tags' ? {...entry, raw: `${unquote(entry.raw)} ${leftAlone}`.trim()} : entry,
+  );
+  if (entries.some(({key, scope}) => key === 'tags' && scope === null))
+    return {...section, entries};
+  const tags = {file, line, key: 'tags', scope: null, raw: leftAlone};
+  return {...section, entries: [...entries, tags]};
+}
+
+/** Reports a `mode` that needs a container which the file does not have. */
+export function lacksContainer(document: IniDocument, report: Report): boolean {
+  const mode = modeOf(document);
+  if (mode === undefined) return false;
+  const word = wordOf(mode);
+  if (otherModes.includes(word)) {
+    const own = instead['container']![word]!;
+    const hint = `Remove "mode", and each [ip#N] that the guest sets. ${own}`;
+    report('HA_CONF_RESOURCE_UNSUPPORTED', mode, `mode = ${word} is not supported`, hint);
+    return true;
+  }
+  if (word !== 'lxc') return false;
+  const message = 'mode = lxc needs a section [container#0] if the service has applications';
+  const hint =
+    'Write [container#0] with type = lxc, and encap = yes in each [app#N] that runs inside. ' +
+    'Remove each [ip#N] that the container sets itself.';
+  report('HA_CONF_RESOURCE_UNSUPPORTED', mode, message, hint);
+  return true;
+}
