@@ -181,6 +181,27 @@ describe.skipIf(!canRunImages)('podman', {timeout: 120_000}, () => {
     expect(await one.start()).toMatchObject({kind: 'failed', untouched: true});
   });
 
+  test('gives a container what "environment" refers to, as it is at each start', async () => {
+    await folder.file('configs/web/user', 'anna');
+    const command = `command = sh -c 'printf %s "$A$word$DB_user$MODE" >/d/got; exec sleep 100'`;
+    const one = first(
+      `[container#1]\n${image()}\nrm = yes\n${command}`,
+      'environment = A="a b" word from ./sec/{name} key word\n' +
+        '  DB_* from ./cfg/web key u* * from ./cfg/web key M*\n',
+    );
+    expect(await one.start()).toMatchObject({kind: 'done'});
+    await eventually(async () => expect(await folder.read('got')).toBe(`a b${secret}annafast`));
+    const shown = [await store.folder.read('calls'), one.plan(), one.lines];
+    expect(JSON.stringify(shown)).not.toContain(marked);
+    expect((await one.stop()).kind).toBe('done');
+    await folder.file('secrets/web/word', '-new-', 0o600);
+    expect(await one.start()).toMatchObject({kind: 'done'});
+    await eventually(async () => expect(await folder.read('got')).toBe('a b-new-annafast'));
+    expect((await one.stop()).kind).toBe('done');
+    await lose();
+    expect(await one.start()).toMatchObject({kind: 'failed', untouched: true});
+  });
+
   test('gives the values to a task, and hides them in its output', async () => {
     const command = `command = sh -c 'printf %s "$WORD" >/d/got; echo "$WORD" >&2; exit 3'`;
     const one = first(`[task#1]\n${image()}\n${command}`);
