@@ -39,7 +39,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
     '',
     'Define each instance as a service of its own. Use the key "parents" to set their start order.',
   ],
-  [/^stonith$/, '', 'Write [fence#NODE] in cluster.conf.'],
+  [/^stonith$/, '', 'Move the key to [DEFAULT], and write [fence#NODE] in cluster.conf.'],
   [
     /^(?:configs|secrets)_environment$/,
     '',

@@ -103,6 +103,7 @@ export const serviceOverrideKeys = {
 export const defaultKeys = {
   nodes: {type: 'names', fallback: '-'},
   class: {type: 'choice', choices: serviceClasses, fallback: '`data` or `exclusive`'},
+  stonith: {type: 'boolean', fallback: 'no', emptyIsMissing: true},
   orchestrate: {
     type: 'choice',
     choices: ['ha', 'start', 'no'],

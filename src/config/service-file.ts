@@ -120,7 +120,7 @@ export function readServiceFile(
     placement: plainPlacement,
     drpnodes,
     filesCopy: readFilesCopy(sections.filesCopy, options.ownNode, context),
-    serviceClass: defaults.get('class') ?? (sections.hasData ? 'data' : 'exclusive'),
+    serviceClass: classOf(defaults, sections, report),
     resources: withSourcesFirst(own, (one) => one),
     ...priorityOf(defaults),
     ...serviceTriggers(defaults, options.ownNode),
@@ -141,6 +141,29 @@ export function readServiceFile(
   }));
   options.onPlacement?.(service.name, writtenPlacement(defaults));
   return {...service, digest: serviceDigest(service, variants)};
+}
+
+/**
+ * With `stonith = yes`, OpenSVC switches a silent node off before it takes the service over. Class
+ * `data` asks for the same: proof that the node is off or was reset.
+ */
+function classOf(
+  defaults: Defaults,
+  {hasData}: SortedSections,
+  report: Report,
+): ServiceConfig['serviceClass'] {
+  const written = defaults.get('class');
+  if (defaults.get('stonith') !== true) return written ?? (hasData ? 'data' : 'exclusive');
+  if (written !== null && written !== 'data') {
+    const message = `stonith = yes needs class data, found class = ${written}`;
+    report(
+      'HA_CONF_BAD_VALUE',
+      defaults.placeOf('stonith'),
+      message,
+      'Remove one of the two keys.',
+    );
+  }
+  return 'data';
 }
 
 function priorityOf(defaults: Defaults): Pick<ServiceConfig, 'priority'> {

@@ -143,3 +143,23 @@ it('reads nodes that are separated by commas', () => {
   const text = app('start = /a').replace('node1 node2', 'node2,node1');
   expect(accepted(text).nodes).toEqual(['node2', 'node1']);
 });
+
+describe('stonith', () => {
+  const withKeys = (lines: string): string => app('start = /a').replace('[app', `${lines}\n[app`);
+
+  it('asks for proof that the node is off, also in a service without data', () => {
+    const service = accepted(withKeys('stonith = true'));
+    expect(service.serviceClass).toBe('data');
+    expect(service.digest).toBe(accepted(withKeys('class = data')).digest);
+  });
+
+  it.each(['stonith = false', 'stonith ='])('changes nothing as in version 0.1: %s', (line) => {
+    expect(accepted(withKeys(line)).digest).toBe(accepted(withKeys('')).digest);
+  });
+
+  it('is refused beside a weaker class', () => {
+    const {service, codes} = readService(withKeys('stonith = true\nclass = address'));
+    expect(service).toBeNull();
+    expect(codes).toEqual(['3 HA_CONF_BAD_VALUE']);
+  });
+});
