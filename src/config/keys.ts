@@ -136,7 +136,12 @@ export const defaultKeys = {
     },
     fallback: '`failover`',
   },
-  placement: {type: 'choice', choices: placementPolicies, fallback: '`last start`'},
+  placement: {
+    type: 'choice',
+    choices: placementPolicies,
+    instead: {none: 'If only an operator should start the service, add orchestrate = no.'},
+    fallback: '`last start`',
+  },
   parents: {type: 'instances', fallback: '-'},
   children: {type: 'names', fallback: '-'},
   hard_affinity: {type: 'names', fallback: '-'},

@@ -25,7 +25,7 @@ export function readServiceText(
   around: Surroundings,
   report: Report,
 ): ServiceText {
-  const renamed = withNewNames(withDefaults(written), report);
+  const renamed = withoutIdlePlacement(withNewNames(withDefaults(written), report), report);
   const plain = withAllNodes(withNodes(renamed, around, report), around.clusterNodes);
   const options = {document: plain, around, keyOf: canonicalKey};
   const first = new Language({...options, members: nobody});
@@ -82,6 +82,25 @@ function withNodes(
   const section = {...place, name: 'DEFAULT', entries: [...(defaults?.entries ?? []), entry]};
   const others = document.sections.filter((one) => one !== defaults);
   return {...document, sections: [section, ...others]};
+}
+
+/**
+ * With `placement = none`, OpenSVC prefers no node, and so never starts the service by itself.
+ * Beside `orchestrate = no` this says nothing new, and the key is left out.
+ */
+function withoutIdlePlacement(document: IniDocument, report: Report): IniDocument {
+  const defaults = defaultsOf(document);
+  const find = (key: string, word: string): IniEntry | undefined =>
+    defaults?.entries.find((one) => one.key === key && one.scope === null && one.raw === word);
+  const placement = find('placement', 'none');
+  if (placement === undefined || find('orchestrate', 'no') === undefined) return document;
+  const message = 'placement = none has no effect, because the service has orchestrate = no';
+  report('HA_CONF_NOT_USED', placement, message);
+  const sections = document.sections.map((section) => ({
+    ...section,
+    entries: section.entries.filter((entry) => entry !== placement),
+  }));
+  return {...document, sections};
 }
 
 /** Replaces `nodes = *` by all nodes of the cluster, and `nodes = a,b` by `nodes = a b`. */

@@ -163,3 +163,13 @@ describe('stonith', () => {
     expect(codes).toEqual(['3 HA_CONF_BAD_VALUE']);
   });
 });
+
+it('accepts placement = none only in a service that never starts by itself', () => {
+  const text = app('start = /a').replace('[app', 'placement = none\n[app');
+  const refused = readService(text);
+  expect(refused.service).toBeNull();
+  expect(refused.findings[0]?.hint).toContain('add orchestrate = no');
+  const {service, codes} = readService(text.replace('[app', 'orchestrate = no\n[app'));
+  expect(service).toMatchObject({orchestrate: 'no'});
+  expect(codes).toEqual(['3 HA_CONF_NOT_USED']);
+});
