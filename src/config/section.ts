@@ -179,6 +179,8 @@ function valueReader(written: Written, context: SectionContext): Cell['valueOn']
   const {entry, spec} = written;
   // ha does not create storage, so commands for `provision` and `unprovision` are not checked.
   if (spec.type === 'command' && entry.key.endsWith('provision')) return () => null;
+  // Nor does it install files. References in `install` may name what only OpenSVC's agent knows.
+  if (spec.fate === 'unused' && entry.key === 'install') return () => null;
   const {report, language} = context;
   if (language === undefined || !mayRefer(entry.raw)) {
     const refers = language === undefined && refersToOthers(entry, report);

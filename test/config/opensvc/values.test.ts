@@ -173,3 +173,10 @@ it('accepts placement = none only in a service that never starts by itself', () 
   expect(service).toMatchObject({orchestrate: 'no'});
   expect(codes).toEqual(['3 HA_CONF_NOT_USED']);
 });
+
+it('does not evaluate the references in "install", which has no effect', () => {
+  const volume = '[volume#1]\ninstall = /a from ./cfg/web key a user {container#1.uid.101}\n';
+  const {service, codes} = readService(`${app('start = /a')}${volume}`);
+  expect(service).not.toBeNull();
+  expect(codes).toContain('7 HA_CONF_NOT_USED');
+});
