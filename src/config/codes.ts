@@ -271,6 +271,10 @@ const serviceCodes = {
     'A section [service#NAME] names a service that is not listed in OpenHA\'s file "services".',
     'Correct the name. If the service has a file NAME.conf, move the settings into that file.',
   ),
+  HA_CONF_OTHER_NODE: warning(
+    'A resource is valid on this node, but has an error with the values of another node.',
+    'Correct the file before you copy it: that node would refuse its whole configuration.',
+  ),
   HA_CONF_NO_RESOURCE: error(
     'A service has nothing to start.',
     'Write a section [app#1], or put launchers into SERVICE.d.',

@@ -12,13 +12,14 @@ import {
 } from './deadlines.ts';
 import {serviceDigest} from './digest.ts';
 import {readFilesCopy} from './files-copy.ts';
-import {silent, type Report} from './findings.ts';
+import type {Report} from './findings.ts';
 import {readIni} from './ini.ts';
 import {defaultKeys} from './keys.ts';
 import {defaultKeyFate, resourceKeyFate, type KeyFate} from './known-keys.ts';
 import type {LauncherFolder} from './launcher-folder.ts';
 import {resourcesMax} from './limits.ts';
 import {checkMembers} from './members.ts';
+import {watchOtherNodes} from './other-nodes.ts';
 import {withPauseImages} from './pause-image.ts';
 import type {Place} from './place.ts';
 import {serviceActions, serviceTriggerKeys} from './resources/action-keys.ts';
@@ -98,7 +99,8 @@ export function readServiceFile(
     const isDisabled = defaults.get('disable', node) ?? false;
     return isDisabled ? all.map((resource) => ({...resource, disabled: true})) : all;
   };
-  const own = resourcesOn(options.ownNode, options.report);
+  const reports = watchOtherNodes(options.report);
+  const own = resourcesOn(options.ownNode, reports.own);
   if (nodes.length === 0) return null;
   const hasOther = own.some(({neutral}) => !neutral);
   if (!hasOther && sections.unsupported === 0) {
@@ -137,7 +139,7 @@ export function readServiceFile(
   // must get the same checksum.
   const variants = nodes.map((node) => ({
     node,
-    resources: node === options.ownNode ? own : resourcesOn(node, silent),
+    resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
   }));
   options.onPlacement?.(service.name, writtenPlacement(defaults));
   return {...service, digest: serviceDigest(service, variants)};

@@ -46,6 +46,11 @@ mnt = /srv
     at: 'web.conf:8',
   },
   {
+    code: 'HA_CONF_OTHER_NODE',
+    texts: withResource('[fs#1]\ntype = ext4\ndev@node1 = /dev/sdb\nmnt = /srv'),
+    at: 'web.conf:8',
+  },
+  {
     code: 'HA_CONF_STANDBY',
     texts: withResource('[fs#1]\ntype = ext4\ndev = /dev/sdb\nmnt = /srv\nstandby = yes'),
     at: 'web.conf:8',
