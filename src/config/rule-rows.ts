@@ -118,8 +118,8 @@ export function leaseRows({disks}: TimedConfig): readonly Row[] {
 /**
  * Rule I4: one slow lease renewal must not stop a healthy service. A node has to begin stopping a
  * service early enough to finish before the lease expires. So the lease, minus the stop time, must
- * leave room for a slow renewal. The rule is evaluated for the service that is slowest to stop,
- * among those that need a lease.
+ * leave room for a slow renewal. Of the services that need a lease, only the slowest to stop is
+ * checked.
  */
 export function stopRows(config: TimedConfig): readonly Row[] {
   const slowest = slowestToStop(config);
@@ -131,15 +131,15 @@ export function stopRows(config: TimedConfig): readonly Row[] {
     leftMs: leaseMs - stopMs,
     rightMs: renewMs + 2 * ioMs,
     remedy:
-      'While no other node answers, one slow lease renewal would make ha stop the service. Write ' +
+      'If no peer is reachable, one slow lease renewal would make ha stop the service. Write ' +
       `lease = ${time(2 * (renewMs + 2 * ioMs))}.`,
     place: service.place,
   }));
 }
 
 /**
- * Returns the times of all disk leases and of the arbiter lease. For the arbiter, `ioMs` is the
- * timeout of a request to etcd.
+ * Returns the timing settings of each disk lease and of the arbiter lease. For the arbiter, `ioMs`
+ * is the timeout of a request to etcd.
  */
 function stoppedBy({disks, arbiter}: TimedConfig): readonly {
   readonly id: string;

@@ -1,6 +1,6 @@
 /**
- * The table of the timing rules I1-I16 of docs/safety.md. Each row says what the rule protects, and
- * has its formula and its numbers for a configuration. `ha check` prints this table, and the daemon
+ * The table of the timing rules I1-I16 of docs/safety.md. Each row has the rule's purpose, its
+ * formula, and the values for a given configuration. `ha check` prints this table, and the daemon
  * refuses a configuration that breaks a required rule. If a rule can not be computed, its row says
  * why.
  */
@@ -222,7 +222,7 @@ export function inequalities(config: TimedConfig): readonly Inequality[] {
   });
 }
 
-/** A rule that has no numbers for this configuration, and the reason. */
+/** A rule that is not computed for this configuration, and the reason why not. */
 export interface AbsentRule {
   readonly id: RuleId;
   readonly why: string;

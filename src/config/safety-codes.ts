@@ -1,4 +1,4 @@
-/** Findings about times, proofs and classes that make a takeover unsafe or impossible. */
+/** The error and warning codes for settings that make a takeover unsafe or impossible. */
 
 import {error, warning, type CodeEntry} from './code-entry.ts';
 
@@ -47,7 +47,7 @@ export const safetyCodes = {
     'Use three members on three machines, or a single member.',
   ),
   HA_CONF_QUORUM: error(
-    'no_quorum needs at least three nodes. Its values stop and self-fence can not ' +
+    'no_quorum needs at least three nodes. The values "stop" and "self-fence" can not ' +
       'be used with a disk heartbeat or an arbiter.',
     'Remove no_quorum, or use at least three nodes without a disk heartbeat or arbitrator.',
   ),

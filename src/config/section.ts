@@ -27,7 +27,7 @@ import {checkValue, readBoolean, refersToOthers, type CheckedValue} from './valu
 export interface SectionContext {
   readonly report: Report;
   /**
-   * The nodes that may follow after `@` in a key, such as `dev@node1`. If the list is empty, the
+   * The node names that may follow `@` in a key, such as `dev@node1`. If the list is empty, the
    * nodes are unknown, and any name is accepted.
    */
   readonly nodes: readonly string[];
@@ -41,7 +41,7 @@ export interface SectionContext {
    * the `@` suffix of a key is also restricted: it must be `@nodes` or `@` and a node name.
    */
   readonly language?: Language;
-  /** The section [DEFAULT] of the file. It has the values of keys that the section itself lacks. */
+  /** The file's [DEFAULT] section, from which missing keys are inherited. */
   readonly inherited?: IniSection | null;
 }
 
@@ -117,9 +117,9 @@ function placeOf({file, line}: Place): Place {
 }
 
 /**
- * True if an empty entry (`key =`) can be treated as if it were not there. It can not if it may be
- * meant to cancel another value: if it is for one node (`key@node1 =`), or if [DEFAULT] sets the
- * key.
+ * True if an empty entry (`key =`) can be treated as if it were not there. False if the entry may
+ * be meant to cancel another value. That is the case if it is for one node (`key@node1 =`), or if
+ * [DEFAULT] sets the key.
  */
 function isLikeMissing(
   {key, scope, raw}: IniEntry,
@@ -179,7 +179,8 @@ function valueReader(written: Written, context: SectionContext): Cell['valueOn']
   const {entry, spec} = written;
   // ha does not create storage, so commands for `provision` and `unprovision` are not checked.
   if (spec.type === 'command' && entry.key.endsWith('provision')) return () => null;
-  // Nor does it install files. References in `install` may name what only OpenSVC's agent knows.
+  // `install` is not checked either: ha installs no files, and the value may contain references
+  // that only OpenSVC can resolve.
   if (spec.fate === 'unused' && entry.key === 'install') return () => null;
   const {report, language} = context;
   if (language === undefined || !mayRefer(entry.raw)) {
@@ -235,8 +236,10 @@ function unknownKey(
   if (fate !== null) tellFate({entry, section}, fate, context.report);
   else if (here !== entry.key && Object.hasOwn(keys, here)) {
     const place = entries.some(({key}) => key === here) ? 'the section' : '[DEFAULT]';
-    const message = `${quote(entry.key)} has no effect, because ${place} has the key "${here}"`;
-    const hint = `Remove ${entry.key}, unless a reference uses it.`;
+    const message =
+      `${quote(entry.key)} is ignored: it is another name for "${here}", ` +
+      `which ${place} already sets`;
+    const hint = `Remove ${entry.key}, unless another value refers to it.`;
     context.report('HA_CONF_UNKNOWN_KEY', entry, message, hint);
   } else {
     const known = Object.keys(keys);
@@ -245,7 +248,7 @@ function unknownKey(
     const other = entries.some(({key}) => key === 'type') ? null : typeHint(entry.key, section);
     const hint =
       other ??
-      (near === null ? `The keys here are: ${useful.join(', ')}.` : `Did you mean "${near}"?`);
+      (near === null ? `The valid keys are: ${useful.join(', ')}.` : `Did you mean "${near}"?`);
     context.report('HA_CONF_UNKNOWN_KEY', entry, `unknown key ${quote(entry.key)}`, hint);
   }
 }

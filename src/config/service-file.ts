@@ -1,4 +1,7 @@
-/** Reads `SERVICE.conf` or `SERVICE.env` of OpenSVC, as far as this version supports it. */
+/**
+ * Reads a service file in OpenSVC's format: `SERVICE.conf` or `SERVICE.env`. Not all of OpenSVC's
+ * features are supported.
+ */
 
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
 import {withModeContainer} from './container-mode.ts';
@@ -106,7 +109,7 @@ export function readServiceFile(
   if (!hasOther && sections.unsupported === 0) {
     const rids = own.map(({rid}) => rid).join(' ');
     const found =
-      own.length === 0 ? 'none' : `only resources that have no up or down state: ${rids}`;
+      own.length === 0 ? 'neither' : `only resources without an up or down state (${rids})`;
     const expected = `a section [app#N] or launchers in ${source.folderPath}`;
     const message = `the service has nothing to start: it needs ${expected}, but has ${found}`;
     // If a resource section could not be read, its error already explains why there is nothing to
@@ -312,7 +315,7 @@ function readDrpNodes(
         const effect = 'so nothing is replicated to it';
         const message = `${key} names ${name}, which is not a cluster node, ${effect}`;
         const hint =
-          `Add ${name} to the nodes of [cluster] so that an operator can start the service ` +
+          `Add ${name} to "nodes" in [cluster], so that an operator can start the service ` +
           'there.';
         report('HA_CONF_NOT_USED', defaults.placeOf(key), message, hint);
       }

@@ -85,8 +85,8 @@ function withNodes(
 }
 
 /**
- * With `placement = none`, OpenSVC prefers no node, and so never starts the service by itself.
- * Beside `orchestrate = no` this says nothing new, and the key is left out.
+ * Removes `placement = none` if the service also has `orchestrate = no`. The key is then redundant:
+ * in OpenSVC, both settings mean that the service is never started automatically.
  */
 function withoutIdlePlacement(document: IniDocument, report: Report): IniDocument {
   const defaults = defaultsOf(document);
@@ -146,7 +146,10 @@ function membersOf(defaults: IniSection | null, language: Language): Members {
   };
 }
 
-/** `encapnodes` only decides which scopes and which `{nodename}` apply inside a container. */
+/**
+ * Reports `encapnodes` if nothing depends on it. The key only affects `KEY@NODE` entries and
+ * `{nodename}` for resources inside a container.
+ */
 function reportIdleEncapnodes(document: IniDocument, report: Report): void {
   const entry = defaultsOf(document)?.entries.find(({key}) => key === 'encapnodes');
   if (entry === undefined || entry.raw === '') return;
@@ -157,19 +160,19 @@ function reportIdleEncapnodes(document: IniDocument, report: Report): void {
   report('HA_CONF_NOT_USED', entry, message);
 }
 
-/** `{svcmgr}` calls ha, which does not have all actions of OpenSVC. */
+/** Reports each use of `{svcmgr}`. It runs ha, which lacks some of OpenSVC's actions. */
 function reportSvcmgr({sections}: IniDocument, report: Report): void {
   const entries = sections.flatMap((section) => section.entries);
-  // A key of this name takes the place of the predefined name.
+  // If the file defines its own key `svcmgr`, then `{svcmgr}` refers to that key instead.
   if (entries.some(({key}) => key === 'svcmgr')) return;
   const hint =
-    'Try the command once. To run a command in a container, write podman exec or docker exec.';
+    'Test the command by hand. To run a command in a container, use podman exec or docker exec.';
   for (const entry of entries) {
-    // Commands around provisioning never run.
+    // Skip provisioning commands, because ha never runs them.
     if (!entry.raw.includes('{svcmgr}') || entry.key.endsWith('provision')) continue;
     const message =
-      `${entry.key}: {svcmgr} calls ha, which has actions such as start, stop and run, ` +
-      'but not docker, oci or compliance';
+      `${entry.key}: {svcmgr} runs ha, which supports actions such as start, stop and run, ` +
+      'but not the OpenSVC actions docker, oci and compliance';
     report('HA_CONF_VALUE_REPLACED', entry, message, hint);
   }
 }

@@ -120,7 +120,7 @@ function reportOverrides(options: ServiceListOptions, openha: readonly string[])
     const hint =
       own === null
         ? didYouMean(name, openha, 'Correct the name or remove the section.')
-        : `Write these keys into ${own}.`;
+        : `Move the keys of this section to ${own}.`;
     options.report('HA_CONF_UNKNOWN_SERVICE', section, message, hint);
   }
 }

@@ -16,7 +16,7 @@ export function serviceFileName({texts}: ConfigFiles, service: string): string |
   return [`${service}.conf`, `${service}.env`].find((name) => texts.has(name)) ?? null;
 }
 
-/** Names of all services with a file. */
+/** Returns the names of all services that have their own configuration file. */
 export function serviceFileNames({texts}: ConfigFiles): readonly string[] {
   return [...texts.keys()].flatMap((file) => serviceOfFile(file) ?? []).sort();
 }

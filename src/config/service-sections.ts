@@ -40,7 +40,7 @@ export interface SortedSections {
    * the service is then `data`.
    */
   readonly hasData: boolean;
-  /** True if a section was left out because it copies nothing. */
+  /** True if a sync section was ignored because it copies nothing. */
   readonly hasIdleCopy: boolean;
   /** The number of names in `refused`, plus 1 if a required container section is missing. */
   readonly unsupported: number;
@@ -130,7 +130,10 @@ function reservationBase(section: IniSection, {sections}: IniDocument): IniSecti
   return sections.find(({name}) => `${name}pr` === section.name) ?? null;
 }
 
-/** As in OpenSVC, `scsireserv` only counts in the section of the disk (`base`) or in [DEFAULT]. */
+/**
+ * Reports `scsireserv` in a section such as `[disk#1pr]`. As in OpenSVC, the key only has an effect
+ * in the disk's own section (`base`) or in [DEFAULT].
+ */
 function reportMisplaced(
   section: IniSection,
   {base, document}: {readonly base: IniSection; readonly document: IniDocument},

@@ -6,9 +6,7 @@
 
 const units = 'kmgtpe';
 
-/**
- * Returns a number of bytes up to 2^53. Null if the text is no size, or if its meaning is unclear.
- */
+/** Returns a number of bytes up to 2^53. Null if the text is not a size, or is ambiguous. */
 export function parseSize(text: string): number | null {
   const match = /^(\d{1,16}(?:[.,]\d{1,9})?)(?:([kmgtpe])(?:i|ib)?)?$/i.exec(text.trim());
   if (match === null) return null;

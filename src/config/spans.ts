@@ -1,4 +1,4 @@
-/** Units of time in milliseconds, for the smallest and largest values of keys. */
+/** Units of time in milliseconds, for defining the minimum and maximum values of keys. */
 
 export const secondMs = 1_000;
 export const minuteMs = 60 * secondMs;

@@ -28,11 +28,11 @@ interface TakeoverPart {
   readonly durationMs: number;
 }
 
-/** The takeover of the services of one class from a node that died silently. */
+/** The predicted takeover for one service class, after a node has died without notice. */
 export interface Takeover {
   readonly serviceClass: ServiceClass;
   readonly proofNeeded: ProofClass;
-  /** The best proof that this configuration can give about a node that is only silent. */
+  /** The best proof that this configuration can give about a silent node. */
   readonly proof: ProofClass;
   /**
    * The source of the proof, such as `disk lease` or `fencing`. `none` if there is no automatic

@@ -7,7 +7,7 @@ import type {clusterKeys} from './keys.ts';
 import type {Section} from './section.ts';
 import type {Timing} from './types.ts';
 
-/** The default times of a profile. `ioMs` is the longest time for one disk access (D). */
+/** A profile's default timing values. `ioMs` is the longest time for one disk access (D). */
 interface Profile {
   readonly beatMs: number;
   readonly deadMs: number;
@@ -44,7 +44,7 @@ function profileOf(cluster: ClusterSection): Profile {
   return profiles[cluster.get('profile') ?? 'default'];
 }
 
-/** The dead time of a link that has none of its own. */
+/** Returns the default dead time, for links that do not set their own. */
 export function defaultDeadMs(cluster: ClusterSection): number {
   return cluster.get('dead') ?? profileOf(cluster).deadMs;
 }
@@ -61,9 +61,9 @@ export function defaultTtlMs(cluster: ClusterSection): number {
 
 /**
  * Reads the cluster's timing settings. If `beat` is not set, the profile's heartbeat interval is
- * used, shortened if necessary to suit the shortest dead time (`linkDeadMs` has those of the
- * links). For example, OpenHA allows a dead time of 2 s, with which an interval of 1 s would
- * violate rule I1.
+ * used. It is shortened if the shortest dead time requires it. For example, OpenHA allows a dead
+ * time of 2 s, with which an interval of 1 s would violate rule I1. `linkDeadMs` lists the dead
+ * times of the links.
  */
 export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[]): Timing {
   const profile = profileOf(cluster);

@@ -23,7 +23,7 @@ export type {ResourceConfig};
 export const serviceClasses = ['none', 'address', 'exclusive', 'data'] as const;
 export type ServiceClass = (typeof serviceClasses)[number];
 
-/** The times of the whole cluster. The timing rules I1-I16 are checked with these numbers. */
+/** The cluster-wide timing settings. They are checked against the timing rules I1-I16. */
 export interface Timing {
   /** The interval at which each link sends a heartbeat. Default 1,000; fast profile 200. */
   readonly beatMs: number;
@@ -72,8 +72,8 @@ export interface Endpoint {
 /** One node's end of a network link. */
 export interface LinkEnd {
   /**
-   * The name of the interface, for multicast and for the check of the carrier. Null if the routing
-   * table decides.
+   * The interface that is used for multicast and for the carrier check. If null, the routing table
+   * selects the interface.
    */
   readonly iface: string | null;
   /** The address of this node on the link. Null if it is read from the interface. */
@@ -96,8 +96,8 @@ export interface LinkConfig {
   /** Multicast time to live, 1 to 255. */
   readonly ttl: number;
   /**
-   * True if this host also receives the multicast packets that it sends. Only two daemons on one
-   * machine need this.
+   * True if this host also receives the multicast packets that it sends. This is only needed if two
+   * daemons run on the same machine.
    */
   readonly loopback: boolean;
   readonly ends: ReadonlyMap<NodeName, LinkEnd>;
@@ -105,8 +105,8 @@ export interface LinkConfig {
 }
 
 /**
- * A shared disk with one slot for each node. Each write of a node to its slot also renews the
- * node's lease (I2-I5).
+ * A shared disk with one slot for each node. Each time a node writes to its slot, it also renews
+ * its lease (timing rules I2-I5).
  */
 export interface DiskConfig {
   readonly id: DiskId;
@@ -141,8 +141,8 @@ export interface DiskConfig {
 /** How a node resets itself if it can not stop its services in time. */
 export interface WatchdogConfig {
   /**
-   * `automatic`: the watchdog is used if it works. `required`: class `data` does not start without
-   * it.
+   * `automatic`: the watchdog is used if it works. `required`: services of class `data` do not
+   * start without it.
    */
   readonly mode: 'automatic' | 'required';
   readonly device: string;
@@ -203,7 +203,7 @@ export interface FenceConfig {
    * the time that the fence agent may need.
    */
   readonly hasDefaultTimeout?: true;
-  /** How often fencing with this device is tried again after a failure. */
+  /** The number of retries after fencing with this device has failed. */
   readonly retries: number;
   /**
    * The fence delay, which keeps two nodes from fencing each other: a peer that runs fewer services
@@ -214,7 +214,7 @@ export interface FenceConfig {
   readonly place: Place;
 }
 
-/** The files and names with which a node logs in to the arbiter. Null if they are not used. */
+/** The credentials with which a node logs in to the arbiter. Unused fields are null. */
 export interface ArbiterFiles {
   readonly ca: string | null;
   readonly cert: string | null;
@@ -269,8 +269,8 @@ export interface StartRetries {
 export interface ServiceConfig {
   readonly name: ServiceName;
   /**
-   * The nodes. The first one is preferred. In OpenHA they are the primary and the secondary. Nodes
-   * of the disaster site come last.
+   * The nodes that can run the service, the preferred one first. For an OpenHA service, these are
+   * the primary and the secondary. Nodes of the disaster site come last.
    */
   readonly nodes: readonly NodeName[];
   readonly serviceClass: ServiceClass;
@@ -281,9 +281,11 @@ export interface ServiceConfig {
   readonly orchestrate: 'ha' | 'start' | 'no';
   /** The resources, in the order in which they start. */
   readonly resources: readonly ResourceConfig[];
-  /** The time between two probes of a running service. 0 means that there are none. */
+  /** The time between two probes of a running service. 0 disables these probes. */
   readonly monitorMs: number;
-  /** How often a failed resource is restarted on this node before the service leaves the node. */
+  /**
+   * How many times a failed resource is restarted on this node before the service leaves the node.
+   */
   readonly restarts: number;
   /**
    * How long this node remembers a failure. The value is used for two things:
@@ -293,7 +295,7 @@ export interface ServiceConfig {
    *   counter is reset at the next start of the service.
    */
   readonly failureMemoryMs: number;
-  /** When this node tries again after a failed start. If absent, `failureMemoryMs` decides this. */
+  /** The retry policy for a failed start. If absent, `failureMemoryMs` sets the retry delay. */
   readonly retry?: StartRetries;
   /**
    * What this node does when a resource is down and has used up its restarts. An empty list means
@@ -360,8 +362,8 @@ export interface QuorumConfig {
    */
   readonly leaseMs: number | null;
   /**
-   * If a majority has not heard a node for this long, the node has certainly stopped its services,
-   * ms.
+   * If a majority has not heard from a node for this many ms, that node has certainly stopped its
+   * services.
    */
   readonly waitMs: number;
 }
@@ -390,7 +392,7 @@ export interface ClusterConfig {
   readonly pings: ReadonlyMap<NodeName, PingConfig>;
   /** The arbiter. Null if none is configured. */
   readonly arbiter: ArbiterConfig | null;
-  /** Node majority. Null if services do not depend on a majority. */
+  /** The quorum settings. Null if services do not depend on a majority. */
   readonly quorum: QuorumConfig | null;
   /** The TCP port of each node for connections between the nodes. */
   readonly peerPort: ReadonlyMap<NodeName, number>;
@@ -401,7 +403,7 @@ export interface ClusterConfig {
   readonly freezeSecondaryOnStart: boolean;
   /** The HTTP port of each node. Absent: none is configured. */
   readonly web?: ReadonlyMap<NodeName, WebConfig>;
-  /** Who gets alerts about faults. Absent if there are none. */
+  /** The recipients of fault alerts. Absent if none are configured. */
   readonly alerts?: readonly AlertConfig[];
   /**
    * A checksum of all settings of the cluster and the services that must be the same on all nodes.

@@ -1,4 +1,4 @@
-/** Checks the text of one value by the type of its key. Every invalid value is reported. */
+/** Validates one value according to its key's type. Every invalid value is reported. */
 
 import {durationMsMax, formatDuration, parseDuration} from '../kernel/duration.ts';
 import {isName} from '../kernel/ids.ts';
@@ -83,7 +83,7 @@ export function checkValue(entry: IniEntry, spec: KeySpec, report: Report): Chec
   }
 }
 
-/** Accepts the booleans of OpenSVC, and also on and off. Null if the text is no boolean. */
+/** Accepts the booleans of OpenSVC, and also on and off. Null if the text is not a boolean. */
 export function readBoolean(text: string): boolean | null {
   const word = text.toLowerCase();
   if (['true', 'yes', 'y', 't', '1', 'on'].includes(word)) return true;
@@ -131,7 +131,7 @@ export function refersToOthers(entry: IniEntry, report: Report): boolean {
   report(
     'HA_CONF_REFERENCE',
     entry,
-    `${entry.key} expected a value without references, found ${quote(match[0])}`,
+    `${entry.key} contains the reference ${quote(match[0])}, which is not supported in this file`,
   );
   return true;
 }
@@ -149,7 +149,7 @@ function checkDuration(entry: IniEntry, spec: DurationKey, report: Report): numb
   if (valueMs >= spec.minMs && valueMs <= spec.maxMs) return valueMs;
   if (valueMs < spec.minMs && spec.isRaised === true) {
     const least = formatDuration(spec.minMs);
-    const message = `${entry.key} = ${entry.raw} is read as ${least}, the shortest possible time`;
+    const message = `${entry.key} = ${entry.raw} is too short, so the minimum of ${least} is used`;
     const hint = 'Write a longer time. "ms" means milliseconds, and "m" means minutes.';
     report('HA_CONF_VALUE_REPLACED', entry, message, hint);
     return spec.minMs;
@@ -198,8 +198,7 @@ function checkRequires(entry: IniEntry, report: Report): readonly Condition[] | 
     return null;
   }
   if (typeof conditions !== 'string') return conditions;
-  const hint =
-    'Write the name of each resource with the states that it must have: fs#1(up,stdby up) ip#0.';
+  const hint = 'List each resource with its allowed states, for example: fs#1(up,stdby up) ip#0.';
   return bad({...entry, raw: conditions}, 'conditions', report, hint);
 }
 
@@ -217,8 +216,8 @@ function checkSchedule(entry: IniEntry, report: Report): Schedule | null {
 function checkInteger(entry: IniEntry, spec: IntegerKey, report: Report): number | null {
   const value = numberOf(entry.raw, spec.unit);
   if (value === null && spec.booleanIsZero === true && readBoolean(entry.raw) !== null) {
-    const message = `${entry.key} = ${entry.raw} is no number, and is read as 0, as in OpenSVC`;
-    report('HA_CONF_VALUE_REPLACED', entry, message, `Write how many times: ${entry.key} = 3.`);
+    const message = `${entry.key} = ${entry.raw} is not a number, so 0 is used, as in OpenSVC`;
+    report('HA_CONF_VALUE_REPLACED', entry, message, `Write a number, such as ${entry.key} = 3.`);
     return 0;
   }
   if (value === null) return bad(entry, `a number, ${rangeOf(spec)}`, report);
@@ -231,7 +230,7 @@ function checkInteger(entry: IniEntry, spec: IntegerKey, report: Report): number
 
 /**
  * Reads a number. Some keys allow a unit: `10k` for a count, or `1h` for a number of seconds.
- * Returns null if the text is no number.
+ * Returns null if the text is not a number.
  */
 function numberOf(text: string, unit: IntegerKey['unit']): number | null {
   if (/^-?\d{1,15}$/.test(text)) return Number(text);
@@ -321,7 +320,10 @@ function isOrigin(text: string): boolean {
   return port > 0 && port < 65_536;
 }
 
-/** Reads a command that needs a shell, as OpenSVC does. Null for all others. */
+/**
+ * If a command contains a shell operator, wraps it in `/bin/sh -c`, as OpenSVC does. Returns null
+ * for any other command.
+ */
 function inShell(entry: IniEntry, report: Report): (Verb & {readonly kind: 'command'}) | null {
   const operator = shellOperator(entry);
   if (operator === null) return null;
@@ -382,8 +384,8 @@ function isWhole(entry: IniEntry, report: Report): boolean {
 }
 
 /**
- * Matches words that are probably an argument, as in `"/opt/web start"`, and not the end of a path
- * with a blank, as in `"/opt/my app"`.
+ * Matches words that are typical arguments, such as `start`. This helps to tell a quoted command
+ * (`"/opt/web start"`) from a quoted path that contains a blank (`"/opt/my app"`).
  */
 const usualWord =
   /^(?:-.*|\d+|start|stop|status|restart|reload|check|info|run|up|down|on|off|enable|disable)$/i;
@@ -439,7 +441,7 @@ function checkText(entry: IniEntry, type: string, report: Report): string | null
     case 'address':
       return isAddress(text) ? text : bad(entry, 'an IPv4 address such as 192.168.1.10', report);
     case 'group': {
-      const hint = 'Write a group of 239.0.0.0/8, such as 239.192.71.1.';
+      const hint = 'Write an address in 239.0.0.0/8, such as 239.192.71.1.';
       return isGroup(text) ? text : bad(entry, 'an IPv4 multicast group', report, hint);
     }
     case 'path':

@@ -45,7 +45,7 @@ export const watchdogKeys = {
 const deviceDefault = '/dev/watchdog';
 const timeoutMsDefault = 5 * secondMs;
 
-/** One entry for each node that uses its watchdog. The other nodes have the mode `off`. */
+/** Reads the watchdog settings of each node. Nodes with `mode = off` get no entry. */
 export function readWatchdogs(
   section: IniSection | null,
   nodes: readonly string[],
@@ -87,7 +87,7 @@ export function checkWatchdogHost(
   }
   if (isVirtual === true && assume === 'nothing') {
     const message =
-      'this host is a virtual machine, and its watchdog can not reset it while it is paused';
+      'this host is a virtual machine, so its watchdog does not run while the machine is paused';
     report('HA_CONF_WATCHDOG_VIRTUAL', place, message);
   }
 }

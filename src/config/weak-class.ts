@@ -1,4 +1,4 @@
-/** Reports a service with data whose configured class is too weak. */
+/** Reports a service whose configured class is too weak to protect its data. */
 
 import type {Report} from './findings.ts';
 import type {Place} from './place.ts';
@@ -11,7 +11,7 @@ export interface WrittenClass {
    */
   readonly serviceClass: ServiceClass | null;
   readonly place: Place;
-  /** True if the service has a disk, a file system, a pool or a copy. */
+  /** True if the service has a disk, a file system, a pool or a replication resource. */
   readonly hasData: boolean;
   readonly nodeCount: number;
 }

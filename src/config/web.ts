@@ -61,7 +61,7 @@ const webDefault = {
   tls: null,
 } as const;
 
-/** The settings of a node without `[web]`, if a user starts `ha web`. */
+/** Returns the settings that `ha web` uses if there is no `[web]` section. */
 export function defaultWeb(nodes: readonly string[]): WebConfig {
   return {...webDefault, names: namesOf(nodes), place: {file: 'cluster.conf', line: 0}};
 }

@@ -1,6 +1,6 @@
 /**
- * The status of the cluster as a daemon reports it: the state of the engine, and further data of
- * the daemon. A field is optional if older daemons do not send it.
+ * The status of the cluster as a daemon reports it: the engine's state, plus data from other parts
+ * of the daemon. A field is optional if older daemons do not send it.
  */
 
 import type {EngineView} from '../engine/state/view.ts';

@@ -80,7 +80,7 @@ function service(fields: FieldReader): ServiceName {
   return serviceName(fields.name('service'));
 }
 
-/** Reads `force`, which older clients do not send. */
+/** Reads the optional field `force`. Older clients do not send it. */
 function force(fields: FieldReader): {force?: boolean} {
   return fields.has('force') ? {force: fields.flag('force')} : {};
 }

@@ -45,7 +45,7 @@ const operations = [
   'forget',
   'hello',
 ] as const;
-/** The longest wait for a line of the log, ms. */
+/** The longest time that a request may wait for a new log line, ms. */
 const logWaitMsMax = 10_000;
 /** Maximum number of records that one `events` request may ask for. */
 const eventsMax = limits.running.events.most;

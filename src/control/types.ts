@@ -16,7 +16,7 @@ import type {JobRun} from '../kernel/schedule/types.ts';
 import type {SyncVerb} from '../kernel/sync-verbs.ts';
 import type {TrialOrder} from '../kernel/trial.ts';
 
-/** The version of the protocol. A request with another version is refused with a message. */
+/** The version of the protocol. A request with another version is refused with an error message. */
 export const protocolVersion = 1;
 /** The longest line of an answer. A longer answer is compressed and sent in several lines. */
 export const lineBytesMax = 2 * 1_024 * 1_024;
@@ -42,8 +42,8 @@ interface RequestBase {
    */
   readonly node: NodeName | null;
   /**
-   * The user who sends the request, for the journal: `root@pts/1`. If the request comes from
-   * another node, this is the name of that node.
+   * The user who sent the request, such as `root@pts/1`. It is recorded in the journal. If the
+   * request comes from another node, this is the name of that node.
    */
   readonly actor: string;
 }
@@ -134,7 +134,7 @@ export type Request =
        */
       readonly wait?: boolean;
     })
-  /** Runs `ha dr test` for the copies of a service on the node that receives the request. */
+  /** Runs `ha dr test` for a service's replicas on the node that receives the request. */
   | (RequestBase &
       TrialOrder & {
         readonly op: 'trial';
@@ -145,15 +145,13 @@ export type Request =
          */
         readonly wait?: boolean;
       })
-  /** Offers the files of a service to this node. Only used between daemons. */
+  /** Offers a service's configuration files to this node. Only used between daemons. */
   | (RequestBase & {
       readonly op: 'sync-offer';
       readonly service: ServiceName;
       /** The checksum of the files, including their names, modes and contents. */
       readonly sum: string;
-      /**
-       * The time of the newest change, on the clock of the node that has the files, ms since 1970.
-       */
+      /** When the files were last changed, in ms since 1970 on the sender's clock. */
       readonly changedMs: number;
       /**
        * The checksum that the sender's files had when they were last synchronized, or null if
@@ -164,7 +162,7 @@ export type Request =
       readonly force: boolean;
       readonly dryRun: boolean;
     })
-  /** Asks whether this node can receive the copy now. Only used between daemons. */
+  /** Asks whether this node can receive a transfer now. Only used between daemons. */
   | (RequestBase & {
       readonly op: 'copy-ready';
       readonly service: ServiceName;
@@ -176,8 +174,9 @@ export type Request =
       readonly service: ServiceName;
       readonly rid: ResourceId;
       /**
-       * How old the transferred data is when this request is sent, ms. An age is sent instead of a
-       * timestamp, because the nodes' clocks may differ. Absent if the data is current.
+       * The age of the transferred data in ms, at the time this request is sent. An age is sent
+       * instead of a timestamp, because the nodes' clocks may differ. Absent if the data is
+       * current.
        */
       readonly ageMs?: number;
     })
@@ -187,8 +186,8 @@ export type Request =
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
    * Asks a peer for the checksums of its service files, one per service. `seen` is a digest of the
-   * sender's checksums. From it the peer can tell that the sender's files have changed, and then
-   * soon starts a comparison of its own.
+   * sender's checksums. If it shows that the sender's files have changed, the peer soon starts its
+   * own comparison.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */
@@ -200,7 +199,7 @@ export type Request =
   | (RequestBase & {readonly op: 'config-entries'; readonly service: ServiceName | null})
   /**
    * Returns the lines of a service's log whose numbers are higher than `after`. If `after` is null,
-   * returns only the number of the last line. Only for other nodes.
+   * returns only the number of the last line. Only used between daemons.
    */
   | (RequestBase & {
       readonly op: 'log-part';
@@ -230,15 +229,13 @@ export type Request =
    * without it.
    */
   | (RequestBase & {readonly op: 'outdate-copy'; readonly disk: string})
-  /**
-   * Reports an event of the operating system. The resources that it concerns are probed at once.
-   */
+  /** Reports an operating system event. The affected resources are probed at once. */
   | (RequestBase & {readonly op: 'hint'; readonly hint: Hint})
-  /** Causes a fault on the node that receives the request, for a limited time. */
+  /** Runs a drill: injects a temporary fault on the node that receives the request. */
   | (RequestBase & DrillOrder & {readonly op: 'drill'})
   /**
-   * Lets the alert process store in the daemon which alerts it has sent (`src/alerts/notes.ts`).
-   * Returns the stored records. If `notes` is given, it replaces them.
+   * Reads or writes the records of sent alerts, which the daemon keeps for the alert process
+   * (`src/alerts/notes.ts`). Returns the stored records. If `notes` is given, it replaces them.
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & {readonly op: 'reload'})
@@ -264,7 +261,8 @@ export type ReplyLine =
     }
   | {readonly id: number; readonly kind: 'event'; readonly record: unknown}
   /**
-   * Asks whether the command is still wanted before it is carried out. Only used between daemons.
+   * Before a command is carried out, asks the sender whether it still wants the command. Only used
+   * between daemons.
    */
   | {readonly id: number; readonly kind: 'still-asked'}
   /** One piece of an `end` response that is too long for a single line. Older clients ignore it. */
@@ -286,14 +284,14 @@ export type ReplyLine =
 
 /** Keys in the format of `authorized_keys` and `known_hosts`: type and key, without a comment. */
 export interface SshKeys {
-  /** The keys of the account that sends copies. */
+  /** The public keys of the user account that runs the transfers. */
   readonly user: readonly string[];
   readonly host: readonly string[];
 }
 
 /** The maximum length of one line in an `alert-notes` request. */
 export const noteCharsMax = 250;
-/** The longest `detail` of a task run that one node sends to another. */
+/** The maximum length of `detail` when a node reports a task run to its peers. */
 export const runDetailCharsMax = 200;
 /**
  * The maximum length of the service name in a `view` request. It deliberately exceeds the longest

@@ -60,7 +60,7 @@ export interface DaemonSetup {
   readonly life: LifeFacts;
   readonly clocks: () => BothClocks;
   readonly boundary: Pick<Boundary, 'faultCount'>;
-  /** Called when the process may end. */
+  /** Called when the daemon has shut down and the process can exit. */
   readonly onEnd: (code: number) => void;
 }
 
@@ -178,7 +178,7 @@ export class Daemon {
     });
     await inTurn({
       'reading the history of tasks': () => this.#tasks.load(),
-      'reading the history of copies': () => this.#copies.load(),
+      'reading the replication history': () => this.#copies.load(),
     });
     await this.#follow();
     return ok(undefined);
@@ -194,7 +194,7 @@ export class Daemon {
     return this.#files.reload(actor);
   }
 
-  /** Applies a new configuration, first to the components that the engine needs. */
+  /** Applies a new configuration. The components that the engine depends on get it first. */
   async #applyConfig(
     config: ClusterConfig,
     keys: readonly ClusterKey[],

@@ -24,18 +24,21 @@ export {commonKeys};
 
 export interface ResourceBase {
   readonly rid: ResourceId;
-  /** The time limit for one start, ms. After this time, all processes of the start are killed. */
+  /**
+   * The time limit for one start, ms. When it expires, all processes that the start has launched
+   * are killed.
+   */
   readonly startMs: number;
   readonly stopMs: number;
   /**
-   * The stop timeout that version 0.1 computes for this resource, if it differs from `stopMs`. The
+   * The stop timeout that version 0.1 computes for this resource. Absent if it equals `stopMs`. The
    * service's checksum uses this value, so that old and new nodes compute the same checksum.
    */
   readonly digestStopMs?: number;
   readonly probeMs: number;
   /**
-   * How long the daemon waits, after a successful start or stop, for a probe to confirm the new
-   * state, ms. The wait is needed because some programs report success before they are ready.
+   * After a successful start or stop, the daemon waits up to this many ms for a probe to confirm
+   * the new state. The wait is needed because some programs report success before they are ready.
    */
   readonly settleMs: number;
   /** If an optional resource fails, the service does not fail. */
@@ -78,8 +81,8 @@ export interface ResourceBase {
    */
   readonly standby: boolean;
   /**
-   * The maximum number of restarts on the same node after this resource has failed. Null: the
-   * number for the whole service applies.
+   * The maximum number of restarts on the same node after this resource has failed. If null, the
+   * service's limit applies.
    */
   readonly restart: number | null;
   /** Shortest time between two restarts of the resource on its node, ms. */
@@ -90,7 +93,7 @@ export interface ResourceBase {
    * Conditions that must hold before an operator stops the resource (`stop_requires` in OpenSVC).
    */
   readonly stopRequires: readonly Requirement[];
-  /** Conditions that must hold before a task or a copy begins. */
+  /** Conditions that must hold before a task runs or a transfer begins. */
   readonly workRequires: readonly WorkRequirement[];
   /** Commands that run before and after the actions of the resource. */
   readonly triggers: readonly Trigger[];
@@ -109,8 +112,8 @@ export interface Trigger {
 }
 
 /**
- * Returns the programs that the triggers run: absolute paths in `scripts`, and all other names in
- * `programs`.
+ * Returns the programs that the triggers run. Those with an absolute path are returned in
+ * `scripts`, the others in `programs`.
  */
 export function triggerPrograms(triggers: readonly Trigger[]): {
   readonly scripts: readonly string[];
@@ -123,7 +126,7 @@ export function triggerPrograms(triggers: readonly Trigger[]): {
   };
 }
 
-/** One condition, and its place in the file. */
+/** One condition, and its position in the configuration file. */
 export interface Requirement extends Condition {
   readonly place: Place;
 }
@@ -158,8 +161,8 @@ export const baseDefaults = {
 const refusedTags = ['zone'];
 
 /**
- * Applies the tags `noaction` and `nostatus`. With either tag, the state of the resource does not
- * count for the state of the service. With `noaction`, the resource is also optional.
+ * Applies the tags `noaction` and `nostatus`. With either tag, the resource's state does not affect
+ * the service's state. With `noaction`, the resource is also optional.
  */
 export function heedTags<Config extends ResourceBase>(resource: Config): Config {
   const isLeft = resource.tags.includes('noaction');
@@ -240,8 +243,8 @@ function requirementsOf(
 /**
  * True if the resource stays up on `node` even when its service does not run there. The key
  * `standby` decides this. If the key is missing, the older key `always_on` decides: it lists the
- * names of such nodes, or has the word `nodes` for all nodes. The word `drpnodes` in `always_on`
- * has no effect.
+ * nodes on which the resource stays up, and the word `nodes` stands for all of them. The word
+ * `drpnodes` in `always_on` has no effect.
  */
 function standbyOn(values: Values<typeof commonKeys>, node: string): boolean {
   const words = values.get('always_on') ?? [];

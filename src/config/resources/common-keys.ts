@@ -70,7 +70,7 @@ const usedKeys = {
   restart_delay: {type: 'duration', minMs: 0, maxMs: hourMs, fallback: '0', scoped: true},
 } as const satisfies KeyTable;
 
-/** Keys that are accepted and validated, but have no effect. Using one is reported in a note. */
+/** Keys that are accepted and validated, but have no effect. If one is used, ha prints a note. */
 const knownKeys = {
   shared: {type: 'boolean', fallback: 'no', scoped: true, fate: 'unused'},
   provision: {type: 'boolean', fallback: 'no', scoped: true, fate: 'unused'},
@@ -121,5 +121,8 @@ const knownKeys = {
 
 export const commonKeys = {...usedKeys, ...knownKeys} as const satisfies KeyTable;
 
-/** All keys that every resource section may have: the common ones and those for actions. */
+/**
+ * All keys that every resource section may have: the common keys, and the keys that apply to a
+ * start or a stop.
+ */
 export const sharedKeys = {...commonKeys, ...actionKeysOf(plainActions)} as const;

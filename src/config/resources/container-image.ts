@@ -34,8 +34,8 @@ export interface ImageContainer extends ResourceBase, WithStored {
   /** True if the container is removed when it stops. */
   readonly remove: boolean;
   /**
-   * True if the container uses the network of another container. Such a container starts after the
-   * addresses in that network.
+   * True if the container uses the network of another container. It then starts after the IP
+   * addresses of that network are up.
    */
   readonly joins?: true;
 }
@@ -44,7 +44,7 @@ const word = {type: 'word', fallback: '-', scoped: true} as const;
 const text = {type: 'text', fallback: '-', scoped: true} as const;
 const no = {type: 'boolean', fallback: 'no', scoped: true} as const;
 
-/** Keys that say how a container is run, for a service and for a task. */
+/** The keys for running a container. Both `[container#N]` and container tasks accept them. */
 export const runKeys = {
   type: {type: 'choice', choices: ['docker', 'podman', 'oci'], fallback: '`oci`'},
   image: word,
@@ -103,7 +103,10 @@ export const imageKind = defineKind<ImageContainer, typeof imageKeys>({
   digest: ({engine, name, image}) => [engine, name, image],
 });
 
-/** Keys whose value is a list. Each word is passed to the container engine with this option. */
+/**
+ * Keys whose value is a list. Each key is mapped to the engine's option that passes one item of the
+ * list.
+ */
 const lists = {
   environment: '--env',
   volume_mounts: '--volume',
@@ -144,8 +147,8 @@ function readImage(
 }
 
 /**
- * Reads the keys that service containers and task containers share. `detach` and `remove` are set
- * as a task needs them: wait until the container exits, then remove it. Returns null if a fault was
+ * Reads the keys that service containers and task containers share. `detach` and `remove` get the
+ * values for a task: wait until the container exits, then remove it. Returns null if an error was
  * reported.
  */
 export function containerOf(
@@ -164,7 +167,7 @@ export function containerOf(
   const stored = readStored(values, 'engine', options);
   reportMissing(values, 'image', 'docker.io/library/nginx:1.25', options);
   if (engine === 'oci') {
-    const message = `${base.rid} runs in podman if it is installed, else in docker`;
+    const message = `${base.rid} uses podman if podman is installed, otherwise docker`;
     options.report('HA_CONF_ENGINE', values.placeOf('type'), message);
   }
   if (engine === null || image === null || runArgs === null || command === null) return null;
@@ -209,7 +212,7 @@ function upFirst(rid: ResourceId, {place}: RunValues): Requirement {
 
 /**
  * Reads the keys for namespaces, such as `netns`. The value `container#1` means the namespace of
- * that container. If neither `netns` nor `run_args` sets a network, the container has none.
+ * that container. If neither `netns` nor `run_args` sets a network, the container has no network.
  */
 function readNamespaces(
   values: RunValues,
@@ -227,7 +230,7 @@ function readNamespaces(
   return {shared, own: hasNetwork ? own : ['--network=none', ...own]};
 }
 
-/** Splits the value of a key into words. Returns null if a fault was reported. */
+/** Splits the value of a key into words. Returns null if an error was reported. */
 function wordsOf(
   values: RunValues,
   key: 'run_args' | 'command' | keyof typeof lists,
@@ -247,7 +250,10 @@ function wordsOf(
   return null;
 }
 
-/** Leaves out the references to files. `readStored` reads them, and reports their faults. */
+/**
+ * Returns only the plain `NAME=VALUE` words. Variables whose values come from files are left to
+ * `readStored`, which also reports their errors.
+ */
 function plainOf(words: readonly string[]): readonly string[] | null {
   const variables = splitVariables(words);
   return typeof variables === 'number' ? null : variables.plain;

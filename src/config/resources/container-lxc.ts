@@ -21,7 +21,7 @@ export interface LxcResource extends ResourceBase {
 export const lxcKeys = {
   type: {type: 'choice', choices: ['lxc'], fallback: '-'},
   name: {type: 'name', fallback: 'the name of the service', scoped: true},
-  container_data_dir: {type: 'path', fallback: 'that of LXC', scoped: true},
+  container_data_dir: {type: 'path', fallback: "LXC's default", scoped: true},
   cf: {type: 'path', fallback: '`config` in the folder of the container', scoped: true},
   ping: {type: 'name', fallback: '-', scoped: true},
 } as const satisfies KeyTable;
@@ -47,9 +47,9 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
-    // Have the permissions of the configuration file checked: it can name commands that LXC runs on
-    // the host, so other users must not be able to change it. A file at the default location is not
-    // checked, because LXC makes the container's root user the owner of that folder.
+    // The configuration file can name commands that LXC runs on the host. So it is listed here, and
+    // ha checks that other users can not change it. A file at the default location is not checked,
+    // because LXC makes the container's root user the owner of that folder.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
   digest: ({name}) => [name],

@@ -1,6 +1,6 @@
 /**
- * The settings that all resources which replicate data to other nodes have in common: the target
- * nodes, the schedule and the maximum age of a replica.
+ * The settings that all replication resources share: the target nodes, the schedule and the maximum
+ * age of a replica.
  */
 
 import {parseRetention, type KeepRule} from '../../kernel/retention.ts';
@@ -68,7 +68,7 @@ interface CopyTimes {
   readonly stopMs: number | null;
 }
 
-/** Reads the settings of a copy, except `target`, which is required and read separately. */
+/** Reads the common replication settings. The required key `target` is read separately. */
 export function readCopy(
   values: CopyValues,
   base: ResourceBase,
@@ -107,8 +107,8 @@ export function targetsOf(
 }
 
 /**
- * Reads the retention rules for snapshots, such as `hourly=24 daily=30`. They apply in addition to
- * the latest snapshot, which is always kept.
+ * Reads the retention rules for snapshots, such as `hourly=24 daily=30`. The latest snapshot is
+ * always kept, whatever the rules say.
  */
 export function rulesOf(
   key: 'keep_src' | 'keep_dst',

@@ -13,7 +13,7 @@ export interface CryptResource extends ResourceBase {
   readonly type: 'disk.crypt';
   /** The encrypted device or image file. */
   readonly device: string;
-  /** Name of the decrypted device below /dev/mapper. */
+  /** The name of the decrypted device in /dev/mapper. */
   readonly name: string;
   /** File whose whole content is the passphrase or key. */
   readonly keyFile: string;

@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = drbd`, `[drbd#N]` in older files: a disk that DRBD replicates. */
+/** `[disk#N]` with `type = drbd` (`[drbd#N]` in older files): a disk that DRBD replicates. */
 
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
@@ -10,7 +10,7 @@ import type {Values} from './values.ts';
 
 export interface DrbdDisk extends ResourceBase {
   readonly type: 'disk.drbd';
-  /** Name of the resource in drbd.conf. It may have several volumes. */
+  /** The name of the DRBD resource in drbd.conf. A DRBD resource may have several volumes. */
   readonly name: string;
   /** How long a start waits until the peers are connected and in sync, ms. */
   readonly connectMs: number;

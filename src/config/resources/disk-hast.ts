@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = hast`: disks that HAST of FreeBSD replicates to the other node. */
+/** `[disk#N]` with `type = hast`: disks that FreeBSD's HAST replicates to the other node. */
 
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';

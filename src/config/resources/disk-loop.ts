@@ -1,5 +1,5 @@
 /**
- * `[disk#N]` with `type = loop`, `[loop#N]` in older files: a file that is used as a block device.
+ * `[disk#N]` with `type = loop` (`[loop#N]` in older files): a file that is used as a block device.
  */
 
 import type {KeyTable} from '../key-spec.ts';

@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = lv`, `[lv#N]` in older files: one logical volume of LVM. */
+/** `[disk#N]` with `type = lv` (`[lv#N]` in older files): an LVM logical volume. */
 
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';

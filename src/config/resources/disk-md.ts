@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = md`, `[md#N]` in older files: a software RAID array of Linux (md). */
+/** `[disk#N]` with `type = md` (`[md#N]` in older files): a Linux software RAID array. */
 
 import {limits} from '../../kernel/limit-table.ts';
 import {quote} from '../findings.ts';
@@ -25,7 +25,10 @@ export interface MdResource extends ResourceBase {
   readonly degraded: boolean;
 }
 
-/** The maximum number of disks in an array. To find the array's UUID, they are read one by one. */
+/**
+ * The maximum number of disks in an array. The limit exists because the disks are read one by one
+ * to find the array's UUID.
+ */
 const disksMax = limits.service.arrayDisks.most;
 
 const note = {fallback: '-', fate: 'unused', scoped: true} as const;
@@ -73,7 +76,7 @@ function readMd(
   return withReservation({resource, startOrder: null, stopOrder: null}, values, options);
 }
 
-/** Reads what identifies the array: its UUID, else all of its disks. */
+/** Reads the array's UUID from the section. Without a UUID, reads the list of its disks. */
 function readIdentity(
   values: Values<typeof mdKeys>,
   options: ReadOptions,

@@ -1,5 +1,5 @@
 /**
- * `[disk#N]` with `type = raw`, `[raw#N]` in older files: devices that a program uses without a
+ * `[disk#N]` with `type = raw` (`[raw#N]` in older files): devices that a program uses without a
  * file system.
  */
 
@@ -14,12 +14,12 @@ import {limits} from '../../kernel/limit-table.ts';
 
 export interface RawResource extends ResourceBase {
   readonly type: 'disk.raw';
-  /** The paths of the devices, in the order of the file, without duplicates. */
+  /** The paths of the devices, in the configured order, without duplicates. */
   readonly devices: readonly string[];
-  /** The owner that the device gets at a start. Null if it keeps its owner. */
+  /** The owner to set on the devices when the resource starts. Null to leave it unchanged. */
   readonly user: string | null;
   readonly group: string | null;
-  /** The mode in octal digits. Null if it is not changed. */
+  /** The permissions to set, in octal digits. Null to leave them unchanged. */
   readonly mode: string | null;
 }
 

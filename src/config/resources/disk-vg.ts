@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = vg`, `[vg#N]` in older files: a volume group of LVM. */
+/** `[disk#N]` with `type = vg` (`[vg#N]` in older files): an LVM volume group. */
 
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';

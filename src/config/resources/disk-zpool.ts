@@ -1,4 +1,4 @@
-/** `[disk#N]` with `type = zpool`, `[zpool#N]` and `[pool#N]` in older files: a pool of ZFS. */
+/** `[disk#N]` with `type = zpool` (`[zpool#N]` or `[pool#N]` in older files): a ZFS pool. */
 
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
@@ -13,7 +13,7 @@ export interface ZpoolResource extends ResourceBase {
   readonly type: 'disk.zpool';
   /** Name of the pool. */
   readonly name: string;
-  /** The folders or devices in which ZFS searches for the pool. Empty for the default of ZFS. */
+  /** The folders or devices in which ZFS searches for the pool. If empty, ZFS uses its default. */
   readonly devices: readonly string[];
   /** The property `multihost` is set to this value after the import. Null if it is not changed. */
   readonly multihost: boolean | null;
@@ -33,7 +33,7 @@ export const zpoolKeys = {
   ...reservedKeys,
 } as const satisfies KeyTable;
 
-/** The limit for the paths in `devs`. zpool gets a separate option `-d` for each path. */
+/** The maximum number of paths in `devs`. zpool gets a separate option `-d` for each path. */
 const devicesMax = limits.service.poolFolders.most;
 const statMsDefault = 5_000;
 

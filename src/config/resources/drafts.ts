@@ -13,7 +13,7 @@ import {withSettings, type ScsiReservation} from './scsi-reservation.ts';
 import {checkStandby} from './standby.ts';
 import type {ResourceConfig} from './table.ts';
 
-/** A section that was read, with its type of resource. */
+/** A parsed section, together with its resource type. */
 export interface OpenResource {
   readonly name: string;
   readonly kind: ResourceKind;
@@ -38,8 +38,7 @@ type Draft = ResourceDraft<ResourceConfig>;
  * Reads and checks the resources of a service, and sorts them with `compareDrafts`.
  *
  * This is not yet the final start order: `withSourcesFirst` may still move bind mounts. That step
- * is left to the caller, because the checksum by which nodes compare their definitions of the
- * service is computed from the order returned here.
+ * is left to the caller, because the service's checksum is computed from the order returned here.
  */
 export function draftsOf(source: DraftSource, options: ReadOptions): readonly ResourceConfig[] {
   const all = source.opened.map(({evaluate}) => evaluate(options) as Draft | null);
@@ -112,8 +111,8 @@ function impliedBy(
 }
 
 /**
- * Sorts by family, then by subset (those without a subset first), then by start order. Resources
- * that are equal in all of this keep the order of the file.
+ * Sorts by family, then by subset (those without a subset first), then by start order. If all three
+ * are equal, the order in the configuration file decides.
  */
 function compareDrafts(left: Draft, right: Draft): number {
   const byFamily = startRank(left.resource) - startRank(right.resource);
@@ -198,7 +197,7 @@ function reportSharedNames(resources: readonly ResourceConfig[], report: Report)
     owners.set(image.name, owner ?? resource);
     if (owner === undefined) continue;
     const message = `${owner.rid} and ${resource.rid} have the same container name, ${image.name}`;
-    const hint = `Write another name in ${resource.rid}.`;
+    const hint = `Give the container in ${resource.rid} a different name.`;
     report('HA_CONF_CONTAINER_NAME', resource.place, message, hint);
   }
 }
@@ -208,7 +207,7 @@ function reportStopOrder(drafts: readonly Draft[], report: Report): void {
     const next = drafts[index + 1];
     if (next?.stopOrder == null || draft.stopOrder === null) continue;
     if (next.stopOrder <= draft.stopOrder) continue;
-    const found = `stop = ${next.stopOrder} and stop = ${draft.stopOrder} ask for the opposite`;
+    const found = `their "stop" numbers (${next.stopOrder}, ${draft.stopOrder}) say the opposite`;
     const message = `${next.resource.rid} will stop before ${draft.resource.rid}, but ${found}`;
     report('HA_CONF_STOP_ORDER', next.resource.place, message);
   }

@@ -41,7 +41,7 @@ export function checkEncapsulated(
 }
 
 function listed(containers: readonly ResourceConfig[]): string {
-  if (containers.length === 0) return 'Write [container#0] with type = lxc.';
+  if (containers.length === 0) return 'Add a [container#0] section with type = lxc.';
   return `Write encap = ${containers.map(({rid}) => rid).join(', or encap = ')}.`;
 }
 

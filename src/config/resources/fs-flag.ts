@@ -7,7 +7,7 @@ import {defineKind} from './kind.ts';
 
 export interface FlagResource extends ResourceBase {
   readonly type: 'fs.flag';
-  /** Name of the file within the folder of flags. */
+  /** The name of the flag file, without its directory. */
   readonly name: string;
 }
 

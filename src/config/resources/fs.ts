@@ -32,17 +32,19 @@ export interface FsResource extends ResourceBase {
   readonly type: 'fs';
   readonly fsType: FsType;
   /**
-   * The device, image file, `POOL/NAME` (zfs), `HOST:/PATH` (nfs), directory (bind), or any word
-   * (tmpfs).
+   * What is mounted. This is usually a device or an image file. It is `POOL/NAME` for zfs,
+   * `HOST:/PATH` for nfs, a directory for bind, and any word for tmpfs.
    */
   readonly device: string;
   /** The absolute path of the mount point, without a trailing slash. */
   readonly mountPoint: string;
-  /** Options of `mount -o` in their order, without `bind`. */
+  /** The options for `mount -o`, in the configured order. `bind` is left out. */
   readonly options: readonly string[];
   /** If a mounted file system does not answer within this time, its state is unknown. */
   readonly statMs: number;
-  /** The owner and mode that the mounted folder gets at a start. Absent if they are not changed. */
+  /**
+   * The owner and mode to set on the folder after it is mounted. Absent to leave them unchanged.
+   */
   readonly owner?: Owner;
 }
 
@@ -77,8 +79,8 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
       ? 'btrfs and ZFS must be mounted on the host. To use the mount in the container, add a ' +
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
-  // Only file systems without a local disk may be standby resources. One on a disk must never be
-  // mounted on two nodes at once.
+  // Only file systems without a local disk may be standby resources. A disk-based file system must
+  // never be mounted on two nodes at once.
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });

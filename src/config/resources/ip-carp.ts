@@ -41,7 +41,7 @@ export interface CarpResource extends ResourceBase {
 
 /**
  * The default `advskew`. It is not 0, because on FreeBSD every CARP group has `advskew` 0 until the
- * daemon starts it. With another value, a started group can be told from one that is not started.
+ * daemon starts it. A nonzero value therefore shows that the group was started.
  */
 const advskewDefault = 1;
 /**

@@ -29,7 +29,7 @@ export interface ContainerAddress extends ResourceBase {
 
 /** A network interface that ha creates inside the container when the resource starts. */
 export interface Plug {
-  /** The address, or a name that the host resolves to it. */
+  /** The configured IP address or host name. A name is resolved on the host. */
   readonly name: string;
   /** The IPv4 address. Null if this host must resolve `name`. */
   readonly address: IpAddress | null;
@@ -65,7 +65,7 @@ export const containerAddressKeys = {
     type: 'choice',
     choices: plugModes,
     instead: {
-      'dedicated': 'Write macvlan, which does not take the interface away from the host.',
+      'dedicated': 'Write mode = macvlan. The host then keeps its interface.',
       'ovs': 'Write the name of a Linux bridge in "ipdev".',
       'ipvlan-l3': 'Write ipvlan-l2.',
       'ipvlan-l3s': 'Write ipvlan-l2.',
@@ -133,7 +133,7 @@ function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null 
   if (odd === -1) {
     const inner = ports.find((port) => port![3] === undefined);
     if (inner != null) {
-      const message = `${inner[0]} in "expose" has no effect, because it names no port of the host`;
+      const message = `${inner[0]} in "expose" has no effect, because it has no host port`;
       const hint = `To publish it on the host, write ${inner[0]}:${inner[1]}.`;
       report('HA_CONF_NOT_USED', values.placeOf('expose'), message, hint);
     }
@@ -141,8 +141,8 @@ function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null 
     return published.map((port) => `${port![3]}:${port![1]}/${port![2]}`);
   }
   const found = `found ${quote(words[odd]!)}`;
-  const message = `the key "expose" expected PORT/tcp:PORT-OF-THE-HOST, ${found}`;
-  report('HA_CONF_BAD_VALUE', values.placeOf('expose'), message, 'Write 443/tcp:8443.');
+  const message = `the key "expose" expected CONTAINER_PORT/tcp:HOST_PORT, ${found}`;
+  report('HA_CONF_BAD_VALUE', values.placeOf('expose'), message, 'Write expose = 443/tcp:8443.');
   return null;
 }
 

@@ -1,4 +1,4 @@
-/** `[ip#N]`: an address of the service on an interface of the node that runs it. */
+/** `[ip#N]`: a service IP address, which is added to an interface of the active node. */
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../kernel/ip-address.ts';
 import {quote} from '../findings.ts';

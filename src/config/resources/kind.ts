@@ -44,7 +44,7 @@ export interface ReadOptions {
    */
   readonly drpnodes?: readonly string[];
   readonly deadlines: Deadlines;
-  /** The launchers. Null if there is no `SERVICE.d`. */
+  /** The launchers, which are the scripts in `SERVICE.d`. Null if this folder does not exist. */
   readonly folder: LauncherFolder | null;
   /** Path of `SERVICE.d`, even if it does not exist. */
   readonly folderPath: string;
@@ -76,13 +76,13 @@ export interface HostNeeds {
   readonly scripts?: readonly string[];
   /** Programs of the operating system, by name without a path. */
   readonly programs?: readonly string[];
-  /** Programs with their user, folder and limits. */
+  /** Programs, each with the user, working directory and limits that it runs with. */
   readonly commands?: readonly Launch[];
-  /** Programs of which the host needs only one, such as podman or docker. */
+  /** Alternative programs, such as podman and docker. One of them must be installed. */
   readonly anyProgram?: readonly string[];
   /** Resource agents, as `PROVIDER/NAME`. */
   readonly agents?: readonly string[];
-  /** Units of systemd. */
+  /** The names of systemd units. */
   readonly units?: readonly string[];
   /** Files with a key or a password. */
   readonly secrets?: readonly string[];
@@ -108,8 +108,8 @@ export interface HostNeeds {
 export interface SectionMatch {
   readonly section: string;
   /**
-   * With `any`, this resource type gets every value of `type` that no other resource type claims.
-   * The value is then validated when the section is read.
+   * `any` matches every value of `type` that no other resource type matches. The value is then
+   * validated when the section is read.
    */
   readonly types: readonly string[] | 'any';
 }
@@ -123,7 +123,7 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   readonly sections: readonly SectionMatch[];
   /** If true, a service with this resource has class `data` unless configured otherwise. */
   readonly holdsData: boolean | ((section: IniSection) => boolean);
-  /** The keys besides the common ones. docs/configuration.md has a table of them. */
+  /** The keys that are specific to this type. They are listed in docs/configuration.md. */
   readonly keys: KeyTable;
   /**
    * Parses the section, and returns a function that builds the resource for a given node. The two
@@ -136,7 +136,7 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   mayStandBy(resource: Config): boolean;
   /** Returns why the resource can not run in a container, for an error message. Null if it can. */
   faultInside(resource: Config): string | null;
-  /** The settings that must be the same on all nodes, besides the common ones. */
+  /** Returns the type-specific settings that must be the same on all nodes. */
   digest(resource: Config): readonly (string | number | boolean)[];
 }
 
@@ -168,8 +168,8 @@ export interface KindParts<Config extends AnyResource, Keys extends KeyTable> {
   needs(resource: Config, files: ConfigFiles): HostNeeds;
   digest?(resource: Config): readonly (string | number | boolean)[];
   /**
-   * True if the resource may be up on two nodes at the same time. Without this function, the type
-   * never allows it.
+   * True if the resource may be up on two nodes at the same time. If this function is omitted, the
+   * answer is false.
    */
   mayStandBy?(resource: Config): boolean;
   /**

@@ -5,8 +5,8 @@ import type {ReadOptions} from './kind.ts';
 import type {Values} from './values.ts';
 
 /**
- * Reports that the key is missing. Reports nothing if the key has an invalid value, because the
- * value was already reported.
+ * Reports that the key is missing. Reports nothing if the key has an invalid value, because that
+ * error was already reported.
  */
 export function reportMissing<Keys extends KeyTable>(
   values: Values<Keys>,

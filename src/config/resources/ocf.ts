@@ -46,7 +46,7 @@ const parameterKey = {type: 'text', fallback: '-', scoped: true, ownOnly: true} 
 const ownKeys = {...ocfKeys, ...sharedKeys};
 type OcfValues = Values<typeof ownKeys>;
 
-/** Limit for the number of parameters. No known agent has so many. */
+/** The maximum number of parameters. It is higher than any known agent needs. */
 const parametersMax = limits.service.agentParameters.most;
 
 /**
@@ -85,7 +85,7 @@ export const ocfKind: ResourceKind<OcfResource> = {
   keys: ocfKeys,
   open: openOcf,
   // Never allow an OCF resource as a standby resource, which runs on all nodes. The agent might
-  // manage a disk, and its metadata does not tell.
+  // manage a disk, and its metadata does not say whether it does.
   mayStandBy: () => false,
   faultInside: () => null,
   needs: ({provider, agent}) => ({agents: [`${provider}/${agent}`]}),
@@ -118,7 +118,7 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
     });
     const together = new Map([...given, ...params]);
     if (together.size > parametersMax) {
-      const message = `[${section.name}] expected at most ${parametersMax} parameters`;
+      const message = `[${section.name}] has too many parameters: the limit is ${parametersMax}`;
       options.report('HA_CONF_TOO_MANY', values.place, message);
       return null;
     }
@@ -169,7 +169,8 @@ function agentOf(
 }
 
 /**
- * Reads `params = ip=10.0.0.9 nic=eth0`, as the crm shell writes it. Null if a fault was reported.
+ * Reads `params = ip=10.0.0.9 nic=eth0`, in the crm shell's syntax. Returns null if an error was
+ * reported.
  */
 function paramsOf(values: OcfValues, {report}: ReadOptions): ReadonlyMap<string, string> | null {
   const text = values.get('params');

@@ -1,4 +1,4 @@
-/** The owner and mode that a folder gets at a start: `user`, `group` and `perm`. */
+/** The owner and mode to set on a folder when its resource starts: `user`, `group` and `perm`. */
 
 import {quote, type Report} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
@@ -9,7 +9,7 @@ import type {Values} from './values.ts';
 export interface Owner {
   readonly user: string | null;
   readonly group: string | null;
-  /** The mode in octal digits. Null if it is not changed. */
+  /** The permissions to set, in octal digits. Null to leave them unchanged. */
   readonly mode: string | null;
 }
 
@@ -29,7 +29,7 @@ export function readOwner(
   return {user: values.get('user'), group: values.get('group'), mode};
 }
 
-/** True if the key has no value, or a valid mode. Otherwise an error is reported. */
+/** True if the key is unset or holds a valid file mode. Otherwise an error is reported. */
 export function isMode(
   {key, mode, place}: {readonly key: string; readonly mode: string | null; readonly place: Place},
   report: Report,

@@ -1,6 +1,6 @@
 /**
- * Completes the options of containers with data from other sections of the service: the folders of
- * volumes, and the networks of the container engine.
+ * Adds volume paths and networks to each container's options. They come from other sections of the
+ * service.
  */
 
 import type {Report} from '../findings.ts';
@@ -114,7 +114,7 @@ function reportFixed(
   const message =
     `${rid} is stored in ${path} on each node's local disk, so its data stays behind when the ` +
     'service moves';
-  const hint = `Write an [fs#N] with mnt = ${path}, or copy it with [sync#N].`;
+  const hint = `Add an [fs#N] section with mnt = ${path}, or replicate the data with [sync#N].`;
   report('HA_CONF_VOLUME', place, message, hint);
 }
 

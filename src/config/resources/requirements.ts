@@ -53,7 +53,7 @@ function stopFaultOf(
       'has a stop condition that can never be true, so "ha stop" will be refused',
       'Remove the condition from stop_requires.',
     ];
-  return missingFault(rid, {order, when: 'when it stops'});
+  return missingFault(rid, {order, when: 'in stop_requires'});
 }
 
 function missingFault(
@@ -62,7 +62,10 @@ function missingFault(
 ): readonly [string, string] | null {
   if (order.has(rid)) return null;
   const known = [...order.keys()].join(' ');
-  return [`requires ${rid} ${when}, but there is no such resource`, `The service has: ${known}.`];
+  return [
+    `requires ${rid} ${when}, but there is no such resource`,
+    `Existing resources: ${known}.`,
+  ];
 }
 
 /** Returns the message and hint for a condition that can never hold, else null. */
@@ -70,13 +73,13 @@ function faultOf({rid, states}: Condition, within: Within): readonly [string, st
   if (rid === null) {
     return [
       'has a start condition that can never be true, so it never starts',
-      'Write disable = yes.',
+      'Remove the condition. If the resource should never start, write disable = yes instead.',
     ];
   }
   const at = within.order.get(rid);
   const known = [...within.order.keys()].join(' ');
   if (at === undefined) {
-    return [`requires ${rid}, but there is no such resource`, `The service has: ${known}.`];
+    return [`requires ${rid}, but there is no such resource`, `Existing resources: ${known}.`];
   }
   const needsUp = states.every((state) => state === 'up' || state === 'stdby up');
   if (!needsUp) return null;

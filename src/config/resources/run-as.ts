@@ -1,6 +1,6 @@
 /**
- * The user, folder and limits for the commands of a resource: OpenSVC's `user`, `group`, `cwd`,
- * `environment` and `limit_*`.
+ * The user, working directory and limits for a resource's commands: OpenSVC's `user`, `group`,
+ * `cwd`, `environment` and `limit_*`.
  */
 
 import type {RunAs} from '../../kernel/run-as.ts';
@@ -53,7 +53,10 @@ type LimitKey = Extract<keyof typeof runAsKeys, `limit_${string}`>;
 
 const limitKeys = Object.keys(runAsKeys).filter((key): key is LimitKey => key.startsWith('limit_'));
 
-/** Reads the user, folder and limits from a section. Returns null if an error was reported. */
+/**
+ * Reads the user, working directory and limits from a section. Returns null if an error was
+ * reported.
+ */
 export function readRunAs(values: Values<typeof runAsKeys>, report: Report): RunAs | null {
   const environment = environmentOf(values, report);
   const limits = limitsOf(values, report);
@@ -69,16 +72,16 @@ export function readRunAs(values: Values<typeof runAsKeys>, report: Report): Run
   };
 }
 
-/** A program, with its user, folder and limits. */
+/** A program, and the user, working directory and limits that it runs with. */
 export interface Launch {
   readonly runAs: RunAs;
   readonly program: string;
 }
 
 /**
- * Returns an application's programs, so that the host check can test them with their user, folder
- * and limits. Only programs with an absolute path are included. Launchers are not, because they run
- * as the daemon's user.
+ * Returns an application's programs, so that the host check can test them with their user, working
+ * directory and limits. Only programs with an absolute path are included. Launchers are left out,
+ * because they run as the daemon's user.
  */
 export function launchesOf({
   runAs,
@@ -92,7 +95,9 @@ export function launchesOf({
     .map((program) => ({runAs, program}));
 }
 
-/** The programs with which the daemon sets the user, folder, umask and limits of a command. */
+/**
+ * Returns the helper programs needed to set a command's user, working directory, umask and limits.
+ */
 export function runAsPrograms({user, group, cwd, umask, limits}: RunAs): readonly string[] {
   return [
     ...(umask === null ? [] : ['sh']),
@@ -120,7 +125,7 @@ function environmentOf(
   if (text === null) return values.has('environment') ? null : new Map();
   const words = splitWords(text);
   const variables = splitVariables(words.ok ? words.value : []);
-  // `readStored` reads the references to files, and reports their faults.
+  // A `NAME from ...` reference is invalid. `readStored` reports this error.
   if (typeof variables === 'number') return null;
   const pairs = variables.plain.map((word) => /^([A-Za-z_]\w*)=(.*)$/s.exec(word));
   if (words.ok && pairs.every((pair) => pair !== null)) {

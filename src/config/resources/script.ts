@@ -16,8 +16,8 @@ export interface ScriptResource extends ResourceBase {
    */
   readonly checkScript: string;
   /**
-   * `status`: the script is called with `status` to get the state (0 up, 3 or 1 down). `none`: the
-   * state is not checked.
+   * How the state is probed. With `status`, the script is called with the argument `status`: exit
+   * code 0 means up, and 1 or 3 means down. With `none`, the state is not checked.
    */
   readonly probe: 'none' | 'status';
 }

@@ -50,7 +50,7 @@ const scsiReservationKeys = {
   ...reservationKeys,
 } as const satisfies KeyTable;
 
-/** Keys for the reservation of a disk, in the section of a resource that uses this disk. */
+/** The keys with which a resource's section requests and configures a reservation of its disks. */
 export const reservedKeys = {
   scsireserv: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
   ...reservationKeys,

@@ -43,14 +43,11 @@ export interface IscsiShare extends ResourceBase {
   readonly clients: readonly string[];
   /** The values of the key `clients` on the service's other nodes. */
   readonly clientsElsewhere: readonly string[];
-  /** The iSCSI server. Null for the one that is installed on this host. */
+  /** The iSCSI server. If null, the server that is installed on this host is used. */
   readonly server: IscsiServer | null;
   /** Addresses on which the disk is served, or the name of a portal group. Empty: all addresses. */
   readonly portals: readonly string[];
-  /**
-   * The CHAP user name that clients need, and the file with the password. Null if clients need no
-   * password.
-   */
+  /** The CHAP user name and password file for client logins. Null if clients need no password. */
   readonly chap: {readonly user: string; readonly file: string} | null;
 }
 
@@ -63,7 +60,7 @@ export const iscsiKeys = {
   chap_file: {type: 'path', fallback: '-', scoped: true, ownOnly: true},
   chap_user: {type: 'word', fallback: 'name of the service', scoped: true, ownOnly: true},
   portals: {type: 'text', fallback: 'all addresses', scoped: true, ownOnly: true},
-  server: {type: 'choice', choices: iscsiServers, fallback: 'what is there', scoped: true},
+  server: {type: 'choice', choices: iscsiServers, fallback: 'the installed one', scoped: true},
   naa: {type: 'word', fallback: 'computed', ownOnly: true},
   serial: {type: 'word', fallback: '`naa` from its 8th digit on', ownOnly: true},
   vendor: {type: 'word', fallback: '`HA`', ownOnly: true},
@@ -184,14 +181,14 @@ function faultOf({
   }
   const odd = clients.find((word) => !clientPattern.test(word));
   if (odd !== undefined || clients.length === 0 || clients.length > clientsMax) {
-    const found = odd === undefined ? `${clients.length} of them` : quote(odd);
+    const found = odd === undefined ? `${clients.length} entries` : quote(odd);
     const hint = 'Write clients = 192.0.2.5, or initiator names, or ALL.';
     const message = `up to ${clientsMax} addresses or names, found ${found}`;
     return {key: 'clients', message, hint};
   }
   const oddPortal = portals.find((word) => !portalPattern.test(word));
   if (oddPortal !== undefined || portals.length > portalsMax) {
-    const found = oddPortal === undefined ? `${portals.length} of them` : quote(oddPortal);
+    const found = oddPortal === undefined ? `${portals.length} entries` : quote(oddPortal);
     const hint = 'Write portals = 192.0.2.1 192.0.2.2:3260, or the name of a portal group.';
     return {key: 'portals', message: `up to ${portalsMax} addresses, found ${found}`, hint};
   }

@@ -57,7 +57,7 @@ function readNfs(
   if (path === null || text === null) return null;
   const clients = parseClients(text);
   if (clients === null || clients.length > clientsMax) {
-    const found = clients === null ? quote(text) : `${clients.length} of them`;
+    const found = clients === null ? quote(text) : `${clients.length} entries`;
     const message = `opts expected up to ${clientsMax} entries CLIENT(OPTION,...), found ${found}`;
     const hint = 'Write opts = 192.0.2.0/24(rw,sync) *(ro). Name each client only once.';
     options.report('HA_CONF_BAD_VALUE', values.placeOf('opts'), message, hint);

@@ -2,7 +2,7 @@
  * Checks resources with `standby = yes`, which stay up on nodes where their service does not run.
  * There are two rules:
  * - A standby resource must be safe to run on two nodes at once.
- * - The service needs at least one other resource, or nothing would show which node is active.
+ * - The service needs at least one non-standby resource, to show which node is active.
  */
 
 import type {Report} from '../findings.ts';
@@ -19,13 +19,13 @@ export function checkStandby(
     if (!standby || kindOf(resource).mayStandBy(resource)) continue;
     if (isBelowDrbd(resource, resources)) continue;
     const kind = resource.type === 'fs' ? `fs with type = ${resource.fsType}` : type;
-    const message = `${rid} can not be a standby resource: ${kind} may be up on only one node`;
+    const message = `${rid} can not be a standby resource: ${kind} must not be up on two nodes`;
     report('HA_CONF_STANDBY', place, message, hintFor(resource, resources));
   }
   const telling = resources.filter(({standby, neutral}) => !standby && !neutral);
   const [first] = resources.filter(({standby}) => standby);
   if (first === undefined || telling.length > 0 || refused.length > 0) return;
-  const message = `${first.rid} has standby = yes, but the service needs a resource without it`;
+  const message = `${first.rid} has standby = yes, but the service needs a non-standby resource`;
   const hint =
     'Standby resources run on all nodes, so they do not tell ha where the service is active. ' +
     'Remove "standby" from one resource.';
@@ -51,7 +51,7 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   const drbd = resources.find(({type}) => type === 'disk.drbd');
   if (resource.type === 'disk.lv' && drbd !== undefined) {
     const device = `/dev/${resource.group}/${resource.name}`;
-    return `If this is the backing disk of ${drbd.rid}, write disk = ${device} in that section.`;
+    return `If this is the backing disk of ${drbd.rid}, write disk = ${device} in [${drbd.rid}].`;
   }
   if (resource.type !== 'fs') return 'Remove "standby" from this section.';
   const {mountPoint} = resource;

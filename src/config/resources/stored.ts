@@ -1,6 +1,6 @@
 /**
- * Variables with values from files: the keys `configs_environment` and `secrets_environment`, and
- * references to OpenSVC's store in `environment`.
+ * Reads the environment variables whose values come from files. They are set with the keys
+ * `configs_environment` and `secrets_environment`, or with `NAME from ...` in `environment`.
  */
 
 import {nameFault, readStoredWord} from '../../kernel/stored-values.ts';
@@ -22,7 +22,10 @@ export const storedKeys = {
 } as const satisfies KeyTable;
 
 export interface WithStored {
-  /** If two values have the same name, the later one is used. Absent if there are none. */
+  /**
+   * The variables whose values come from files. If a name occurs twice, the later entry is used.
+   * Absent if there are no such variables.
+   */
   readonly stored?: readonly StoredValue[];
 }
 
@@ -31,7 +34,10 @@ type Options = Pick<ReadOptions, 'folderPath' | 'report'>;
 type Reader = StoredValue['reader'];
 type WithEnvironment = Values<typeof storedKeys & Pick<typeof runAsKeys, 'environment'>>;
 
-/** Reads all three keys. Returns null if a fault was reported. */
+/**
+ * Reads the file-based variables from `environment`, `configs_environment` and
+ * `secrets_environment`. Returns null if an error was reported.
+ */
 export function readStored(
   values: WithEnvironment,
   reader: Reader,
@@ -44,7 +50,7 @@ export function readStored(
   return stored.length === 0 ? {} : {stored};
 }
 
-/** Reads `configs_environment` and `secrets_environment`. Returns null if a fault was reported. */
+/** Reads `configs_environment` and `secrets_environment`. Returns null if an error was reported. */
 export function readStoredLists(
   values: Values<typeof storedKeys>,
   reader: Reader,
@@ -55,7 +61,10 @@ export function readStoredLists(
   return configs === null || secrets === null ? null : [...configs, ...secrets];
 }
 
-/** Other faults of `environment` are reported where its words `NAME=VALUE` are read. */
+/**
+ * Reads the `NAME from ...` references in the key `environment`. Its plain `NAME=VALUE` words are
+ * read and checked elsewhere.
+ */
 function readReferences(
   values: WithEnvironment,
   reader: Reader,
@@ -71,8 +80,8 @@ function readReferences(
   const variables = splitVariables(words.value);
   if (typeof variables === 'number') {
     const form = 'NAME from ./sec/OBJECT key KEY (or ./cfg/OBJECT)';
-    const hint = 'Write DB_PASSWORD from ./sec/web key db for the file secrets/web/db.';
-    return refuse(`has a "from" after word ${variables}, but not in the form ${form}`, hint);
+    const hint = 'Example: "DB_PASSWORD from ./sec/web key db" reads the file secrets/web/db.';
+    return refuse(`has an invalid reference at word ${variables}: expected ${form}`, hint);
   }
   const {plain, references} = variables;
   const twice = references.find(({name}) => plain.some((word) => word.split('=')[0] === name));
@@ -132,14 +141,15 @@ function readStore(
   const split = splitWords(text);
   const words = split.ok ? split.value.map(readStoredWord) : [null];
   if (!words.every((word) => word !== null)) {
-    // The word is not quoted, because somebody may have written the secret itself.
+    // Give only the word's position in the error message, because the word may be a secret.
     const which = split.ok ? `word ${words.indexOf(null) + 1}` : 'its value';
     const forms = storedForms.map(({form}) => form).join(' or ');
     const message = `${key}: ${which} does not have the form ${forms}`;
-    return refuse(message, `Write ${key} = NAME=web/name for the file ${store}/web/name.`);
+    return refuse(message, `Example: "${key} = NAME=web/name" reads ${store}/web/name.`);
   }
   const stored = words.map((word) => inFolder({...word, store}, reader, folderPath));
-  // OpenSVC 2 turns each name into capitals, and 3 does not. A program finds the name it expects.
+  // OpenSVC 2 converts variable names to upper case, but OpenSVC 3 does not. Set both spellings, so
+  // that programs written for either version work.
   const capitals = stored.flatMap(({name, ...rest}) =>
     name === null || name === name.toUpperCase() ? [] : [{...rest, name: name.toUpperCase()}],
   );

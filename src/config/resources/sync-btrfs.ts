@@ -33,10 +33,10 @@ export interface Subvolume {
 
 export interface BtrfsCopyResource extends CopyBase {
   readonly type: 'task.btrfs';
-  /** The subvolume on this node and on the receiver. */
+  /** The source subvolume on this node, and the destination subvolume on the receiver. */
   readonly src: Subvolume;
   readonly dst: Subvolume;
-  /** The largest rate at which data is sent to each node, KB/s. 0 means no limit. */
+  /** The bandwidth limit for transfers to each node, KB/s. 0 means no limit. */
   readonly bandwidth: number;
   /**
    * Retention rules for the snapshots on this node, and for those on each receiver. Without a rule,
@@ -44,7 +44,7 @@ export interface BtrfsCopyResource extends CopyBase {
    */
   readonly keepHere: readonly KeepRule[];
   readonly keepThere: readonly KeepRule[];
-  /** Commands right before and after each snapshot. */
+  /** The commands that run right before and right after each snapshot. */
   readonly before: readonly string[] | null;
   readonly after: readonly string[] | null;
 }
@@ -98,7 +98,7 @@ function readBtrfsCopy(
   if (values.get('recursive') === true) {
     const message =
       'recursive = yes is not supported, because btrfs copies one subvolume at a time';
-    const hint = 'Write a section [sync#N] for each subvolume.';
+    const hint = 'Write a separate [sync#N] section for each subvolume.';
     report('HA_CONF_BAD_VALUE', values.placeOf('recursive'), message, hint);
     return null;
   }

@@ -1,6 +1,6 @@
 /**
- * `[sync#N]` or `[disk#N]` with `type = hp3par`: a remote copy group, and the storage arrays at its
- * two ends.
+ * `[sync#N]` or `[disk#N]` with `type = hp3par`: a remote copy group that replicates between two
+ * 3PAR arrays.
  */
 
 import {groupNamePattern} from '../../kernel/group-name.ts';

@@ -22,7 +22,7 @@ import type {Values} from './values.ts';
 
 export interface RsyncResource extends CopyBase {
   readonly type: 'task.rsync';
-  /** Absolute paths. A trailing slash means the contents of the folder. */
+  /** The absolute source paths. With a trailing slash, only the folder's contents are copied. */
   readonly src: readonly string[];
   readonly dst: string;
   /** A file system that must be mounted on the receiver. Null if this is not checked. */
@@ -35,7 +35,7 @@ export interface RsyncResource extends CopyBase {
    * of rsync, such as `--include=/a`.
    */
   readonly exclude: readonly string[];
-  /** The largest rate at which data is sent, KB/s. 0 means no limit. */
+  /** The bandwidth limit for transfers, KB/s. 0 means no limit. */
   readonly bandwidth: number;
   /** True if rsync reads from snapshots of the volumes that hold the sources. */
   readonly snap: boolean;
@@ -44,7 +44,7 @@ export interface RsyncResource extends CopyBase {
 const runMsDefault = hourMs;
 /** The default stop timeout with `snap = yes`, ms. The stop must also remove the snapshots. */
 const snapStopMsDefault = 60_000;
-/** The options with which rsync follows symbolic links. */
+/** Matches the options that make rsync follow symbolic links. */
 const followsLinks = /^(?:-[a-zA-Z]*[Lk]|--copy-(?:unsafe-|dir)?links$)/;
 
 export const rsyncKeys = {
@@ -92,7 +92,7 @@ function readRsync(
     reportMissing(values, 'src', '/srv/web/', {report});
     reportMissing(values, 'dst', '/srv/web', {report});
     if (!values.has('target')) {
-      const message = `[${values.name}] lacks the key "target", which says who gets the copy`;
+      const message = `[${values.name}] lacks the key "target", which selects the receiving nodes`;
       const hint =
         `Write target = ${targetExample} to overwrite dst on all other nodes. ` +
         'If nothing should be copied, remove the section.';

@@ -15,11 +15,11 @@ import type {Values} from './values.ts';
 export interface SnapshotResource extends CopyBase {
   readonly type: 'task.snapshot';
   readonly fileSystem: 'zfs' | 'btrfs';
-  /** The sources of the snapshots: datasets of ZFS, or `LABEL:SUBVOLUME` of btrfs. */
+  /** The sources of the snapshots: ZFS datasets, or btrfs subvolumes as `LABEL:SUBVOLUME`. */
   readonly sources: readonly string[];
   /** True if the datasets or subvolumes below the sources also get snapshots. */
   readonly recursive: boolean;
-  /** Number of snapshots that are kept of each source. */
+  /** The number of snapshots to keep for each source. */
   readonly keep: number;
   /**
    * The value of the key `name`, or null. For btrfs it becomes part of the snapshot names. For ZFS

@@ -12,7 +12,8 @@ import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
 
 /**
- * A source device and its clone in the same array. Each is given by its device number, as `00B60`.
+ * A source device and its clone in the same array. Each is given by its device number, such as
+ * `00B60`.
  */
 export interface ClonePair {
   readonly source: string;
@@ -35,7 +36,7 @@ export interface SymcloneResource extends ResourceBase {
   readonly recreateMs: number;
   /** The time limit for copying the clones back to their sources, ms. */
   readonly restoreMs: number;
-  /** Largest allowed age of the clones, ms. */
+  /** The maximum allowed age of the clones, ms. */
   readonly delayMs: number;
   /** When the daemon updates the clones. */
   readonly schedule: Schedule;
@@ -177,7 +178,7 @@ function symidOf(values: SymcloneValues, options: ReadOptions): string | null {
     'HA_CONF_BAD_VALUE',
     values.placeOf('symid'),
     message,
-    'Type "symcfg list" to see the numbers of the arrays.',
+    'Type "symcfg list" to see the array IDs.',
   );
   return null;
 }

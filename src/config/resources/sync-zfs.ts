@@ -26,17 +26,18 @@ import type {Values} from './values.ts';
 
 export interface ZfsCopyResource extends CopyBase {
   readonly type: 'task.zfs';
-  /** Names of the datasets on this node and on the receiver. */
+  /** The source dataset on this node, and the destination dataset on the receiver. */
   readonly src: string;
   readonly dst: string;
   /** Includes all datasets below `src`. */
   readonly recursive: boolean;
   /** True to also send the snapshots that other programs have made since the last transfer. */
   readonly intermediary: boolean;
-  /** The largest rate at which data is sent to each node, KB/s. 0 means no limit. */
+  /** The bandwidth limit for transfers to each node, KB/s. 0 means no limit. */
   readonly bandwidth: number;
   /**
-   * Datasets below `src` that are not copied, with all datasets below them. Names may contain `*`.
+   * Datasets below `src` that are not copied. Their children are not copied either. Names may
+   * contain `*`.
    */
   readonly exclude: readonly string[];
   /**
@@ -45,7 +46,7 @@ export interface ZfsCopyResource extends CopyBase {
    */
   readonly keepHere: readonly KeepRule[];
   readonly keepThere: readonly KeepRule[];
-  /** Commands right before and after each snapshot. */
+  /** The commands that run right before and right after each snapshot. */
   readonly before: readonly string[] | null;
   readonly after: readonly string[] | null;
 }
@@ -114,7 +115,7 @@ function readZfsCopy(
   }
   if (targets.includes('local') && !areApart(src, dst)) {
     const message = `src and dst must not overlap: found src ${quote(src)} and dst ${quote(dst)}`;
-    const hint = 'With target = local both datasets are on this node: write dst = POOL/NAME.';
+    const hint = 'With target = local, both datasets are on this node. Choose a separate dst.';
     report('HA_CONF_BAD_VALUE', values.placeOf('dst'), message, hint);
     return null;
   }

@@ -99,7 +99,7 @@ export type ResourceConfig = {
  */
 export type ArrayCopy = Hp3parResource | SymcloneResource | SymsrdfsResource;
 
-/** A copy or snapshot that the daemon makes while the service runs. */
+/** A resource for which the daemon replicates data or takes snapshots while the service runs. */
 export type DataCopyResource =
   RsyncResource | ZfsCopyResource | BtrfsCopyResource | SnapshotResource;
 

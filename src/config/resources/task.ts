@@ -26,7 +26,7 @@ export interface TaskResource extends TaskBase, WithStored {
   readonly type: 'task';
   /** The command and its arguments. */
   readonly command: readonly string[];
-  /** The user, folder and limits of the command and of `onError`. */
+  /** The user, working directory and limits for both `command` and `onError`. */
   readonly runAs: RunAs;
 }
 
@@ -65,8 +65,8 @@ const taskKeys = {
   type: {type: 'choice', choices: ['host'], fallback: '`host`'},
   command: {type: 'command', fallback: '-', scoped: true, joins: true},
   ...whenKeys,
-  // A task does not inherit the user and limits in [DEFAULT]. They are for applications, and a task
-  // such as a backup may need others.
+  // A task does not inherit the user and limits in [DEFAULT]. Those are meant for applications. A
+  // task such as a backup may need different settings.
   ...ownOnly(runAsKeys),
   ...storedKeys,
 } as const satisfies KeyTable;
@@ -86,7 +86,7 @@ export const taskKind = defineKind<TaskResource, typeof taskKeys>({
     const runAs = readRunAs(values, report);
     if (command === null) {
       if (!values.has('command')) {
-        const message = `[${values.name}] expected the key "command", found none`;
+        const message = `[${values.name}] lacks the key "command"`;
         report('HA_CONF_MISSING_KEY', values.place, message, 'Write command = /path/program.');
       }
       return null;

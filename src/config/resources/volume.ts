@@ -1,6 +1,6 @@
 /**
- * `[volume#N]` of OpenSVC: a folder for the data of containers. OpenSVC takes the space from a pool
- * of storage. Here the folder is on a local disk of each node, or on a file system of the service.
+ * OpenSVC's `[volume#N]`: a folder for container data. OpenSVC takes the space from a storage pool.
+ * In ha, the folder is on a local disk of each node, or on a file system of the service.
  */
 
 import {quote} from '../findings.ts';
@@ -16,7 +16,10 @@ export interface VolumeResource extends ResourceBase, Owner {
   readonly name: string;
   /** The absolute path of the folder, without a trailing slash. */
   readonly path: string;
-  /** Folders below `path` that a start creates. They get the same owner and mode as `path`. */
+  /**
+   * The subfolders of `path` that are created when the resource starts. They get the same owner and
+   * mode as `path`.
+   */
   readonly folders: readonly string[];
 }
 

@@ -23,8 +23,8 @@ export interface CallOptions {
   readonly onProgress?: (text: string, share?: number | null) => void;
   readonly onEvent?: (record: unknown) => void;
   /**
-   * The call ends with `HA_DAEMON_SILENT` if no line arrives for this long, ms. Null means no
-   * limit.
+   * The call fails with `HA_DAEMON_SILENT` if the daemon sends nothing for this many ms. Null means
+   * no limit.
    */
   readonly silenceMs: number | null;
   /**
@@ -34,9 +34,9 @@ export interface CallOptions {
 }
 
 /**
- * Sends one request and waits for its end. Errors: `HA_DAEMON_UNREACHABLE` (no daemon listens),
- * `HA_DAEMON_DENIED` (not permitted), `HA_DAEMON_SILENT`, `HA_DAEMON_GONE` (the daemon ended before
- * its answer was complete), `HA_DETACHED` (`signal` was aborted).
+ * Sends one request and waits for the final response. Errors: `HA_DAEMON_UNREACHABLE` (no daemon
+ * listens), `HA_DAEMON_DENIED` (not permitted), `HA_DAEMON_SILENT`, `HA_DAEMON_GONE` (the daemon
+ * ended before its answer was complete), `HA_DETACHED` (`signal` was aborted).
  */
 export function call(options: CallOptions): Promise<Result<CallEnd>> {
   return new Promise((resolve) => {
@@ -84,7 +84,7 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
   });
 }
 
-/** Returns the end of the call, or null if more lines follow. */
+/** Handles one response line. Returns the call's result, or null if more lines will follow. */
 function take(text: string, options: CallOptions, parts: string[]): CallEnd | null {
   let line: ReplyLine;
   try {

@@ -28,7 +28,7 @@ export interface Refusal {
   readonly why: string;
 }
 
-/** Returns the texts of the `part` lines, or why the answer cannot be sent. */
+/** Returns the texts of the `part` lines, or the reason why the response can not be sent. */
 export async function packAnswer(pieces: Iterable<string>): Promise<readonly string[] | Refusal> {
   if (underWay >= packingsMax) {
     const why = `the daemon is already sending ${packingsMax} large responses: try again soon`;

@@ -3,7 +3,7 @@
  *
  * Before the peer runs a command, it asks this client to confirm that the command is still wanted
  * (still-asked.ts). So if the connection is lost, the client knows which commands may have run.
- * Every pending request then gets a response that says so.
+ * Each pending request then gets a response that says whether its command may have run.
  */
 
 import {connect} from 'node:tls';
@@ -38,7 +38,9 @@ export interface PeerClientOptions {
 export interface PeerLimits {
   /** The time limit for one attempt to connect, including the handshake, ms. */
   readonly connectMs: number;
-  /** The pause after a failed attempt. It doubles from `first` up to `last`, ms. */
+  /**
+   * The pause after a failed connection attempt, ms. It starts at `first` and doubles up to `last`.
+   */
   readonly backOffMs: readonly [first: number, last: number];
   /**
    * The other node gets a ping every `after` ms, and must answer it within `within` ms. Otherwise
@@ -87,7 +89,7 @@ export class PeerClient {
   #timer: NodeJS.Timeout | null = null;
   #backOffMs = 0;
   #nextId = 1;
-  #lastError = 'not tried yet';
+  #lastError = 'no connection attempt has finished yet';
   #closed = false;
 
   constructor(options: PeerClientOptions, limits: Partial<PeerLimits> = {}) {
@@ -131,8 +133,8 @@ export class PeerClient {
   }
 
   /**
-   * Unsubscribes `listener`: tells the peer to send no more responses to its request. Only requests
-   * that stream responses without end need this.
+   * Unsubscribes `listener`: tells the peer to send no more responses to its request. This is only
+   * needed for requests that stream responses indefinitely.
    */
   forget(listener: Listener): void {
     for (const [id, open] of this.#open) {

@@ -21,7 +21,7 @@ export interface PeerServerOptions {
   readonly identity: PeerIdentity;
   /** True if the node is a member in the current configuration. */
   isMember(node: string): boolean;
-  /** Handles a request from another node. `peer` is the proven name of that node. */
+  /** Handles a request from another node. `peer` is that node's authenticated name. */
   handle(peer: NodeName, ...request: Parameters<RequestHandler>): ReturnType<RequestHandler>;
   /** Called for each failed handshake, so that the daemon can count them. */
   onRefused(why: string): void;
@@ -147,8 +147,8 @@ function admit(socket: Socket, strangers: Map<string, Socket>): void {
 }
 
 /**
- * Returns `ADDRESS PORT` of the remote end, which matches a TLS socket to its underlying TCP
- * socket.
+ * Returns the remote end as `ADDRESS PORT`. This string is used to find the TCP socket that belongs
+ * to a TLS socket.
  */
 function endOf({remoteAddress, remotePort}: Socket): string {
   return `${remoteAddress} ${remotePort}`;

@@ -20,9 +20,9 @@ import {packAnswer, type Refusal} from './packed-answer.ts';
 export interface SessionLimits {
   /** Maximum number of open requests on this connection. */
   readonly requestsMax: number;
-  /** After its first byte, a request line must be complete within this time, ms. */
+  /** After its first byte, a request line must be complete within this many ms. */
   readonly lineMs: number;
-  /** A connection without an open request is closed after this silence, ms. */
+  /** A connection without an open request is closed after it has been idle for this many ms. */
   readonly idleMs: number;
   /**
    * The maximum output that may be queued for a slow client, bytes. Above it, the client is
@@ -64,11 +64,14 @@ export interface SessionOptions {
 }
 
 /**
- * When the total output queued for all clients is over its limit, only clients with more than this
- * many queued bytes are disconnected.
+ * If too much output is queued for all clients together, the server disconnects clients. It spares
+ * those that have at most this many bytes queued.
  */
 const queueBytesSmall = 256 * 1_024;
-/** How long the connection of a refused client stays open, so that it can read the reason, ms. */
+/**
+ * How long the connection of a refused client stays open, ms. This gives the client time to read
+ * the error message.
+ */
 const lingerMs = 1_000;
 
 const leaving = 'reporting that a client has disconnected';
@@ -209,7 +212,7 @@ export class Session {
 
   async #answerInParts(id: number, pieces: Iterable<string>): Promise<void> {
     const parts = await settled<readonly string[] | Refusal>(
-      'packing an answer',
+      'compressing a response',
       () => packAnswer(pieces),
       (why) => ({exit: exitCodes.failed, why}),
     );

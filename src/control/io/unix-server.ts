@@ -104,7 +104,7 @@ async function bind(server: Server, path: string): Promise<HaError | null> {
   }
   return {
     code: 'HA_SOCKET',
-    message: `can not listen on ${path}: another process keeps creating it`,
+    message: `can not listen on ${path}: another process keeps recreating this socket file`,
   };
 }
 

@@ -64,7 +64,7 @@ export function parseAccepted(text: string): Result<AcceptedFiles, string> {
     Array.isArray(lost) &&
     typeof texts === 'object' &&
     texts !== null;
-  if (!isWhole) return err('a part of the file is missing');
+  if (!isWhole) return err('the file is incomplete: a required field is missing or invalid');
   const keys = parseKeyFile(key as string, acceptedFileName);
   if (!keys.ok) return err(keys.error.message);
   const entries = Object.entries(texts as Record<string, string>);

@@ -6,8 +6,8 @@ import type {Log} from '../log/log.ts';
 import type {Conf} from './read-conf.ts';
 
 /**
- * How often the daemon records that it still uses the configuration, ms. A write that failed is
- * also repeated after this time.
+ * The interval in ms at which the daemon records that it still uses the configuration. A failed
+ * write is retried at the same interval.
  */
 const pauseMs = 600_000;
 

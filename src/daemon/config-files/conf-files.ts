@@ -1,6 +1,6 @@
 /**
- * Manages the configuration files while the daemon runs. They are read at a reload, checked for
- * errors after a change, and stored for the next start when they were accepted.
+ * Manages the configuration files while the daemon runs. It reads them at a reload, and checks them
+ * for errors after each change. It also saves accepted files for the next start.
  */
 
 import type {EngineView} from '../../engine/state/view.ts';

@@ -79,8 +79,8 @@ export class FilesWatch {
   }
 
   /**
-   * Call this when a reload has refused the files. They are then checked again soon, even if they
-   * have not changed.
+   * Call this when a reload has failed because of the files. They are then checked again soon, even
+   * if they have not changed.
    */
   askAgain(): void {
     this.#answers += 1;

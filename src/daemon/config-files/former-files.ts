@@ -44,15 +44,15 @@ export interface StartConf extends Conf {
 /** OpenHA's file `services`, which has one line for each service. */
 const openhaServices = 'services';
 /**
- * The stored files expire if no daemon has used them for this long, ms. The node may have missed
+ * The stored files expire if no daemon has used them for this many ms. The node may have missed
  * configuration changes in that time.
  */
 const unusedMsMax = 7 * 86_400_000;
 
 /**
  * Loads the last accepted configuration. `refused` is the error about the files on disk. If the
- * last accepted configuration can not be used either, this error is returned, with the reason
- * added.
+ * last accepted configuration can not be used either, returns `refused` with an extra line that
+ * says why.
  */
 export async function useFormer(
   options: DaemonOptions,
@@ -92,7 +92,7 @@ function withLine(refused: RefusedConf, why: string): StartFailure {
   return {...refused, lines: [...refused.lines, line]};
 }
 
-/** Returns why the files can not be used, or null if they can. */
+/** Returns why the last accepted files can not be used, or null if they can. */
 function whyNot(
   {accepted, usedMs}: KeptFiles,
   start: {

@@ -29,13 +29,13 @@ interface NewsPorts {
   service(name: ServiceName): ServiceConfig | undefined;
 }
 
-const telling = 'reporting an action';
+const telling = 'reporting the progress of an action';
 
 type Listener<News> = (news: News) => void;
 
 export class ActionNews {
   readonly #ports: NewsPorts;
-  /** The last log lines, for other nodes. */
+  /** The most recent log lines, which peers can request. */
   readonly recent = new RecentLog();
   /**
    * Reports the progress of data transfers. Transfers have their own feed, because they have no

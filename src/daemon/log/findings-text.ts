@@ -1,4 +1,4 @@
-/** Formats configuration errors and warnings as lines with the position, the fault and a hint. */
+/** Formats configuration errors and warnings as lines with the position, the message and a hint. */
 
 import type {Finding} from '../../config/place.ts';
 
@@ -31,7 +31,7 @@ export function errorsFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.toSorted((left, right) => rank[left.severity] - rank[right.severity]);
 }
 
-/** Maximum number of warnings after a reload. `ha check` shows all of them. */
+/** The maximum number of warnings that a reload shows. `ha check` shows all of them. */
 const warningsShown = 20;
 
 /**

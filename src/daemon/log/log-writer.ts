@@ -155,7 +155,7 @@ function openPipe(fd: number): Socket | null {
   try {
     return new Socket({fd, readable: false, writable: true});
   } catch {
-    return null; // Node.js opens no sockets for datagrams.
+    return null; // Node.js can not open a datagram socket this way.
   }
 }
 

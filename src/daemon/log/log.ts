@@ -1,6 +1,6 @@
 /**
- * The human-readable log: JSON lines under systemd, short lines on a terminal. It does not contain
- * every decision. The daemon's journal, in the state directory, does.
+ * The human-readable log: JSON lines under systemd, short lines on a terminal. Not every decision
+ * is logged. The complete record is the journal in the state directory.
  */
 
 import {pino} from 'pino';
@@ -44,8 +44,8 @@ export function stepLevel(log: Log, step: 1 | -1): LogLevel {
 }
 
 /**
- * Converts a JSON log line to OpenSVC's log format. The code of the reason, if any, is put before
- * the message, so that the user can look it up in the manual.
+ * Converts a JSON log line to OpenSVC's log format. If the line has a reason code, the code is put
+ * before the message, so that the user can look it up in the manual.
  */
 export function pretty(line: string): string {
   const fields = JSON.parse(line) as Readonly<Record<string, unknown>>;

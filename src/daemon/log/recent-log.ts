@@ -7,7 +7,9 @@
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {LogRecord} from '../../status/log-line.ts';
 
-/** Maximum number of lines for all services together. One start writes fewer lines. */
+/**
+ * The maximum number of lines kept for all services together. It is enough for one service start.
+ */
 const linesMax = 500;
 
 export interface LogPart {

@@ -33,7 +33,7 @@ export interface ExecutorPorts {
 }
 
 export interface ExecutorLimits {
-  /** If a write to disk does not end within this time, it counts as failed, ms. Default 5,000. */
+  /** A disk write counts as failed if it takes longer than this many ms. Default 5,000. */
   readonly commitMsMax: number;
   /** The pause before the next attempt to write, ms. Default 2,000. */
   readonly retryMs: number;
@@ -79,8 +79,8 @@ export class Executor {
   }
 
   /**
-   * Carries out the decisions, each as soon as the records before it are on disk. `done` is called
-   * when the last decision was carried out or dropped.
+   * Carries out the decisions, each as soon as the journal records that precede it are on disk.
+   * `done` is called when the last decision was carried out or dropped.
    */
   submit(effects: readonly Effect[], done?: () => void): void {
     const left = this.#passDirectly(effects);
@@ -282,7 +282,7 @@ export class Executor {
   }
 
   async #recover(): Promise<void> {
-    inCore(() => assert(!this.#committing, 'a recovery ran into a commit'));
+    inCore(() => assert(!this.#committing, 'a write retry began during another write'));
     this.#committing = true;
     const lostCount = this.#lostCount;
     const error = await settled<HaError | null>(
@@ -320,7 +320,7 @@ export class Executor {
 }
 
 function end(done: (() => void) | undefined): void {
-  if (done !== undefined) apart('confirming an input', done);
+  if (done !== undefined) apart('reporting that an input was processed', done);
 }
 
 function isDurable(effect: Effect): effect is DurableEffect {

@@ -1,7 +1,7 @@
 /**
- * Measures the lag of the event loop from the delay of timers that run anyway. Node's own
- * monitorEventLoopDelay is not used: it wakes the process a hundred times a second, which costs
- * more CPU time than everything else in an idle daemon.
+ * Measures the lag of the event loop by recording how late the daemon's existing timers fire.
+ * Node's own monitorEventLoopDelay is not used: it wakes the process a hundred times a second,
+ * which costs more CPU time than everything else in an idle daemon.
  */
 
 const samplesMax = 512;

@@ -25,8 +25,7 @@ const inputsMax = 8_192;
  */
 const packetsMax = 2_048;
 /**
- * The longest time for which inputs are processed without a break, ms. After it, the event loop
- * handles timers and sockets.
+ * After processing inputs for this many ms, the loop yields so that timers and sockets are handled.
  */
 const turnMsMax = 10;
 /**
@@ -73,7 +72,7 @@ export class Loop {
     return this.#lag.read();
   }
 
-  /** The number of inputs that were dropped because too many waited. */
+  /** The number of inputs that were dropped because the queue was full. */
   get refusedCount(): number {
     return this.#queue.refusedCount + this.#droppedCount;
   }
@@ -91,8 +90,8 @@ export class Loop {
   }
 
   /**
-   * Adds an input. If too many inputs wait, drops it and returns false. `done` is called when the
-   * decisions from this input were carried out or dropped.
+   * Adds an input. If the queue is full, drops the input and returns false. `done` is called when
+   * the decisions from this input were carried out or dropped.
    */
   give(input: Input, done?: () => void): boolean {
     this.#givenCount += 1;

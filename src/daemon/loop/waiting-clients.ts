@@ -12,8 +12,8 @@ export interface Waiter {
 }
 
 /**
- * The maximum number of waiting clients: one for each command that the engine can run at once
- * (`ordersMax`), and as many again for finished commands whose reply has not been sent yet.
+ * The maximum number of waiting clients. The engine runs up to `ordersMax` commands at once. The
+ * limit is twice that, to allow for finished commands whose reply has not been sent yet.
  */
 const waitersMax = 2 * ordersMax;
 

@@ -1,4 +1,4 @@
-/** This node's connection to the arbiter. It is opened and closed as the configuration says. */
+/** This node's connection to the arbiter. It is opened or closed when the configuration changes. */
 
 import {performance} from 'node:perf_hooks';
 import type {ArbiterAnswer, ArbiterQuestion} from '../../arbitration/arbiter.ts';
@@ -55,7 +55,7 @@ export class Arbiter {
     if (client === null) return;
     const issuedMs = performance.now();
     const asking = settled<ArbiterAnswer>(
-      'asking the arbiter',
+      'a request to the arbiter',
       () => client.ask(id, question),
       (detail) => ({id, issuedMs, outcome: {ok: false, fault: 'unreachable', detail}}),
     );

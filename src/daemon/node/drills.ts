@@ -14,7 +14,7 @@ interface Outage {
   readonly isMute: boolean;
 }
 
-/** The pause before the daemon is killed, so that the client gets an answer, ms. */
+/** The delay before the daemon is killed, ms. It lets the response reach the client first. */
 const answerMs = 200;
 /**
  * Extra time for the script that pauses the daemon, ms. The script's timeout is the length of the

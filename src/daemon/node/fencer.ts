@@ -32,8 +32,8 @@ export class Fencer {
    * one connection.
    *
    * A device that reports "off" is only believed if it has reported "on" at some earlier time. Pass
-   * `known` = true if the node's first fence device has done that, even before the last daemon
-   * restart.
+   * `known` = true if the node's first fence device has ever reported "on", even to an earlier run
+   * of the daemon.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     this.#looks.get(node)?.abort();
@@ -64,13 +64,13 @@ export class Fencer {
     );
     void looking.then((state) => {
       this.#ports.give({type: 'power', node, attempt, state});
-      apart(`asking the other fence devices of ${node}`, () => this.#lookFurther(node, signal));
+      apart(`querying the other fence devices of ${node}`, () => this.#lookFurther(node, signal));
     });
   }
 
   /**
-   * Cancels the running power queries and fencing. A node may be off after this, but there is no
-   * proof of it.
+   * Cancels all running power queries and fencing attempts. A cancelled attempt may already have
+   * switched its node off, but it gives no proof.
    */
   close(): void {
     this.#closing.abort();

@@ -53,8 +53,8 @@ export class Leftovers {
   }
 
   /**
-   * Returns the services for which an action may still be running, and the kind of this action. The
-   * engine needs this at its start.
+   * Returns each service that may still have a running action, with the kind of action. The engine
+   * needs this information at startup.
    */
   kinds(): ReadonlyMap<ServiceName, LeftoverKind> {
     return new Map([...this.#remains].map(([name, {actions}]) => [name, kindOf(actions)]));

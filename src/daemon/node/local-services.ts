@@ -39,9 +39,14 @@ export interface LocalServices {
   readonly known: ReadonlyMap<ServiceName, ServiceConfig>;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
-  /** Probes the first resource of a start while the plan is still being written to disk. */
+  /**
+   * Saves time in a start: probes the first resource while the plan is still being written to disk.
+   */
   lookAhead(plan: ActionPlan): void;
-  /** Ends the actions in progress. Call it while the engine still takes their results. */
+  /**
+   * Ends the actions in progress. Call it before the engine shuts down, so that the engine gets
+   * their results.
+   */
   endActions(): Promise<void>;
 }
 

@@ -31,8 +31,8 @@ interface OpenDisk {
   readonly disk: DiskClient;
   readonly slotBytes: number;
   /**
-   * `handedMs` is the time when the last write was requested. `endedMs` is the time when the last
-   * finished write was requested. If they differ, a write is still running.
+   * `handedMs` is the time when the latest write was requested. `endedMs` is set to a write's
+   * request time when that write finishes. So if they differ, a write is still running.
    */
   handedMs: number;
   endedMs: number;
@@ -49,7 +49,10 @@ export class Media {
   readonly #options: MediaOptions;
   readonly #links = new Map<LinkId, OpenLink>();
   readonly #disks = new Map<DiskId, OpenDisk>();
-  /** The engine reports each address only once, so it is kept for a link that is reopened. */
+  /**
+   * The peer addresses learned on each link. The engine reports each address only once, so they are
+   * kept here in case a link is reopened.
+   */
   readonly #addresses = new Map<LinkId, Map<NodeName, string>>();
 
   constructor(options: MediaOptions) {
@@ -144,7 +147,7 @@ export class Media {
     return pids;
   }
 
-  /** From now on, the link also sends its heartbeats directly to this address of another node. */
+  /** Makes the link also send its heartbeats directly to the given peer address. */
   learn(link: LinkId, node: NodeName, address: string): void {
     const known = this.#addresses.get(link) ?? new Map<NodeName, string>();
     this.#addresses.set(link, known.set(node, address));

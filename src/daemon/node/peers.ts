@@ -129,7 +129,7 @@ export class Peers {
     }
     this.#options.log.warn(`${result.error.message}; retrying every ${retryMs} ms`);
     this.#timer = setTimeout(
-      () => apart('opening the peer channel', () => this.#listen()),
+      () => apart('opening the TCP port for the peers', () => this.#listen()),
       retryMs,
     );
   }

@@ -1,9 +1,9 @@
-/** What the status shows of each configured resource. */
+/** Builds the labels with which the status shows each configured resource. */
 
 import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
 import type {ResourceLabel} from '../../control/daemon-view.ts';
 
-/** By the name of the service. */
+/** The resource labels of each service, keyed by service name. */
 export type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;
 
 /** Creates the labels of all resources. The driver of each resource supplies the text. */

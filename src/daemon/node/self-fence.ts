@@ -1,6 +1,6 @@
 /**
- * Resets this node if it fails to stop a service that it may no longer run. The configured method
- * is tried first. If the daemon survives it, the next method is tried.
+ * Resets this node if it fails to stop a service that it is no longer allowed to run. The
+ * configured method is tried first. If the daemon survives it, the next method is tried.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -18,7 +18,7 @@ export interface SelfFencePorts {
   /** The settings with which the watchdog is armed if it is not armed yet. */
   readonly order: WatchdogOrder;
   readonly say: (text: string) => void;
-  /** Ends only this process at once. Its child processes continue. */
+  /** Exits this process immediately. Its child processes keep running. */
   readonly exit: () => void;
   /** `/proc/sysrq-trigger`, or another path in tests. */
   readonly sysrqPath?: string;
@@ -32,7 +32,7 @@ export function endNode(
 ): void {
   const say = (text: string): void => log.error({reason: 'self-fenced'}, text);
   const exit = (): void => onEnd(exitCodes.failed);
-  void settled('ending this node', () => selfFence(method, {watchdog, order, say, exit}), exit);
+  void settled('self-fencing', () => selfFence(method, {watchdog, order, say, exit}), exit);
 }
 
 interface NodeEnd extends Pick<SelfFencePorts, 'watchdog'> {
@@ -82,7 +82,7 @@ export async function selfFence(first: Method, ports: SelfFencePorts): Promise<v
   }
 }
 
-/** Carries out the method. Returns the time until the method has an effect, ms. */
+/** Carries out the method. Returns how many ms the method may need to take effect. */
 async function carryOut(method: Method, ports: SelfFencePorts): Promise<number> {
   switch (method) {
     case 'watchdog':

@@ -1,4 +1,4 @@
-/** The additional processes of the daemon: the HTTP port, and the alerts. */
+/** Manages two helper processes of the daemon: the web server and the alert sender. */
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Log} from '../log/log.ts';

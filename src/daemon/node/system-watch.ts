@@ -16,7 +16,8 @@ import type {NodeLoad} from '../../kernel/node-load.ts';
 import {readLoad} from './read-load.ts';
 
 /**
- * How often the load is reported, ms. An average over 15 minutes hardly changes within this time.
+ * How often the load is reported, ms. The load is a 15-minute average, so more frequent reports
+ * would add little.
  */
 const loadEveryMs = 30_000;
 
@@ -69,10 +70,7 @@ export class Senses {
   }
 }
 
-/**
- * Returns the load of this node. Returns null if no service is placed by load, because the load is
- * then not reported.
- */
+/** Returns the load of this node. Returns null if no service's placement depends on the load. */
 export function loadFor({services}: ClusterConfig): NodeLoad | null {
   return isPlacedByLoad(services) ? readLoad() : null;
 }

@@ -14,7 +14,7 @@ let hasFailed = false;
 
 /**
  * Runs a function of the engine or the main loop, and turns any error into a `CoreFault`. After the
- * first error, further calls do nothing, because the process may need a second to exit.
+ * first error, further calls do nothing, so that the engine does not run while the process exits.
  */
 export function inCore(work: () => void): void {
   if (hasFailed) return;

@@ -1,6 +1,6 @@
 /**
  * Exits the process, even if file I/O is stuck. A normal exit of Node.js waits for all I/O threads,
- * and would hang forever on a file system such as that of a dead NFS server.
+ * so it would hang forever if, for example, an NFS server were dead.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';

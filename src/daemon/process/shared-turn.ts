@@ -1,7 +1,7 @@
 /**
  * Serializes calls of an async function, and merges calls that are waiting. All callers that arrive
- * during a run share one following run. They do not get the result of the current run, because it
- * may have started before the change that they want it to see.
+ * during a run share one following run. They do not get the result of the current run, because that
+ * run may have started too early to see their changes.
  */
 export class SharedTurn<Value> {
   readonly #work: (asker: string) => Promise<Value>;

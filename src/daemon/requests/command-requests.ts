@@ -15,7 +15,7 @@ import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 
 /**
- * The timeout for the passive nodes to confirm that they will not take over a service, ms. A
+ * The passive nodes have this many ms to confirm that they will not take over a service. A
  * cluster-wide stop is sent to the passive nodes first, and to the active node only after they have
  * confirmed or this time has passed.
  */
@@ -54,8 +54,8 @@ export class CommandRequests {
   }
 
   /**
-   * Carries out the command on this node. A client that waits gets the log of the service until the
-   * end.
+   * Carries out the command on this node. A waiting client receives the service's log lines until
+   * the command has finished.
    */
   async #run(request: CommandRequest, exchange: Exchange, actor: string): Promise<Answer> {
     const {command, wait} = request;
@@ -135,7 +135,9 @@ export class CommandRequests {
     exchange.reply({kind: 'end', ...mergeAnswers(answers, all.missed), data: null});
   }
 
-  /** Sends the command to one of several nodes, and prefixes the progress lines with its name. */
+  /**
+   * Sends a multi-node command to one node, and prefixes the progress lines with that node's name.
+   */
   async #ask(node: NodeName, request: CommandRequest, exchange: Exchange): Promise<NodeAnswer> {
     const part: Exchange = {
       reply: (reply) => {
@@ -173,5 +175,5 @@ export class CommandRequests {
 function acceptedText(command: Command): string {
   const subject = 'service' in command ? command.service : 'node' in command ? command.node : null;
   const name = subject === null ? '' : ` ${subject}`;
-  return `${command.verb}${name} is accepted and under way; follow it with: ha events -f`;
+  return `${command.verb}${name} was accepted and is in progress; to follow it, type: ha events -f`;
 }

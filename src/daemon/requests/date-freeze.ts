@@ -8,7 +8,7 @@ import type {Command} from '../../engine/state/types.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 
 /**
- * Returns a freeze command with the times on the clocks of this daemon. Returns any other command
+ * Fills in the times of a freeze command, using this daemon's clocks. Returns any other command
  * unchanged.
  */
 export function dateFreeze(command: Command, by: string, clocks: BothClocks): Command {
