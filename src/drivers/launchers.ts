@@ -18,7 +18,7 @@ export interface Launchers {
   readonly findings: readonly string[];
 }
 
-/** The launchers, or in `fault` the reason why the folder can not be read. */
+/** The launchers, or an error message (`fault`) if the folder can not be read. */
 export type LaunchersRead =
   {readonly ok: true; readonly launchers: Launchers} | {readonly ok: false; readonly fault: string};
 
@@ -26,7 +26,10 @@ export type LaunchersRead =
 const entriesMax = 256;
 const findingsMax = 16;
 
-/** The folder is read at every call, because it may be on a disk that moves with the service. */
+/**
+ * Lists the launchers in the folder. Nothing is cached, because the folder may be on a disk that
+ * moves with the service.
+ */
 export async function readLaunchers(folder: string): Promise<LaunchersRead> {
   return oneAtATime(`launchers ${folder}`, () => read(folder));
 }
@@ -35,8 +38,8 @@ async function read(folder: string): Promise<LaunchersRead> {
   try {
     const names = await readdir(folder);
     if (names.length > entriesMax) {
-      const found = `found ${names.length}`;
-      return {ok: false, fault: `${folder}: expected at most ${entriesMax} launchers, ${found}`};
+      const found = `the folder has ${names.length} entries`;
+      return {ok: false, fault: `${folder}: ${found}, but at most ${entriesMax} are allowed`};
     }
     return {ok: true, launchers: await sort(folder, names)};
   } catch (error) {

@@ -1,7 +1,7 @@
 /**
  * The exit codes of OCF agents (OCF RA API 1.1, "exit status codes"), and the resource state that
  * each code means when `monitor` returns it. Code 7 ("not running") means down. A code for a failed
- * resource does not, because the resource may still be using a disk or an address.
+ * resource does not mean down, because the resource may still be using a disk or an address.
  */
 
 import type {ProbeOutcome} from '../failover/types.ts';

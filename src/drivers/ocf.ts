@@ -1,7 +1,7 @@
 /**
- * Resource agents of the Open Cluster Framework (OCF RA API 1.0 and 1.1). They are called as
- * Pacemaker calls them: with the parameters in the environment, and the action as the only
- * argument. After a start or stop, a probe must confirm the result.
+ * The driver for resource agents of the Open Cluster Framework (OCF RA API 1.0 and 1.1). Agents are
+ * called as Pacemaker calls them: with the parameters in the environment, and the action as the
+ * only argument. After a start or stop, a probe must confirm the result.
  */
 
 import {mkdir} from 'node:fs/promises';
@@ -108,8 +108,8 @@ class OcfAgents {
   }
 
   /**
-   * Returns whether the agent has a promoted role, according to its metadata. If the agent does not
-   * answer, the result is false, and the next call asks again.
+   * Returns whether the agent has a promoted role, according to its metadata. If the metadata can
+   * not be read, returns false, and the next call tries again.
    */
   async #hasRoles(order: Order): Promise<boolean> {
     const {resource, context: around} = order;
@@ -219,6 +219,6 @@ async function makeStateFolder(): Promise<void> {
   try {
     await mkdir(stateFolder, {mode: 0o1755});
   } catch {
-    // The folder exists already, or can not be created. The agent then reports what is missing.
+    // Ignore the error. If the folder is really missing, the agent reports that.
   }
 }

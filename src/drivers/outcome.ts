@@ -19,13 +19,13 @@ export async function timed(work: () => Promise<Untimed>): Promise<StepOutcome> 
   return {...outcome, durationMs: performance.now() - sinceMs};
 }
 
-/** The result of an action that had no effect, so that there is nothing to undo. */
+/** Builds the result of an action that failed without any effect, so no rollback is needed. */
 export function refused(detail: string): Untimed {
   return {kind: 'failed', detail, untouched: true};
 }
 
 /**
- * Runs the action for one item after the other. Stops at the first result that is not `done`, and
+ * Runs the action for each item in sequence. Stops at the first result that is not `done`, and
  * returns it.
  */
 export async function inTurn<One>(
@@ -74,7 +74,7 @@ function happening(result: RunResult, deadlineMs: number): string {
   const tookMs = formatDuration(result.durationMs);
   const left = result.ended
     ? ''
-    : ', but one of its processes hangs in the kernel and still exists';
+    : ', but one of its processes hangs in the kernel and could not be killed';
   switch (result.kind) {
     case 'exited':
       return `exit code ${result.code} after ${tookMs}`;

@@ -35,8 +35,8 @@ async function act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome>
 }
 
 /**
- * Exit code 1 means down. But if the script does not exist or has no status command, the state is
- * unknown.
+ * Runs `onestatus`. Exit code 1 means down. But if the script does not exist or has no status
+ * command, the state is unknown.
  */
 async function probe(order: Order): Promise<ProbeOutcome> {
   const {service} = order.resource;

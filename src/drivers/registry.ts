@@ -1,4 +1,4 @@
-/** Assigns a driver to each type of resource. The compiler reports a type without a driver. */
+/** Assigns a driver to each type of resource. A type without a driver causes a compile error. */
 
 import {createArrayPool, type ArrayPool} from '../arrays/io/array-pool.ts';
 import type {ArrayCopy, DataCopyResource, ResourceOf} from '../config/resources/table.ts';
@@ -144,7 +144,7 @@ export function createRegistry(host: DriverHost): DriverRegistry {
     'task.container': {...task, type: 'task.container'},
     ...copiers,
   };
-  // Each driver only gets resources of its own type.
+  // Each driver is only called for resources of its own type.
   const ownDriver = (resource: ResourceConfig): Driver => drivers[resource.type];
   const formers = new ChangedResources(ownDriver);
   const driverFor = (resource: ResourceConfig): Driver => {

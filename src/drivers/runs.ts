@@ -14,8 +14,8 @@ interface Run {
 const nothing: StepOutcome = {kind: 'done', detail: 'nothing to do', durationMs: 0};
 
 /**
- * The running tasks or transfers of one driver. `key` names the resource. Each resource can have
- * only one run at a time.
+ * The running tasks or transfers of one driver. In the methods, `key` identifies the resource. Each
+ * resource can have only one run at a time.
  */
 export class Runs {
   readonly #runs = new Map<string, Run>();
@@ -62,7 +62,8 @@ export class Runs {
     const durationMs = performance.now() - sinceMs;
     if (ended === null || ended.lingering === true) {
       const detail =
-        'the current run can not be ended: ' + (ended?.detail ?? 'it hangs in the kernel');
+        'the running task or transfer can not be killed: ' +
+        (ended?.detail ?? 'it hangs in the kernel');
       return {kind: 'unknown', detail, durationMs, lingering: true};
     }
     return {kind: 'done', detail: `the current run was ended: ${ended.detail}`, durationMs};

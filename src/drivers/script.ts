@@ -1,7 +1,7 @@
 /**
- * The script of an OpenHA service, with the actions `start` and `stop`. A check script can run
- * before the start. The state of such a service can not be checked, unless the configuration says
- * that the script supports `status`.
+ * The driver for an OpenHA service script, which has the actions `start` and `stop`. An optional
+ * check script runs before the start. Such a service can not be probed, unless the configuration
+ * says that the script supports `status`.
  */
 
 import type {ScriptResource} from '../config/resources/script.ts';

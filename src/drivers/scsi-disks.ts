@@ -26,7 +26,7 @@ export interface DiskSearch {
   readonly context: DriverContext;
 }
 
-/** Thrown to end the search. The message says why no disk was found. */
+/** Thrown to abort the search for disks. The message says why no disk was found. */
 class NotFound extends Error {}
 
 /** Maximum number of layers below a device. More layers mean that the devices form a cycle. */
@@ -48,8 +48,7 @@ export async function findDisks(
     const disks = await Promise.all(
       [...found].map(async (name) => ({name, identity: await identityOf(name, search.tree)})),
     );
-    // The disks are sorted by the identity that they report, because their names differ between
-    // nodes.
+    // Sort the disks by their WWN, because their device names differ between nodes.
     disks.sort((one, other) => compareNames(one.identity, other.identity));
     return await Promise.all(disks.map(({name}) => pathOf(name, search.tree)));
   } catch (error) {
@@ -58,7 +57,7 @@ export async function findDisks(
   }
 }
 
-/** The name that the status tree shows before the disks are known. */
+/** The configured name of a disk source. The status shows it until the disks have been found. */
 export function nameOf(source: DiskSource): string {
   switch (source.kind) {
     case 'device':

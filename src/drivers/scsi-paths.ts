@@ -10,7 +10,7 @@ import {textOf} from './host/text-of.ts';
 import type {ToolName} from './scsi-reservation-text.ts';
 import type {Lun} from './scsi-reservation-tool.ts';
 
-/** The folders, files and programs that are used here. Tests replace them. */
+/** The host's folders, files and programs that this module uses. Tests replace them. */
 export interface HostTree {
   readonly sys: string;
   readonly dev: string;
@@ -52,7 +52,7 @@ export async function findLun(device: string, tree: HostTree = hostTree): Promis
   if (slaves.length === 0 || slaves.length > pathsMax) {
     return {
       ok: false,
-      fault: `${device}: has ${slaves.length} paths, but only 1 to ${pathsMax} are supported`,
+      fault: `${device} has ${slaves.length} paths, but only 1 to ${pathsMax} are supported`,
     };
   }
   const registrations = await registrationsOf(slaves, tree);

@@ -52,8 +52,9 @@ export async function keysOfUs(lun: Lun, self: Self, budget: Budget): Promise<re
 }
 
 /**
- * Registers the key over every path. Reports paths over which this fails, because the disk will
- * refuse writes over them. If the disk supports it, the keys are kept after a loss of power.
+ * Registers this node's key on every path. Warns if this fails on some paths, because the disk will
+ * refuse writes through them. Also asks the disk to keep its keys across a power failure, if it
+ * supports that.
  */
 export async function registerLun(
   lun: Lun,

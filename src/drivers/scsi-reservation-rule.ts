@@ -1,6 +1,7 @@
 /**
- * Decides the next step for one disk from its keys and its reservation. If there is a key that
- * belongs to no node of the service, nothing is changed, because another cluster may use the disk.
+ * Decides the next step for one disk from its keys and its reservation. If the disk has a key that
+ * belongs to none of the service's nodes, nothing is changed, because another cluster may use the
+ * disk.
  */
 
 import {isLater, keyOf, ownerOf, type KeyScheme} from '../kernel/reservation-key.ts';
@@ -109,7 +110,11 @@ export function judgeLun({keys, holder}: LunSeen, self: Self, paths: number): Lu
       `but the reservation is held by ${by}`;
     return {state: 'unknown', lost: true, says};
   }
-  return {state: 'down', lost: true, says: `not registered here, held by ${by}`};
+  return {
+    state: 'down',
+    lost: true,
+    says: `this node is not registered; the reservation is held by ${by}`,
+  };
 }
 
 function ownKey({scheme, node, epoch}: Self): string {
@@ -123,8 +128,8 @@ function whose(key: string, {scheme}: Self): string {
 }
 
 /**
- * Says over how many paths this node is registered, and which other nodes are registered. The disk
- * refuses writes over a path without a registration.
+ * Builds the status text for a disk that this node has reserved. It warns about paths without this
+ * node's key, because they can not write. It also names other nodes that are registered.
  */
 function coverage(
   keys: readonly string[],

@@ -7,8 +7,8 @@
 import {parseKey} from '../kernel/reservation-key.ts';
 
 /**
- * The reservation of a disk. `type` is the number of the reservation type in SPC-4, table 119. Null
- * if the tool prints an unknown type.
+ * The reservation of a disk. `type` is the number of the reservation type in SPC-4, table 119, or
+ * null if the tool prints an unknown type.
  */
 export interface Holder {
   readonly key: string;

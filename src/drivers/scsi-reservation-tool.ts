@@ -56,15 +56,13 @@ export interface Answer {
   readonly kind: Exclude<Ending, 'attention'> | 'unknown';
   readonly stdout: string;
   readonly says: string;
-  /** True if a process of the call could not be ended. */
+  /** True if one of the command's processes could not be killed. */
   readonly lingering: boolean;
 }
 
 const triesMax = 10;
 const pauseMs = 100;
-/**
- * Time limit for one call, ms. A path that does not work must not use up the time of the others.
- */
+/** Timeout for one command, ms. It keeps a dead path from using up the time for the other paths. */
 const callMsMax = 10_000;
 
 export function wordsOf(tool: ToolName, order: Order, target: string): readonly string[] {
@@ -150,7 +148,8 @@ export type Seen =
 /**
  * Reads the keys and the reservation over the first path that works. `silent` lists the paths that
  * did not work.
- * | These are two separate commands, so another node may change the keys or the reservation in
+ *
+ * These are two separate commands, so another node may change the keys or the reservation in
  * between. That is harmless, because callers read both again after every change that they make.
  */
 export async function readLun(lun: Lun, budget: Budget): Promise<Seen> {

@@ -3,8 +3,8 @@
  * a key over all paths and reserves each disk. When it removes the key of another node, the disk
  * refuses all further writes of that node.
  *
- * After each command, the keys and the reservation are read again. Keys of other nodes are removed
- * only if none of them has a later epoch. Keys of another cluster are never removed.
+ * After each command, the keys and the reservation are read again. Other nodes' keys are removed
+ * only if no such key has a later epoch than ours. Keys of another cluster are never removed.
  */
 
 import type {ScsiReservation} from '../config/resources/scsi-reservation.ts';
@@ -171,7 +171,7 @@ async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
     notes.push(...(await acquireLun({lun, self, budget, abort: resource.preemptAbort})));
   }
   const key = keyOf(self.scheme, self.node, self.epoch);
-  const reserved = `${plural(luns.length, 'disk')} reserved with ${key}`;
+  const reserved = `${plural(luns.length, 'disk')} reserved with the key ${key}`;
   return {kind: 'done', detail: [reserved, ...notes].join('; ')};
 }
 
@@ -196,7 +196,8 @@ async function stop(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
 }
 
 /**
- * Removes the keys of this node, path by path. The reservation of this node ends with its last key.
+ * Unregisters this node's keys, path by path. Removing the last key also releases this node's
+ * reservation.
  */
 async function leaveLun(lun: Lun, {self, budget}: Work): Promise<void> {
   const before = await keysOfUs(lun, self, budget);
@@ -237,8 +238,8 @@ async function sweep(
 }
 
 /**
- * Returns a key for this node that is not in `left`. The key contains an old epoch, so that it can
- * not block the next start if it is left behind on the disk.
+ * Returns a temporary key for this node that differs from its leftover keys (`left`). The key
+ * contains an old epoch, so that it can not block the next start if it is left behind on the disk.
  */
 function temporaryKey({scheme, node, epoch}: Self, left: readonly string[]): string {
   let earlier = epoch;

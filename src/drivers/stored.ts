@@ -1,6 +1,6 @@
 /**
- * The variables of a resource that come from files. They are read for each call, and only reach the
- * program through its environment.
+ * Reads a resource's environment variables from files. The files are read again for each command.
+ * The values are passed to the command only in its environment.
  */
 
 import type {WithStored} from '../config/resources/stored.ts';
@@ -14,7 +14,7 @@ export interface StoredVariables {
   readonly environment: Readonly<Record<string, string>>;
   /** The values that must not appear in a log. */
   readonly hidden: readonly string[];
-  /** Why a variable is missing. Null if none is. */
+  /** An error message if a variable could not be read, otherwise null. */
   readonly fault: string | null;
 }
 
@@ -22,7 +22,7 @@ const readMsMax = 5_000;
 /** The fraction of the time limit that reading may take, so that a stop still has time to run. */
 const readShare = 1 / 4;
 
-/** Never rejects. */
+/** Reads the variables from their files. Never rejects. */
 export async function storedVariables(
   {stored = []}: WithStored,
   context: Pick<DriverContext, 'deadlineMs'>,
@@ -47,11 +47,11 @@ export async function storedVariables(
   return {
     environment: Object.fromEntries(variables),
     hidden,
-    fault: fault === null ? null : `a variable has no value: ${fault}`,
+    fault: fault === null ? null : `an environment variable can not be read: ${fault}`,
   };
 }
 
-/** The part of a call with the variables. Stored ones replace others of the same name. */
+/** Merges the variables from files into `others`. If a name is in both, the file's value wins. */
 export function withStored(
   others: ReadonlyMap<string, string>,
   {environment, hidden}: StoredVariables,

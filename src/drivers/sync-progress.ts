@@ -15,7 +15,7 @@ interface Run {
 }
 
 const barChars = 10;
-/** The speed is only estimated after this time, ms. */
+/** How long to observe the progress before estimating the speed, ms. */
 const paceMs = 2_000;
 /** The longest remaining time that is shown, ms. */
 const estimateMsMax = 30 * 86_400_000;
@@ -43,9 +43,7 @@ export class SyncProgress {
     return isPace ? `${text}, about ${formatAge(restMs)} left` : text;
   }
 
-  /**
-   * Call this when a resynchronization has ended or lost its connection. The next begins at zero.
-   */
+  /** Resets the progress. Call this when a resynchronization has ended or lost its connection. */
   forget(name: string): void {
     this.#runs.delete(name);
   }

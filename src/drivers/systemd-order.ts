@@ -1,8 +1,8 @@
 /**
- * Orders a system shutdown, so that systemd stops the ha daemon first, and only then the units that
- * belong to ha's services. By default systemd would stop them all in parallel. Each unit gets a
- * drop-in file for this. The file is removed before ha stops the unit, and does not survive a
- * reboot.
+ * Sets the stop order for a system shutdown, so that systemd stops the ha daemon first, and only
+ * then the units that belong to ha's services. By default systemd would stop them all in parallel.
+ * Each unit gets a drop-in file for this. The file is removed before ha stops the unit, and does
+ * not survive a reboot.
  */
 
 import {mkdir, rm, rmdir, writeFile} from 'node:fs/promises';

@@ -21,13 +21,14 @@ export interface Unit {
   /** The pid of the main process. 0 if there is none. */
   readonly mainPid: number;
   /**
-   * How the main process ended: 1 normally, 2 killed, 3 killed with a core dump. `mainStatus` has
-   * its exit code or signal.
+   * How the main process ended: 1 = exited, 2 = killed, 3 = dumped core. `mainStatus` has its exit
+   * code or signal.
    */
   readonly mainCode: number;
   readonly mainStatus: number;
   /**
-   * How often systemd has restarted the unit (`Restart=`). 0 if systemd is too old to count this.
+   * How many times systemd has restarted the unit (`Restart=`). 0 if systemd is too old to count
+   * this.
    */
   readonly restarts: number;
   /** The control group. Empty if no process of the unit is left. */
@@ -52,7 +53,7 @@ export const shownProperties = [
   'Before',
 ] as const;
 
-/** Parses the output of `systemctl show`. Null if the text is no such output. */
+/** Parses the output of `systemctl show`. Null if the output can not be parsed. */
 export function readUnit(name: string, output: string): Unit | null {
   const found = new Map<string, string>();
   for (const line of output.split('\n')) {
@@ -129,7 +130,7 @@ export function unitVerdict(unit: Unit): ProbeOutcome {
     case 'deactivating':
       return answer('unknown', `${text}: it is still being stopped`);
     case 'maintenance':
-      return answer('unknown', `${text}: systemd is cleaning up after it`);
+      return answer('unknown', `${text}: systemd is cleaning up the unit's files`);
     default:
       return answer('unknown', `${text}: ha does not know this state`);
   }

@@ -73,8 +73,8 @@ async function start(order: Order): Promise<StepOutcome> {
 
 const heedless = ['--job-mode=ignore-dependencies'];
 /**
- * Targets that start before the daemon, directly or indirectly. So a shutdown stops these targets
- * after the daemon.
+ * The systemd targets that start before the daemon, directly or indirectly. So a shutdown stops
+ * these targets after the daemon.
  */
 const earlierTargets: ReadonlySet<string> = new Set(
   (
@@ -150,8 +150,8 @@ function systemctl(order: Order, verb: Verb, options: readonly string[] = []): P
 }
 
 /**
- * Lets systemd read the drop-in files again. `action` is the action that needs this. If the state
- * directory is full, the commands of a start are refused, but those of a stop still run.
+ * Makes systemd reread the drop-in files. `action` says whether the reload is part of a start or a
+ * stop. This matters if the state directory is full: only the commands of a stop still run then.
  */
 function reloadUnits(order: Order, action: 'start' | 'stop'): Promise<RunResult> {
   const argv = [program(order), '--no-ask-password', 'daemon-reload'];
@@ -177,5 +177,5 @@ function program({host}: Order): string {
   return host.systemctl ?? 'systemctl';
 }
 
-/** systemctl must print without a pager and colours, whatever the settings of the system are. */
+/** Switches off systemctl's pager and colours, regardless of the system's settings. */
 const environment = {SYSTEMD_PAGER: '', SYSTEMD_COLORS: '0'};

@@ -19,8 +19,8 @@ import {neutral} from './verdict.ts';
 
 export interface TaskDriver extends Driver<AnyTask> {
   /**
-   * Runs the task once, and waits for its end. Configured commands run before and after the task.
-   * The same task never runs twice at the same time.
+   * Runs the task once, and waits for it to finish. Configured commands run before and after the
+   * task. The same task never runs twice at the same time.
    * `unmet` is called right before the task runs. It returns why the task must not run, or null.
    */
   run(

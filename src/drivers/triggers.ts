@@ -14,8 +14,7 @@ import {call, withRest, type DriverHost} from './call.ts';
 import {outcomeOf, refused, type Untimed} from './outcome.ts';
 
 /**
- * An action, and the configured commands of its resource. `triggers` also contains the commands for
- * other actions.
+ * An action on a resource, with all of the resource's triggers, including those for other actions.
  */
 export interface Around {
   readonly host: DriverHost;
@@ -30,14 +29,15 @@ export type Side = 'pre' | 'post';
 export type Work = (context: DriverContext) => Promise<StepOutcome>;
 export type Between = (order: Omit<Around, 'host'>, work: Work) => Promise<StepOutcome>;
 
-/** The fraction of a stop's time limit that the commands before the stop may use. */
+/** The fraction of a stop's timeout that the pre-stop triggers may use. */
 const preStopShare = 1 / 2;
 
 /**
  * Wraps a driver so that it also runs the resource's triggers. Returns `driver` itself if there are
  * none.
- * | A resource with triggers is always probed right before its start (`startsAgain: false`), so
- * that the triggers do not run again if the resource is already up.
+ *
+ * A resource with triggers is always probed right before its start (`startsAgain: false`), so that
+ * the triggers do not run again if the resource is already up.
  */
 export function withTriggers(host: DriverHost, driver: Driver, resource: ResourceConfig): Driver {
   if (resource.triggers.length === 0) return driver;
@@ -129,7 +129,8 @@ export function isStuck({lingering}: StepOutcome): boolean {
  * and returns that trigger's outcome. Returns null if no failure was fatal. A failure is fatal if:
  * - the trigger's name begins with `blocking_` and the action is not a stop, or
  * - the callback `heeds` returns true for the outcome.
- * | Other failures are only logged.
+ *
+ * Other failures are only logged.
  */
 export async function runSide(
   around: Around,

@@ -56,8 +56,8 @@ export function verdictOf(asked: {
 }
 
 /**
- * Uses the configured table of exit codes. If a code is not in the table, or is 126 or 127, the
- * state is unknown.
+ * Converts an exit code to a state, using the configured table `retcodes`. If a code is not in the
+ * table, or is 126 or 127, the state is unknown.
  */
 export function verdictByCodes(asked: {
   readonly program: string;

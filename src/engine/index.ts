@@ -22,8 +22,8 @@ export type * from './state/types.ts';
 export type * from './state/view.ts';
 
 /**
- * Creates an engine. Returns its first decisions: probes, the first heartbeat and the record of the
- * start.
+ * Creates an engine. Also returns its first effects: probes, the first heartbeat, and the journal
+ * record of the daemon's start.
  */
 export function createEngine(options: EngineOptions): {
   readonly engine: Engine;
@@ -49,7 +49,7 @@ export function nextDueMs(engine: Engine): number {
 }
 
 /**
- * The epoch of a service that runs on this node, which is the number of its last start. Null if the
+ * The epoch of a service that runs on this node. The epoch grows with each start. Null if the
  * service does not run here.
  */
 export function runningEpoch(engine: Engine, name: ServiceName): number | null {
@@ -73,13 +73,13 @@ export function lastLook(engine: Engine, name: ServiceName): ServiceProbe | null
   return engine.byName.get(name)?.probe ?? null;
 }
 
-/** True unless the service is certainly down here. If its state is unknown, it may run. */
+/** True unless the service is certainly down on this node. An unknown state gives true. */
 export function mayRunHere(engine: Engine, name: ServiceName): boolean {
   const state = engine.byName.get(name)?.state ?? 'STOPPED';
   return !['STOPPED', 'START_READY', 'START_FAILED', 'FROZEN_STOP'].includes(state);
 }
 
-/** Nodes whose last heartbeat shows a configuration that differs from the one of this node. */
+/** The peers whose configuration differs from this node's, according to their last heartbeat. */
 export function skewedPeers(engine: Engine): readonly NodeName[] {
   const {digest} = engine.config;
   const skewed = [...engine.peers.values()].filter(

@@ -10,7 +10,7 @@ import {hostIdOf, type PoolUser} from '../../kernel/host-id.ts';
 import {printable} from './output.ts';
 import type {RunResult} from './run.ts';
 
-/** Runs a command, for at most `limitMs` if it is given. */
+/** Runs a command. `limitMs` is an optional timeout. */
 type Ask = (argv: readonly string[], limitMs?: number) => Promise<RunResult>;
 
 export interface PoolPlace {
@@ -78,8 +78,8 @@ export function newestUser(text: string, pool: string): PoolUser | null {
 }
 
 /**
- * Returns the given disks, and those in the given folders. Each is listed once, even if several
- * links lead to it.
+ * Expands `paths`, which names disks and folders, to a list of disks. Each disk is listed once,
+ * even if several symbolic links lead to it.
  */
 async function entriesOf(paths: readonly string[]): Promise<readonly string[]> {
   const found = new Set<string>();

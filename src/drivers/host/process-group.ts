@@ -1,7 +1,7 @@
 /**
  * Kills a process group: sends SIGTERM, later SIGKILL, and checks that no process is left. Use this
- * only for a group that the daemon has created, and only if its id is certain not to have been
- * reused.
+ * only for a group that the daemon has created, and only if you are sure that the group id has not
+ * been reused.
  */
 
 import {readdir, readFile} from 'node:fs/promises';
@@ -26,7 +26,7 @@ export interface EndGroupOptions {
 /** The shortest and the longest pause between two checks, ms. */
 const lookMsMin = 2;
 const lookMsMax = 50;
-/** How long to wait before the first search for zombies, and before each further one, ms. */
+/** The delay before the first check for zombies, and the interval between later checks, ms. */
 const zombieLookMsMin = 10;
 const zombieLookMsMax = 250;
 

@@ -36,8 +36,8 @@ export const readProcesses: ProcessTable = (markName) =>
   process.platform === 'linux' ? readProc(markName) : askPs(markName);
 
 /**
- * The start time of a process in ticks since boot. Null if it has ended or the time is not
- * reported.
+ * The start time of a process in ticks since boot. Null if the process has exited, or if the system
+ * does not report the time.
  */
 export async function startedOf(pid: number): Promise<number | null> {
   if (process.platform !== 'linux') return null;
@@ -105,7 +105,10 @@ async function askPs(markName: string): Promise<readonly ProcessSeen[] | null> {
   return asked.code === 0 ? parsePs(asked.stdout, markName) : null;
 }
 
-/** Each line has the pid, the group and the state, then the environment and the command. */
+/**
+ * Parses the output of ps(1). Each line has the pid, the process group and the state, then the
+ * environment and the command.
+ */
 export function parsePs(text: string, markName: string): readonly ProcessSeen[] | null {
   const seen: ProcessSeen[] = [];
   for (const line of text.split('\n')) {

@@ -1,15 +1,15 @@
 /**
- * A program that has passed its check is not checked again for one second. This saves time, because
- * a start calls its script several times, and a thousand services may share one script. It is safe,
- * because only root and the daemon's user can change such a program. A program that has failed the
- * check is checked again at its next use.
+ * Caches the safety check of a program (`checkProgram`) for one second after it has passed. This
+ * saves time, because a start calls its script several times, and a thousand services may share one
+ * script. It is safe, because only root and the daemon's user can change such a program. A program
+ * that has failed the check is checked again at its next use.
  */
 
 import {checkProgram, type ProgramCheck} from './check-program.ts';
 
-/** How long a check is valid, from its beginning, ms. */
+/** How long a passed check is cached, ms. The time counts from the start of the check. */
 const freshMs = 1_000;
-/** Maximum number of programs that are remembered. A node has fewer services. */
+/** Maximum number of cached programs. This is more than the number of services on a node. */
 const rememberedMax = 2_048;
 
 interface Seen {
@@ -41,5 +41,5 @@ export class RecentChecks {
   }
 }
 
-/** The recent checks of this process. */
+/** The cache of program checks that the whole process shares. */
 export const recentChecks = new RecentChecks(checkProgram, () => performance.now());

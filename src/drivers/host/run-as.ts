@@ -9,12 +9,12 @@ import {err, ok, type Result} from '../../kernel/result.ts';
 import {lastLine} from './output.ts';
 import {run, type RunResult} from './run.ts';
 
-/** Looking up a group may need a directory server on the network, so this has a time limit. */
+/** Timeout for looking up a group, ms. The lookup may query a directory server on the network. */
 const lookUpMs = 5_000;
 
 /**
- * The programs and arguments to put before the command. Empty if the command needs none. The error
- * says why the command can not run.
+ * Returns the wrapper programs, with their arguments, to put before the command. The list is empty
+ * if no wrapper is needed. On failure, returns why the command can not run.
  */
 export async function wordsBefore(
   runAs: RunAs,
@@ -36,8 +36,8 @@ export async function wordsBefore(
 }
 
 /**
- * Only a shell can set the umask. The shell then replaces itself with the command, and does not
- * interpret the arguments of the command.
+ * Returns a shell wrapper that sets the umask. The shell then replaces itself with the command, and
+ * does not interpret the arguments of the command.
  */
 function umaskWords(umask: number): string[] {
   return ['sh', '-c', `umask ${umask.toString(8).padStart(4, '0')} && exec "$@"`, 'sh'];

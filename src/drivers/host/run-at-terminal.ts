@@ -5,10 +5,7 @@
 
 import {spawn} from 'node:child_process';
 
-/**
- * Returns null if the program ended with exit code 0. Otherwise returns a text that says how the
- * program ended.
- */
+/** Runs the program. Returns null if it exits with code 0, otherwise an error message. */
 export function runAtTerminal(words: readonly string[]): Promise<string | null> {
   const [command = '', ...rest] = words;
   return new Promise((resolve) => {

@@ -1,7 +1,7 @@
 /**
- * Runs a program and waits for its end. It has a time limit, limited output, its own process group,
- * and a fixed environment, and it runs without a shell. Errors are returned in the result and never
- * thrown, so that a caller can not forget them.
+ * Runs a program and waits for it to exit. The program runs without a shell, in its own process
+ * group and with a fixed environment. Its run time and its captured output are limited. Errors are
+ * returned in the result and never thrown, so that a caller can not forget them.
  */
 
 import {killGraceMs, unkillableMs} from '../../kernel/ending.ts';
@@ -29,17 +29,19 @@ export interface RunOptions {
    */
   readonly before?: readonly string[];
   /**
-   * The time limit, counted from the call, ms. At its end, the child gets SIGTERM. If the child
+   * The timeout in ms, counted from the call. When it expires, the child gets SIGTERM. If the child
    * still runs `killGraceMs` later, it gets SIGKILL.
    */
   readonly deadlineMs: number;
-  /** If this signal aborts, the child is ended in the same way as after the time limit. */
+  /** Cancels the run. The child is then killed in the same way as after a timeout. */
   readonly signal?: AbortSignal;
   /** Variables in addition to PATH, LANG and LC_ALL. The child gets no others. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The whole input of the child. It is mainly used for secrets. Default: no input. */
+  /**
+   * The text for the child's standard input. It is mainly used to pass secrets. Default: no input.
+   */
   readonly input?: string;
-  /** The number of bytes that are kept of each output. Default: `outputBytesMax`. */
+  /** How many bytes to keep of stdout, and of stderr. Default: `outputBytesMax`. */
   readonly outputBytesMax?: number;
   /** How a signal is sent to a group. Only a test replaces this. */
   readonly signalGroup?: SignalGroup;
@@ -64,8 +66,8 @@ export interface RunResult {
   /** True if a process was created. */
   readonly began: boolean;
   /**
-   * False if a process of the group may still exist, because SIGKILL did not end it or because its
-   * creation hangs.
+   * True if all processes of the group are gone. False if one has survived SIGKILL, or if the spawn
+   * hangs and a process may still appear.
    */
   readonly ended: boolean;
   /**
@@ -94,7 +96,7 @@ const timerMsMax = 2 ** 31 - 1;
 type Ending = 'exit' | 'timed-out' | 'aborted';
 
 /**
- * Runs a program and waits for its end. Never rejects, and returns within
+ * Runs a program and waits for it to exit. Never rejects, and returns within
  * `actionMsMax(deadlineMs)`.
  */
 export async function run(options: RunOptions): Promise<RunResult> {
@@ -213,7 +215,7 @@ async function startInTime(
   });
   const first = await Promise.race([starting, deadline.reached]);
   if (typeof first !== 'string' || !isBegun) {
-    starting.catch(() => undefined); // `first` is the child, or no process will be created.
+    starting.catch(() => undefined); // No process can appear later, so ignore errors.
     return first;
   }
   const late = await within(starting, killGraceMs(options.deadlineMs));
@@ -334,8 +336,8 @@ function endChild(child: Child, options: RunOptions, graceMs: number): Promise<b
 }
 
 /**
- * Waits until everything that the child has written is read. Does not wait for other processes that
- * still write.
+ * Waits until all of the child's output has been read. Does not wait for other processes that still
+ * write to the same pipes.
  */
 async function drain(outputs: readonly Listened[]): Promise<void> {
   let quietTurns = 0;
@@ -354,12 +356,12 @@ function faultOf(argv: readonly string[], error: unknown): string {
   const texts: Readonly<Record<string, string>> = {
     ENOENT: 'the program or its interpreter is missing',
     EACCES: 'the program may not be executed (permission, or a file system mounted noexec)',
-    ENOEXEC: 'this system can not execute the format of the program',
+    ENOEXEC: 'the program is not in an executable format for this system',
     E2BIG: 'the arguments are too long',
-    EAGAIN: 'no more processes can be started (limit reached)',
-    ENOMEM: 'no more processes can be started (no memory)',
-    EMFILE: 'no more files can be opened (limit reached)',
-    ENFILE: 'no more files can be opened on this machine',
+    EAGAIN: 'the limit on the number of processes has been reached',
+    ENOMEM: 'there is not enough memory to start a process',
+    EMFILE: 'this process has too many open files',
+    ENFILE: 'this machine has too many open files',
     ETXTBSY: 'another process is writing to the program file',
     ERR_INVALID_ARG_VALUE: 'an argument or variable contains a NUL byte',
   };

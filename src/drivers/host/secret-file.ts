@@ -44,8 +44,8 @@ export function readPrivateKey(path: string, owner: number | null = null): Promi
 }
 
 /**
- * Reads a file that holds the value of an environment variable. If `isSecret` is true, other users
- * must not be able to read the file. Never rejects.
+ * Reads a file that holds the value of an environment variable. If `isSecret` is true, the file is
+ * refused if other users can read it. Never rejects.
  */
 export function readValue(
   path: string,

@@ -73,15 +73,15 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
   };
 }
 
-/** Refuses texts with a zero byte. In C, this byte ends the text, so the rest would be lost. */
+/** Throws if a string contains a NUL byte, because C would truncate the string there. */
 function refuseNul(texts: readonly string[]): void {
   if (!texts.some((text) => text.includes('\0'))) return;
   throw Object.assign(new Error('a NUL byte in an argument'), {code: 'ERR_INVALID_ARG_VALUE'});
 }
 
 /**
- * wait(2): the lower seven bits are the signal. If they are 0, the next eight bits are the exit
- * code.
+ * Decodes a wait(2) status. The lower seven bits are the signal. If they are 0, the next eight bits
+ * are the exit code.
  */
 function exitOf(status: number): Exit {
   if (status === -1) return {code: null, signal: null, error: null};

@@ -1,5 +1,5 @@
 /**
- * Limits how many processes are created at the same time. Each one blocks a thread until its
+ * Limits how many processes are created at the same time. Each spawn blocks a thread until the
  * program has started. If the program is on a mount that hangs, the thread is blocked for good.
  */
 
@@ -22,7 +22,7 @@ export function inSpawnLane<Value>(make: () => Promise<Value>): Promise<Value> {
   return lanes.within(() => {
     const making = make();
     underWay.add(making);
-    // The caller handles a failure. Here it only matters that `make` has ended.
+    // The caller handles a failure. This code only needs to know that `make` has finished.
     const settle = (): unknown => underWay.delete(making);
     making.then(settle, settle);
     return making;

@@ -7,18 +7,15 @@
 let last: Promise<void> = Promise.resolve();
 
 /**
- * Resolves in a turn in which no other caller creates a process. Callers take turns in the order of
- * their calls.
+ * Waits for a turn of the event loop in which no other caller spawns a process. Callers are served
+ * first come, first served.
  */
 export function spawnTurn(): Promise<void> {
   last = last.then(nextTurn);
   return last;
 }
 
-/**
- * Resolves after the event loop has checked once whether data has arrived and whether children have
- * ended.
- */
+/** Waits until the event loop has polled once for incoming data and for exited children. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

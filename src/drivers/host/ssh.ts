@@ -35,7 +35,7 @@ export type SshReply =
   | {readonly kind: 'unknown'; readonly why: string};
 
 export interface SshBounds {
-  /** The time limit, counted from the call, ms. */
+  /** The timeout in ms, counted from the call. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   readonly outputBytesMax: number;
@@ -115,8 +115,8 @@ export function fingerprintOf(line: string): string {
 }
 
 /**
- * Returns a host key as `TYPE BASE64`. The key begins with the length of its type, then the type
- * (RFC 4253, section 6.6).
+ * Formats a binary host key as `TYPE BASE64`. The binary key begins with the length of the type
+ * name, followed by that name (RFC 4253, section 6.6).
  */
 function hostKeyLine(blob: Buffer): string {
   const length = blob.length >= 4 ? blob.readUInt32BE(0) : 0;
@@ -195,7 +195,7 @@ function hostKeyTypes({
   return wanted as ServerHostKeyAlgorithm[];
 }
 
-/** Returns a client that has logged in. If this fails, no command was sent. */
+/** Connects and logs in. A failure counts as `unsent`, because no command has been sent yet. */
 async function open(
   config: ConnectConfig,
   {deadlineMs, signal}: Pick<SshBounds, 'deadlineMs' | 'signal'>,

@@ -32,7 +32,7 @@ const gate = ['/bin/sh', '-c', 'read -r word <&3 && exec "$@" 3<&-', 'sh'];
 export interface Program {
   /** The pid of the process. Its process group has the same number. */
   readonly pid: number;
-  /** How the process ended, in words: `exit code 0`, `signal SIGKILL`. */
+  /** Resolves when the process exits, with a text such as `exit code 0` or `signal SIGKILL`. */
   readonly ended: Promise<string>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Starts a helper process with a Node.js script, and exchanges lines with it. The process may hang
- * in the kernel, so this never waits for it, not even for its end.
+ * Runs a Node.js script as a helper process, and exchanges lines of text with it. The helper may
+ * hang in the kernel, so the daemon never waits for it, not even for its exit.
  */
 
 import {spawn} from 'node:child_process';
@@ -16,7 +16,7 @@ export interface ServantOptions {
   readonly onText: (text: string) => void;
   /**
    * Called when the process has ended or could not be started. `how` is the exit code, the signal
-   * or the fault. If the script has printed an error message, `how` also contains it.
+   * or the spawn error. If the script has printed an error message, `how` also contains it.
    */
   readonly onEnd: (how: string) => void;
 }
@@ -45,7 +45,7 @@ export function startServant(options: ServantOptions): Servant {
   const child = spawn(process.execPath, [...flags, fileURLToPath(script), argument], {
     shell: false,
     // The process gets its own session. So Ctrl-C at a terminal only reaches the daemon, which can
-    // then end in an orderly way.
+    // then shut down cleanly.
     detached: true,
     cwd: '/',
     env: {},

@@ -1,4 +1,4 @@
-/** Reads the files with the values of variables. No fault shows a value. */
+/** Reads the values of environment variables from files. Error messages never contain a value. */
 
 import {readdir} from 'node:fs/promises';
 import {limits} from '../../kernel/limit-table.ts';
@@ -18,7 +18,10 @@ export interface StoredFault {
 const bytesMax = limits.service.storedBytes.most;
 const filesMax = limits.service.storedFiles.most;
 
-/** Never rejects. The caller needs a timeout, because a file system may hang. */
+/**
+ * Reads the variables from their files. Never rejects. The caller needs a timeout, because a file
+ * system may hang.
+ */
 export async function readStoredFiles(
   value: StoredValue,
 ): Promise<Result<readonly Variable[], StoredFault>> {
@@ -34,7 +37,7 @@ export async function readStoredFiles(
     if (!read.ok) return err(faultOf(path, read.code, read.fault));
     // Bytes that are not UTF-8 were read as U+FFFD, so the program would get another value.
     if (read.text.includes('\0') || read.text.includes('\uFFFD')) {
-      return err({kind: 'unfit', text: `${path}: it is not a text in UTF-8`});
+      return err({kind: 'unfit', text: `${path}: it is not valid UTF-8 text`});
     }
     variables.push([name, read.text]);
   }
@@ -50,7 +53,10 @@ async function keysOf(value: StoredValue): Promise<Result<readonly string[], Sto
       .filter((key) => isVariableName(variableOf(value, key)) && fitsPattern(key, value.key));
     if (keys.length === 0) return err(faultOf(path, 'ENOENT', ''));
     if (keys.length <= filesMax) return ok(keys.toSorted());
-    return err({kind: 'unfit', text: `${path}: ${keys.length} files; the limit is ${filesMax}`});
+    return err({
+      kind: 'unfit',
+      text: `${path}: ${keys.length} files match, but the limit is ${filesMax}`,
+    });
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
     return err(faultOf(path, code, `${value.folder}: ${code ?? 'unreadable'}`));

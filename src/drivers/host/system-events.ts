@@ -13,7 +13,7 @@ import {fixedPath} from './fixed-path.ts';
 import {hintOfDevd, hintOfIp, hintOfUdev} from './system-lines.ts';
 
 const devdPipe = '/var/run/devd.pipe';
-/** If a source has ended or does not exist, it is opened again after this time, ms. */
+/** The delay before reopening an event source that has closed or does not exist, ms. */
 const againMs = 30_000;
 /** Events are collected for this time, ms. So a repeated event is handled only once. */
 const gatherMs = 100;
@@ -32,14 +32,13 @@ export class SystemEvents {
   readonly #heed: (hint: Hint) => void;
   readonly #gathered = new Map<string, Hint>();
   /**
-   * For each source, a function that closes the source, or cancels the timer that would open it
-   * again.
+   * A cleanup function for each event source. It closes the source, or cancels a pending reopen.
    */
   readonly #ends = new Map<Source, () => void>();
   #telling: NodeJS.Timeout | null = null;
   #isOver = false;
 
-  /** Starts at once. `pipe` is the path of devd's pipe. */
+  /** Starts listening for events at once. `pipe` is the path of devd's pipe. */
   constructor(heed: (hint: Hint) => void, platform = process.platform, pipe = devdPipe) {
     this.#heed = heed;
     if (platform === 'freebsd') this.#follow(devd(pipe));

@@ -8,9 +8,9 @@ import type {Hint} from '../../kernel/hint.ts';
 const devdSystems = new Set(['CARP', 'DEVFS', 'IFNET']);
 
 /**
- * A line of devd(8), such as `!system=CARP subsystem=1@em0 type=MASTER`. The result is the same as
- * if devd(8) had called `ha hook` for this event. Lines about attached and detached hardware (`+`,
- * `-`, `?`) are ignored.
+ * Parses a line from devd(8), such as `!system=CARP subsystem=1@em0 type=MASTER`. The result is the
+ * same as if devd(8) had called `ha hook` for this event. Lines about attached and detached
+ * hardware (`+`, `-`, `?`) are ignored.
  */
 export function hintOfDevd(line: string): Hint | null {
   if (!line.startsWith('!')) return null;
@@ -28,7 +28,10 @@ export function hintOfDevd(line: string): Hint | null {
   return {source: 'devd', words};
 }
 
-/** A line of `ip -o monitor link address`: `Deleted 3: eth0    inet 192.0.2.9/32 scope ...`. */
+/**
+ * Parses a line from `ip -o monitor link address`: `Deleted 3: eth0    inet 192.0.2.9/32 scope
+ * ...`.
+ */
 export function hintOfIp(line: string): Hint | null {
   const address = /^(?:Deleted )?\d+: (\S+)\s+inet6? ([0-9a-f.:]+)/.exec(line);
   if (address !== null) return {source: 'ip', words: ['ADDRESS', address[1]!, address[2]!]};
@@ -39,9 +42,9 @@ export function hintOfIp(line: string): Hint | null {
 }
 
 /**
- * A line of `udevadm monitor`: `KERNEL[17163.6] remove /devices/pci0000:00/.../sdb (block)`. A new
- * disk below /devices/virtual is ignored, because usually the start of a service has created it.
- * Examples are loop devices and volumes.
+ * Parses a line from `udevadm monitor`: `KERNEL[17163.6] remove /devices/pci0000:00/.../sdb
+ * (block)`. A new disk below /devices/virtual is ignored, because usually the start of a service
+ * has created it. Examples are loop devices and volumes.
  */
 export function hintOfUdev(line: string): Hint | null {
   const [, what = '', path = ''] =

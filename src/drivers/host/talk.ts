@@ -1,6 +1,6 @@
 /**
- * Runs a program and exchanges data with it over its input and output. The program can also ask the
- * user at the terminal, for example for an ssh password.
+ * Runs a program and exchanges data with it over its input and output. The program can also prompt
+ * the user at the terminal, for example for an ssh password.
  */
 
 import {spawn} from 'node:child_process';
@@ -9,7 +9,7 @@ import type {Readable, Writable} from 'node:stream';
 export interface Talk {
   readonly input: Readable;
   readonly output: Writable;
-  /** Closes the input of the program. The program is expected to end then. */
+  /** Closes the program's standard input, which should make the program exit. */
   end(): void;
   /** Ends the program at once. */
   cut(): void;

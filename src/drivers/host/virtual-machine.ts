@@ -7,7 +7,7 @@
 
 import {textOf} from './text-of.ts';
 
-/** The contents of the files. Null if a file can not be read. */
+/** The contents of the files that can reveal a hypervisor. Each is null if it can not be read. */
 export interface MachineTexts {
   /** The text of /proc/cpuinfo. */
   readonly cpu: string | null;
@@ -31,7 +31,7 @@ export function isVirtual({cpu, dmi, hypervisor}: MachineTexts): boolean | null 
   return typeof flags === 'string' ? false : null;
 }
 
-/** Works on Linux only. Elsewhere the result is null. */
+/** Returns whether this host is a virtual machine. Null if unknown, as on any system but Linux. */
 export async function detectVirtualMachine(): Promise<boolean | null> {
   if (process.platform !== 'linux') return null;
   const dmi = '/sys/class/dmi/id';

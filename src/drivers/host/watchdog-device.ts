@@ -2,10 +2,13 @@
  * Controls the watchdog device of a Linux host (linux/watchdog.h). Opening the device arms the
  * watchdog, and a write feeds it. Writing `V` and then closing the device disarms it ("magic
  * close"). With a driver that lacks magic close, every close disarms the watchdog.
- * | The timeout is set and read back with ioctl(2), which needs the package koffi. Without koffi,
- * the driver's current timeout stays in effect and is read from /sys.
- * | The device may also be a FIFO, read by another program that controls the real watchdog.
- * | Any call may hang in the kernel driver. So none runs in the main thread, and the caller must
+ *
+ * The timeout is set and read back with ioctl(2), which needs the package koffi. Without koffi, the
+ * driver's current timeout stays in effect and is read from /sys.
+ *
+ * The device may also be a FIFO, read by another program that controls the real watchdog.
+ *
+ * Any call may hang in the kernel driver. So none runs in the main thread, and the caller must
  * apply a timeout.
  */
 
@@ -38,7 +41,7 @@ export interface WatchdogDevice extends WatchdogFacts {
   abandon(): void;
 }
 
-/** The functions of the kernel for the watchdog. Tests use an emulator. */
+/** The kernel's watchdog interface. Tests use an emulator. */
 export interface WatchdogKernel {
   open(): Promise<WatchdogHandle>;
   /** Calls ioctl(2). Null if this is not available. */
@@ -120,8 +123,8 @@ async function describeDevice(device: OpenDevice, timeoutMs: number): Promise<Wa
 }
 
 /**
- * Sets the timeout, and returns the one that the driver really uses. Some drivers can not change
- * it.
+ * Sets the watchdog's timeout. Returns the timeout that is actually in effect, because some drivers
+ * can not change it.
  */
 async function setSeconds({handle, kernel}: OpenDevice, seconds: number): Promise<number> {
   const {call} = kernel;
@@ -153,7 +156,7 @@ function handleCalls(handle: WatchdogHandle): Pick<WatchdogDevice, 'feed' | 'rel
   return {
     feed: async () => void (await handle.write('\0')),
     release: async () => disarm(handle),
-    // This does not wait, because the daemon may be about to end, or the driver may hang.
+    // Do not wait for the close, because the daemon may be about to exit, or the driver may hang.
     abandon: () => void handle.close().catch(() => undefined),
   };
 }

@@ -59,7 +59,7 @@ export async function timeoutLimits(rdev: number, sys = '/sys'): Promise<[number
 
 /**
  * True if a program has the watchdog open, or has closed the device without disarming the watchdog.
- * Otherwise false, also if /sys does not report this.
+ * False otherwise, or if /sys does not report the watchdog's state.
  */
 export async function isCounting(path: string, sys = '/sys'): Promise<boolean> {
   const {rdev} = await stat(path);

@@ -12,9 +12,9 @@ import {arpAnnouncements, neighbourAdvertisement} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {glimpse} from './read-interfaces.ts';
 
-/** The times at which the message is repeated, ms after the first one. */
+/** When to repeat the announcement, in ms after the first one. */
 const repeatsMs = [100, 500, 2_000, 5_000] as const;
-/** After this time all messages were sent, ms. */
+/** The time needed to send an announcement and all its repetitions, ms. */
 export const announcedMs = repeatsMs.at(-1)! + 500;
 
 export class Announcer {
@@ -41,8 +41,8 @@ export class Announcer {
   }
 
   /**
-   * Call this BEFORE the address is removed. Otherwise a late message could claim the address
-   * again.
+   * Cancels the pending repetitions. Call this BEFORE the address is removed. Otherwise a late
+   * announcement could claim the address again.
    */
   cancel(address: IpAddress): void {
     for (const timer of this.#timers.get(address.text) ?? []) clearTimeout(timer);

@@ -10,8 +10,8 @@ import {readInterfaces} from './read-interfaces.ts';
 import {Uplink} from './uplink.ts';
 
 /**
- * The state of one interface. `fault` says what is wrong with the interface. `fault` is null if the
- * interface works. An interface in an unknown state is left out of the report.
+ * The state of one interface. `fault` says what is wrong with it, or is null if it works. An
+ * interface in an unknown state is left out of the report.
  */
 export interface InterfaceWord {
   readonly device: string;

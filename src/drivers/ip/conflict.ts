@@ -1,7 +1,8 @@
 /**
  * Checks whether another host already uses an address that a service needs. Two methods run in
  * parallel: ARP, which firewalls do not block, and ping, which also reaches hosts behind a router.
- * | For an address in the interface's own subnet, ARP is conclusive, because every host there must
+ *
+ * For an address in the interface's own subnet, ARP is conclusive, because every host there must
  * reply to ARP. If no host replies, the address is free, and the check does not wait for ping.
  */
 
@@ -39,8 +40,8 @@ export interface ConflictQuestion {
 export type Conflict = string | null;
 
 /**
- * The number of ARP requests, the pause after each one (ms), and the interval at which answers are
- * read (ms).
+ * How many ARP requests are sent. The next two constants are the pause after each request and the
+ * polling interval for replies, both in ms.
  */
 export const probeCount = 3;
 const probeGapMs = 200;
@@ -90,8 +91,8 @@ async function settle(
 }
 
 /**
- * Asks with ARP which host has the address. Null if none answered. Undefined if no request could be
- * sent.
+ * Uses ARP to find the host that has the address. Returns null if no host replied, or undefined if
+ * no request could be sent.
  */
 async function askByArp(question: ConflictQuestion): Promise<Conflict | undefined> {
   const {address, on, signal, log} = question;

@@ -1,6 +1,7 @@
 /**
- * An address in the network of a container. A start creates an interface for it, and a stop removes
- * it. If the container ends, the kernel removes the interface.
+ * Manages an IP address in a container's network namespace. A start creates an interface for the
+ * address, and a stop removes that interface. If the container exits, the kernel removes the
+ * interface.
  */
 
 import type {ContainerAddress, Plug} from '../../config/resources/ip-netns.ts';
@@ -81,7 +82,8 @@ async function start(order: Order): Promise<Untimed> {
   const pid = await processOf(order, container);
   if (typeof pid === 'string') return refused(pid);
   if (pid === 0) return refused(`${container} does not run`);
-  if (plug === null) return {kind: 'done', detail: `${container} is in ${joined?.network}`};
+  if (plug === null)
+    return {kind: 'done', detail: `${container} is in the network ${joined?.network}`};
   const address = await addressOf(within(), plug);
   if (typeof address === 'string') return refused(address);
   if ((await hasAddress(pid, address)) === true) {
@@ -169,7 +171,7 @@ async function linksOf(order: Order, pid: number): Promise<readonly Link[] | Unt
       ...(ifalias === undefined ? {} : {alias: ifalias}),
     }));
   } catch {
-    return refused('ip -j link show printed no JSON');
+    return refused('the output of "ip -j link show" is not valid JSON');
   }
 }
 
@@ -188,7 +190,7 @@ async function freeName(
   const {inside} = plug;
   if (inside !== null) {
     return has(inside) && left?.name !== inside
-      ? refused(`${order.resource.container} already has an interface ${inside}`)
+      ? refused(`${order.resource.container} already has an interface named ${inside}`)
       : inside;
   }
   let number = 0;
@@ -206,7 +208,7 @@ async function makeLink(
   {plug, pid, name}: {readonly plug: Plug; readonly pid: number; readonly name: string},
 ): Promise<Untimed> {
   const mark = markOf(within());
-  // A name of at most 15 characters that is different for each resource.
+  // The interface name must be unique per resource, and at most 15 characters long.
   const made = `ha${digestText(mark).slice(0, 10)}`;
   const isBridge =
     plug.mode === 'bridge' || (plug.mode === 'auto' && (await isBridgeHere(within(), plug)));

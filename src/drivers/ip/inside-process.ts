@@ -1,4 +1,6 @@
-/** Starts, stops or announces one address in the network of a container: see `inside.ts`. */
+/**
+ * The helper process that adds, announces or removes an address in a container. See `inside.ts`.
+ */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';

@@ -24,7 +24,7 @@ interface Order {
   readonly context: DriverContext;
 }
 
-/** The environment variable that tells the separate process what to do, as JSON. */
+/** The environment variable that tells the helper process what to do, as JSON. */
 export const taskVariable = 'HA_TASK';
 export interface InsideTask {
   readonly action: 'start' | 'stop' | 'announce';
@@ -36,7 +36,7 @@ export interface InsideTask {
 }
 
 /**
- * Exit codes of the separate process. Any other exit code comes from nsenter or Node.js. The last
+ * Exit codes of the helper process. Any other exit code comes from nsenter or Node.js. The last
  * line of the output describes the result.
  */
 export const insideCodes = {done: 0, failed: 20, untouched: 21, unknown: 22} as const;
@@ -72,8 +72,8 @@ export async function hasAddress(pid: number, address: IpAddress): Promise<boole
 }
 
 /**
- * The local addresses in /proc/net/fib_trie. Each address has a line, and the lines below say what
- * it is used for.
+ * Extracts the local addresses from /proc/net/fib_trie. In that file, each address is followed by
+ * lines that give its route type, such as LOCAL.
  */
 export function localAddresses(text: string): ReadonlySet<string> {
   const found = new Set<string>();
@@ -86,8 +86,8 @@ export function localAddresses(text: string): ReadonlySet<string> {
 }
 
 /**
- * Starts or stops the address with a separate process in the container's network. `known` is the
- * pid of a process of the container, if the caller has already found one.
+ * Adds or removes the address, using a helper process in the container's network namespace. `known`
+ * is the pid of a process of the container, if the caller has already found one.
  */
 export async function actInside(
   order: Order,
@@ -131,7 +131,7 @@ export async function actInside(
     return {kind: 'failed', detail};
   }
   const outcome = outcomeOf({program: `ip ${action}`, result, deadlineMs});
-  // The separate process may have added the address before it failed, so the result is unknown.
+  // The helper process may have added the address before it failed, so the result is unknown.
   return outcome.kind === 'failed' && result.began ? {...outcome, kind: 'unknown'} : outcome;
 }
 
@@ -157,8 +157,8 @@ async function announceOn(key: string, asked: ReturnType<typeof callOf>): Promis
 }
 
 /**
- * The script that runs in the container's network: the file next to this one, in the source or in
- * the compiled program.
+ * Returns the path of the helper's script. The script is next to this file, both in the source tree
+ * and in the build.
  */
 function processPath(): string {
   const built = new URL('./inside-process.js', import.meta.url);

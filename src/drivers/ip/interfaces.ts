@@ -7,8 +7,8 @@ export interface InterfaceAddress {
   readonly address: IpAddress;
   readonly prefix: number;
   /**
-   * `tentative`: it is not yet known whether another host has the address. `duplicate`: another
-   * host has it.
+   * The result of duplicate address detection. `tentative` means that it has not finished.
+   * `duplicate` means that another host has the address.
    */
   readonly state: 'ok' | 'tentative' | 'duplicate';
   /** True if Linux removes this address together with the primary address of its network. */
@@ -61,7 +61,7 @@ export function guessPrefix(on: Interface, address: IpAddress): number | null {
   return around?.prefix ?? null;
 }
 
-/** Returns why the interface can not get an address, in the words of OpenSVC. Null if it can. */
+/** Returns OpenSVC's error message if no address can be added to the interface, otherwise null. */
 export function interfaceFault(
   {device, checkCarrier}: {readonly device: string; readonly checkCarrier: boolean},
   on: Interface | undefined,

@@ -1,4 +1,7 @@
-/** An address of a service. A start checks that no other host has it, adds it, and announces it. */
+/**
+ * The driver for a service's IP address. A start checks that no other host has the address, then
+ * adds and announces it.
+ */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';

@@ -25,8 +25,8 @@ export interface Patience {
 /** How long to wait for one server before the next one is asked, ms. */
 const serverMsMax = 1_000;
 /**
- * With these errors, a name server has answered: the name does not exist, or it has no address of
- * this type.
+ * The error codes that are a definite negative response: the name does not exist, or has no address
+ * of the requested type.
  */
 const noneCodes: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA']);
 
@@ -94,7 +94,7 @@ function byBytes(left: IpAddress, right: IpAddress): number {
   return at < 0 ? 0 : left.bytes[at]! - right.bytes[at]!;
 }
 
-/** Returns the full names to ask for, in the order of resolv.conf(5). */
+/** Returns the fully qualified names to query, in the search order of resolv.conf(5). */
 export function searched(name: string, conf: string): readonly string[] {
   if (name.endsWith('.')) return [name];
   const lines = conf.split('\n').map((line) => line.trim().split(/\s+/));
@@ -109,8 +109,8 @@ async function resolvConf(): Promise<string> {
   try {
     return await readFile('/etc/resolv.conf', 'utf8');
   } catch {
-    // Without this file, only the name server on this host is asked, and no search domain is added
-    // to the name.
+    // Without resolv.conf, only the name server on this host is asked, and no search domain is
+    // added to the name.
     return '';
   }
 }

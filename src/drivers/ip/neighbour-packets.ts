@@ -72,7 +72,7 @@ export function neighbourAdvertisement(own: Bytes, address: Bytes): Uint8Array {
   return Uint8Array.from([136, 0, 0, 0, override, 0, 0, 0, ...address, 2, length, ...gap, ...own]);
 }
 
-/** Converts `02:00:0a:32:00:01` to bytes. Null if it is no address of Ethernet or InfiniBand. */
+/** Converts `02:00:0a:32:00:01` to bytes. Null if it is not an Ethernet or InfiniBand address. */
 export function hardwareBytes(text: string): Bytes | null {
   if (!/^[0-9a-f]{2}(?::[0-9a-f]{2})*$/i.test(text)) return null;
   const bytes = text.split(':').map((part) => Number.parseInt(part, 16));

@@ -12,8 +12,8 @@ export interface Neighbours {
 }
 
 /**
- * Returns what is needed to send packets on this interface. Returns an error message if the hosts
- * there do not use ARP, or if no packets can be sent there.
+ * Returns what is needed to send packets on this interface. Returns an error message if the
+ * interface does not use ARP, or if ha can not send packets on it.
  */
 export function neighboursOn(on: Interface): Neighbours | string {
   const {name, index, hardware, broadcast} = on;

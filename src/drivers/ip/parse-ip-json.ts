@@ -26,8 +26,8 @@ export function parseIpJson(text: string): readonly Interface[] | null {
 }
 
 /**
- * The entries of a list, without the empty objects. `ip` prints an empty object in place of each
- * entry that was not requested.
+ * Returns the entries of a JSON list, without the empty objects. `ip` prints an empty object in
+ * place of each entry that was not requested.
  */
 function toldIn(list: unknown): readonly Fields[] | null {
   if (!Array.isArray(list) || !list.every(isFields)) return null;

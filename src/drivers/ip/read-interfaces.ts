@@ -34,7 +34,7 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
     return sentence({program, result, deadlineMs: listMs});
   }
   const parse = program === 'ip' ? parseIpJson : parseIfconfig;
-  return parse(result.stdout) ?? `${listCommand.join(' ')}: it printed no list of interfaces`;
+  return parse(result.stdout) ?? `${listCommand.join(' ')}: its output can not be parsed`;
 });
 
 export interface Glimpse {
@@ -85,8 +85,8 @@ const duplicateFlag = 0x08;
 const tentativeFlag = 0x40;
 
 /**
- * The lines of /proc/net/if_inet6 have address, index, prefix, scope, flags (all in hexadecimal),
- * and name.
+ * Parses /proc/net/if_inet6. Each line has the address, interface index, prefix length, scope and
+ * flags in hexadecimal, followed by the interface name.
  */
 export function parseIfInet6(text: string): readonly Ipv6Line[] {
   const lines: Ipv6Line[] = [];

@@ -1,10 +1,12 @@
 /**
  * Builds the command that removes one address without affecting the others on the interface.
- * | When the primary address of a subnet is removed, Linux also removes the secondary addresses and
+ *
+ * When the primary address of a subnet is removed, Linux also removes the secondary addresses and
  * the routes that depend on them, unless the sysctl `promote_secondaries` is on. So this module
  * switches the sysctl on when needed, and leaves it on for later removals.
- * | If the sysctl can not be changed, a single child process removes the address and at once
- * restores the others. That process finishes the job even if the daemon is killed meanwhile.
+ *
+ * If the sysctl can not be changed, a single child process removes the address and at once restores
+ * the others. That process finishes the job even if the daemon is killed meanwhile.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
@@ -80,7 +82,7 @@ async function isOn(file: string): Promise<boolean> {
   }
 }
 
-/** Addresses that Linux would remove together with this one. */
+/** Returns the other addresses that Linux would remove together with the address `held`. */
 export function dependents({at, held}: Held): readonly string[] {
   if (held.secondary) return [];
   return at.addresses
@@ -106,8 +108,8 @@ interface ListedAddress {
 const forever = 4_294_967_295;
 
 /**
- * Linux removes some other addresses together with this one. Returns the commands that add them
- * again.
+ * Returns the commands that restore the secondary addresses, which Linux removes together with the
+ * primary address.
  */
 async function addressLines(found: Held): Promise<readonly string[]> {
   const device = found.at.name;

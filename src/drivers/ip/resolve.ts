@@ -1,7 +1,8 @@
 /**
  * Resolves a host name to an address: first in /etc/hosts, then with DNS. If the name servers do
  * not respond, their previous response is used.
- * | While the resolved address is on a local interface, the name stays pinned to it. So a stop
+ *
+ * While the resolved address is on a local interface, the name stays pinned to it. So a stop
  * removes the address that the start has added, even if DNS has changed since. The address is also
  * saved in the state directory, so that this still works after a restart of the daemon.
  */
@@ -14,7 +15,7 @@ import {askServers, type Patience} from './name-servers.ts';
 const namesMax = 4_096;
 /** After this time the name servers are asked again, ms. */
 const freshMs = 60_000;
-/** The timeout for DNS is half of the action's timeout, but at most this, ms. */
+/** The upper limit for the DNS timeout, ms. Otherwise it is half of the action's timeout. */
 const askMsMax = 5_000;
 
 interface Known {
@@ -24,7 +25,7 @@ interface Known {
    * daemon, or must be refreshed.
    */
   readonly atMs: number | null;
-  /** True if the address was added to an interface here, and not removed yet. */
+  /** True from the time when this node adds the address to an interface until it removes it. */
   readonly isTaken: boolean;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Checks whether an interface is physically connected to the network. For a virtual interface, its
  * own carrier is not enough: a bridge has carrier if any port does, even the port of a virtual
- * machine, and a bond without link monitoring always has carrier. So at least one of the underlying
- * network cards must have carrier too, if the interface has any.
+ * machine, and a bond without link monitoring always has carrier. So if the interface is built on
+ * physical network cards, at least one of them must have carrier too.
  */
 
 import {access, readdir} from 'node:fs/promises';

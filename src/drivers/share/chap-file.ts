@@ -32,8 +32,8 @@ export async function readSecret({
       if (pattern.test(secret)) return secret;
       return {
         fault:
-          `${file}: expected one line of 12 to 255 characters without blanks, quotes or ` +
-          'backslashes',
+          `${file}: the CHAP secret must be one line of 12 to 255 characters, ` +
+          'without spaces, quotes or backslashes',
       };
     } catch (error) {
       return {fault: `${file} can not be read: ${(error as NodeJS.ErrnoException).code}`};

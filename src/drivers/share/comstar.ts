@@ -1,6 +1,6 @@
 /**
- * COMSTAR, the iSCSI target of Solaris and illumos. stmfadm(8) manages the disks and who can use
- * them. itadm(8) manages the names of the targets. The identity of a disk is stored on its volume.
+ * COMSTAR, the iSCSI target of Solaris and illumos. stmfadm(8) manages the disks and their access
+ * rights. itadm(8) manages the target names. The identity of a disk is stored on its volume.
  */
 
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';

@@ -73,7 +73,7 @@ function lines(
   ].join('\n');
 }
 
-/** Removes the lines of one disk. If `iqn` is null, removes the lines of all our disks. */
+/** Removes one disk's block from ctl.conf. If `iqn` is null, removes all blocks that ha wrote. */
 function without(text: string, iqn: string | null): string {
   const kept: string[] = [];
   let isInside = false;
@@ -86,7 +86,7 @@ function without(text: string, iqn: string | null): string {
 }
 
 /**
- * Replaces the lines of a disk. If the last line of the file has no line end, one is added first.
+ * Replaces a disk's block in ctl.conf. If the file does not end with a newline, one is added first.
  */
 function withLines(text: string, iqn: string, own: string): string {
   return `${without(text, iqn).replace(/[^\n]$/, '$&\n')}${own}`;

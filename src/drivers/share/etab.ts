@@ -13,8 +13,8 @@ export interface Export {
 }
 
 /**
- * The format of /var/lib/nfs/etab: `PATH<TAB>CLIENT(OPTION,...)`. Special characters are written as
- * `\040`.
+ * Parses /var/lib/nfs/etab, whose lines have the form `PATH<TAB>CLIENT(OPTION,...)`. Special
+ * characters are octal escapes, such as `\040` for a space.
  */
 export function parseEtab(text: string): readonly Export[] {
   return text.split('\n').flatMap((line) => {
@@ -41,7 +41,7 @@ export interface ShareVerdict {
   readonly otherwise: readonly string[];
 }
 
-/** Maps each export option that matters to clients to its opposite. */
+/** The opposite of each export option. Only options that affect clients are listed. */
 const opposites: Readonly<Record<string, string>> = {
   ro: 'rw',
   rw: 'ro',

@@ -12,7 +12,7 @@ export interface LunAddress {
   readonly port: number;
   readonly iqn: string;
   readonly lun: number;
-  /** The name with which this program logs in. */
+  /** The initiator name for the login. */
   readonly initiator: string;
 }
 

@@ -4,8 +4,8 @@
  * - Create a target to which only the daemon can log in.
  * - Log in, and compare the disk's identity with the configured one.
  * - If they match, give the clients access.
- * | A target with the same name that another program has created for a different disk is left
- * alone.
+ *
+ * If another program already uses the target name for a different disk, that target is left alone.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -47,8 +47,8 @@ export function createIscsiShareDriver(host: DriverHost): Driver<IscsiShare> {
     sinceMs: performance.now(),
   });
   const change = (work: () => Promise<Untimed>) => timed(() => changing.within(work));
-  // The targets that have been up and that this daemon has not removed. With this set, a probe can
-  // report that a target has disappeared unexpectedly.
+  // The targets that should exist: they were up, and this daemon has not removed them. With this
+  // set, a probe can report that a target has disappeared unexpectedly.
   const served = new Set<string>();
   return {
     type: 'share.iscsi',
@@ -97,20 +97,20 @@ function differenceOf({device, lun, identity, clients}: IscsiShare, there: Targe
   if (unit === undefined) return `it has no lun ${lun}`;
   if (unit.device !== device) return `its lun ${lun} is ${unit.device || 'nothing'}, not ${device}`;
   if (unit.naa !== null && unit.naa !== identity.naa) {
-    return `its lun ${lun} has the naa ${unit.naa}, not ${identity.naa}`;
+    return `its lun ${lun} has the NAA identifier ${unit.naa}, not ${identity.naa}`;
   }
   if (!unit.isOnline) return `its lun ${lun} is offline`;
   const others = there.units.filter((one) => one !== unit).map((one) => one.device);
   if (others.length > 0) return `it also serves ${others.join(' ')}`;
-  // Upper and lower case mean the same in these names, and lio writes them in lower case.
+  // Initiator names are case-insensitive, and LIO stores them in lower case.
   const admitted = new Set(there.clients.map((client) => client.toLowerCase()));
   const closed = clients.filter((client) => !admitted.has(client.toLowerCase()));
   return closed.length === 0 ? null : `it denies access to ${closed.join(' ')}`;
 }
 
 /**
- * True if somebody else has created the target, which shows in that it serves a disk other than the
- * configured one. The remains of an interrupted start would contain only the configured disk.
+ * True if the target serves a disk other than the configured one. Somebody else must have created
+ * such a target, because even an interrupted start adds only the configured disk.
  */
 function isForeign({device}: IscsiShare, {units}: Target): boolean {
   return units.some((unit) => unit.device !== device);
@@ -237,7 +237,7 @@ function otherThan(
   return wrong.map((key) => `its ${key} is "${seen[key]}", not "${wanted[key]}"`).join(', ');
 }
 
-/** Removes the target. Returns null if nothing of it is left. */
+/** Removes the target. Returns null if it is completely gone, otherwise the error. */
 async function drop(order: Order, action: 'start' | 'stop'): Promise<CommandFault | null> {
   const found = await look(order);
   if (typeof found === 'string') return {text: found, isUnknown: true};

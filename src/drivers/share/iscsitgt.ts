@@ -11,8 +11,8 @@ import {volumeOf} from './trial-names.ts';
 
 interface IscsitgtSeen extends Seen {
   /**
-   * The properties in SMF, by `GROUP/PROPERTY`. The name of each group is also a key, with an empty
-   * value.
+   * The SMF properties, keyed by `GROUP/PROPERTY`. Each property group also has an entry under its
+   * own name, with an empty value.
    */
   readonly properties: ReadonlyMap<string, string>;
   readonly blockCount: number;
@@ -28,7 +28,7 @@ export const iscsitgt: TargetServer<IscsitgtSeen> = {
     if (volumeOf(share.device) === null) return 'support for devices other than ZFS volumes';
     if (share.portals.length > 1)
       return 'support for several portals; set the key "portals" to the number of one portal group';
-    if (share.chap !== null) return 'way to set a secret automatically (chap_file)';
+    if (share.chap !== null) return 'way to set a CHAP secret from a file (chap_file)';
     return onlyNames(share);
   },
   async look(at, share) {

@@ -12,7 +12,7 @@ import {volumeOf} from './trial-names.ts';
 
 export interface Kept {
   readonly dataset: string;
-  /** The stored identity. `-` means that none is stored, null that it can not be read. */
+  /** The stored identity. It is `-` if none is stored, and null if it can not be read. */
   readonly value: string | null;
   /**
    * What is wrong with the stored identity. Null if it is the same as in the service file, or if
@@ -27,8 +27,8 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
   [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
 
 /**
- * Reads the stored identity. It is only stored for a ZFS volume, or for a file on ZFS if the
- * service replicates a ZFS dataset. Returns null for any other disk.
+ * Reads the stored identity. Only two kinds of disk have one: a ZFS volume, and a file on ZFS in a
+ * service that uses ZFS replication. Returns null for any other disk.
  */
 export async function readKept(order: Order, from?: string): Promise<Kept | null> {
   const {resource, context} = order;

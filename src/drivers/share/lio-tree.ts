@@ -118,8 +118,8 @@ async function readUnit(link: string): Promise<Unit> {
 const lastPart = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /**
- * Lists a folder in configfs. Null if the folder does not exist. This is also the case if the
- * kernel module is not loaded.
+ * Lists a folder in configfs. Null if the folder does not exist, for example because the kernel
+ * module is not loaded.
  */
 async function entriesOf(path: string) {
   try {

@@ -16,8 +16,8 @@ export function clientWord(client: string): string {
 }
 
 /**
- * True if a client in the list of exports is the configured one. The list may contain a host name
- * with its domain, although the configured name has none.
+ * True if a client in the export table matches a configured client. The table may have the fully
+ * qualified name where the configuration has the short one.
  */
 export function isSameClient(entered: string, written: string): boolean {
   const [one, other] = [plain(entered), plain(written)];

@@ -65,8 +65,8 @@ async function readTable(host: DriverHost): Promise<readonly Export[] | string> 
 }
 
 /**
- * The path under which the folder is in the list of exports. If the configured path is not in the
- * list, the file system is asked for the real one. Null if the file system does not answer.
+ * Returns the folder's path as the export table spells it. If the configured path is not in the
+ * table, its symbolic links are resolved. Null if the file system does not respond.
  */
 async function entryPath({path}: NfsShare, exports: readonly Export[]): Promise<string | null> {
   if (exports.length === 0 || exports.some((one) => one.path === path)) return path;

@@ -1,7 +1,7 @@
 /**
- * A folder that the kernel's NFS server exports to clients. The list of exportfs shows what is
- * exported. This driver does not start the NFS server. The server belongs to the host, or to
- * another resource.
+ * The driver that exports a folder through the kernel's NFS server. A probe reads the export table
+ * that exportfs keeps. This driver does not start the NFS server. The server belongs to the host,
+ * or to another resource.
  */
 
 import {readFile} from 'node:fs/promises';
@@ -90,8 +90,9 @@ async function start(order: Order): Promise<Untimed> {
 /**
  * Removes the folder's exports. exportfs also fails if an export did not exist, so a failure is
  * ignored if no configured client has the export afterwards.
- * | The first attempt uses the path with symbolic links resolved. If that fails, the path is tried
- * as configured, because older versions of exportfs store paths without resolving them.
+ *
+ * The first attempt uses the path with symbolic links resolved. If that fails, the path is tried as
+ * configured, because older versions of exportfs store paths without resolving them.
  */
 async function stop(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
@@ -113,7 +114,7 @@ async function stop(order: Order): Promise<Untimed> {
 interface Calls {
   readonly action: 'start' | 'stop';
   readonly sinceMs: number;
-  /** The path of the folder after all links were followed. */
+  /** The folder's path, with symbolic links resolved. */
   readonly path: string;
 }
 

@@ -27,7 +27,7 @@ export interface Target {
   readonly clients: readonly string[];
 }
 
-/** The state of an iSCSI server. The file of each server adds its own fields. */
+/** The state of an iSCSI server. Each server's module extends this with its own fields. */
 export interface Seen {
   readonly targets: readonly Target[];
 }
@@ -42,8 +42,8 @@ export interface Command {
   /** The command's standard input. Other users can not read it, so it is used for secrets. */
   readonly input?: string;
   /**
-   * True if an argument contains a secret, because the program supports no other way. Then the
-   * command is not logged.
+   * True if an argument contains a secret, so the command must not be logged. Some programs accept
+   * a secret only as an argument.
    */
   readonly isSecret?: true;
   /** True if a failure of the command is ignored, because there may be nothing to do. */
@@ -52,7 +52,7 @@ export interface Command {
   readonly orElse?: readonly string[];
 }
 
-/** Lets the code for an iSCSI server run queries on this host. */
+/** The functions with which an iSCSI server's module queries this host. */
 export interface Look {
   /**
    * Runs a query and returns its output. Throws if the command fails, except if its error message
@@ -122,8 +122,8 @@ export const guestPattern = /^iqn\.2026-01\.org\.understudy:[\da-f]{16}$/;
 export const isName = (client: string): boolean => /^(?:iqn|eui)\./i.test(client);
 
 /**
- * For servers that can identify clients only by their name: refuses a client that is configured by
- * its address.
+ * Returns an error text if a client is configured by IP address, otherwise null. Used for iSCSI
+ * servers that identify clients only by initiator name.
  */
 export function onlyNames({clients}: IscsiShare): string | null {
   const odd = clients.find((client) => client !== 'ALL' && !isName(client));

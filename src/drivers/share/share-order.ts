@@ -69,10 +69,7 @@ function said({context}: Order, argv: readonly string[], result: RunResult): str
   return hint === undefined ? text : `${text}: ${hint}`;
 }
 
-/**
- * Runs the commands. Returns null if all of them succeeded, otherwise the message of the first one
- * that failed.
- */
+/** Runs the commands. Returns null if all of them succeeded, otherwise the first error. */
 export async function runAll(
   order: Order,
   action: 'start' | 'stop',

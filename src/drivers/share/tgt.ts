@@ -6,7 +6,7 @@ import type {Command, Unit} from './server-types.ts';
 
 interface TgtTarget extends Target {
   readonly tid: number;
-  /** The names of the accounts of tgt. Each account has a secret. */
+  /** The names of tgt's CHAP accounts. */
   readonly accounts: readonly string[];
 }
 
@@ -31,7 +31,8 @@ export const tgt: TargetServer<TgtSeen> = {
     if (portals.length > 0)
       return 'support for "portals": it can not restrict one target to certain listen addresses';
     // Refuse a `clients` list that mixes addresses and initiator names, because its meaning depends
-    // on the tgt version: a client must match an address OR a name in some, and both in others.
+    // on the tgt version. Some versions admit a client that matches either an address or a name.
+    // Others require both.
     const isMixed = clients.some(isName) && !clients.every(isName);
     return isMixed
       ? 'safe way to mix addresses and names in "clients": use only addresses, or only names'
@@ -96,7 +97,8 @@ function access(op: 'bind' | 'unbind', tid: string, client: string): readonly st
 /**
  * Returns the commands that create the CHAP account and bind it to the target. tgt can not change
  * the secret of an account, so an existing account is deleted first, unless another target uses it.
- * | tgt accepts the secret only on the command line, where other users of this host can briefly see
+ *
+ * tgt accepts the secret only on the command line, where other users of this host can briefly see
  * it.
  */
 function accountOf(share: IscsiShare, seen: TgtSeen, secret: string | null): readonly Command[] {

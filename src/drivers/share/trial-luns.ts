@@ -17,7 +17,7 @@ import {readKept} from './kept-identity.ts';
 import {volumeOf} from './trial-names.ts';
 
 export interface TrialPlace {
-  /** The dataset that is copied, with its name on this node. */
+  /** The name of the replicated dataset on this node. */
   readonly source: string;
   /** `root` is the replica of `source` on this node. `trial` is the test clone of the replica. */
   readonly root: string;
@@ -85,8 +85,8 @@ function rivalsOf({rid, clients, clientsElsewhere}: IscsiShare, {node}: DriverHo
 }
 
 /**
- * Stops serving the clones. Returns null if none of them is served any more. Other targets are not
- * changed.
+ * Removes the iSCSI targets of the test clones, and no others. Returns null on success, otherwise
+ * an error message.
  */
 export async function hideLuns({host, context, place}: TrialContext): Promise<string | null> {
   const driver = createIscsiShareDriver(host);

@@ -15,18 +15,18 @@ import {neutral} from '../verdict.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
-   * The replica contains all writes up to this time, ms since 1970. This may be set even after a
+   * The replica contains all writes up to this time (ms since 1970). This may be set even after a
    * failed transfer. After a successful transfer it defaults to the time when the transfer began.
    */
   readonly asOfMs?: number | null;
-  /** The time of each dataset, if there are several: see `CopyLag.datasets`. */
+  /** How current each dataset is, if there are several. See `CopyLag.datasets`. */
   readonly datasets?: readonly DatasetTime[];
 }
 
 export interface DatasetTime {
   readonly name: string;
   /**
-   * The copy has the data up to this time, ms since 1970. Null if the copy has never received any
+   * The replica has the data up to this time (ms since 1970). Null if it has never received any
    * data.
    */
   readonly asOfMs: number | null;
@@ -39,9 +39,9 @@ export type TellProgress = (progress: Progress) => void;
 export interface CopyWays<Config> {
   label(resource: Config): string;
   /**
-   * Records in the local data's metadata that the service uses the data in the current epoch.
-   * Normally the start has done this already, but not if replication was configured while the
-   * service was running. Absent in drivers whose start does not depend on the replica.
+   * Stores the current epoch with the local data, to record that the service is using it. Normally
+   * the start has done this already, but not if replication was configured while the service was
+   * running. Absent in drivers whose start does not depend on the replica.
    */
   noteUse?(resource: Config, context: DriverContext): Promise<void>;
   /** Called once before the transfers to the nodes begin. Absent if there is nothing to do. */
@@ -70,16 +70,16 @@ export interface CopyWays<Config> {
     context: DriverContext,
   ): Promise<readonly string[]>;
   /**
-   * Describes which data would be lost if the service started on this node. Null if none would.
-   * Absent in drivers whose start does not depend on the replica.
+   * Describes which data would be lost if the service started on this node. Null if nothing would
+   * be lost. Absent in drivers whose start does not depend on the replica.
    */
   lossHere?(resource: Config, context: DriverContext): Promise<string | null>;
   /**
-   * Makes an earlier state of the copy usable on this node, for a test. Absent if this is not
-   * supported.
+   * Makes a snapshot of this node's replica available for a test (`ha dr test`). Absent if this is
+   * not supported.
    */
   tryOut?(resource: Config, order: TrialOrder, context: DriverContext): Promise<StepOutcome>;
-  /** Maximum number of nodes that receive their copy at the same time. */
+  /** Maximum number of parallel transfers, one per node. */
   readonly nodesMax: number;
 }
 

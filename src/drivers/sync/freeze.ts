@@ -23,8 +23,9 @@ interface FreezeJob extends PlaceJob {
 const triggerMsMax = 60_000;
 
 /**
- * Takes a snapshot with `take`. The configured commands run before and after it. `take` returns why
- * the snapshot failed, or null. The result is null if the snapshot and both commands succeeded.
+ * Calls `take` to take a snapshot, and runs the configured commands before and after it. `take`
+ * returns an error message, or null on success. Returns null if the snapshot and both commands
+ * succeeded.
  */
 export async function betweenTriggers(
   job: FreezeJob,

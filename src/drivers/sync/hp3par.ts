@@ -1,7 +1,7 @@
 /**
- * `[sync#N]` with `type = hp3par`. A start makes the volumes on this node's array writable if they
- * are not. A stop does not change the replication. The status of the copy is shown, but it does not
- * decide whether the service is up.
+ * The driver for `[sync#N]` with `type = hp3par`. A start makes the volumes on this node's array
+ * writable if they are not. A stop does not change the replication. The replication status is
+ * shown, but it does not decide whether the service is up.
  */
 
 import {groupIn} from '../../arrays/find-group.ts';

@@ -1,5 +1,6 @@
 /**
- * Decides whether a start may use the data on its node, although another node may have newer data.
+ * Decides whether the service may start with this node's data when another node may have newer
+ * data.
  */
 
 import {proofNeeded, proofRank} from '../../kernel/proof.ts';
@@ -16,7 +17,7 @@ interface Facts {
 }
 
 export const unfinishedText =
-  'may miss the last changes, because the service did not stop completely and may still be ' +
+  'may lack the last changes, because the service did not stop completely and may still be ' +
   'writing';
 
 export function judgeStart({context, host}: PlaceJob, facts: Facts): Promotion {

@@ -19,7 +19,7 @@ export interface PlaceJob {
   readonly host: DriverHost;
   readonly resource: Pick<ResourceConfig, 'rid' | 'type'>;
   readonly context: DriverContext;
-  /** When the time limit in `context` began, on the monotonic clock. */
+  /** The time from which the timeout in `context` is counted, on the monotonic clock. */
   readonly sinceMs: number;
   /**
    * The socket of the shared ssh connection to the other node. Absent if each command opens its own
@@ -83,7 +83,7 @@ export async function withConnection<Job extends PlaceJob, Value>(
   try {
     await mkdir(folder, {recursive: true, mode: 0o700});
   } catch {
-    return work(job); // The copy also works without this connection, only slower.
+    return work(job); // The transfer also works without a shared connection.
   }
   count += 1;
   const socket = `${folder}/${process.pid}.${count}`;
@@ -91,8 +91,8 @@ export async function withConnection<Job extends PlaceJob, Value>(
   const signal = AbortSignal.any([context.signal, ending.signal]);
   const argv = ['ssh', ...remoteOptions, '-M', '-N', '-S', socket, '--', place];
   // Start the shared ssh connection with `call`, which records it as an action, so that a restarted
-  // daemon can kill it. Do not log its errors: the commands that use the connection report the
-  // same.
+  // daemon can kill it. Do not log the connection's errors, because the commands that use it report
+  // them too.
   const quiet = {...context, signal, log: () => undefined};
   const master = call({
     host,

@@ -1,7 +1,7 @@
 /**
- * Makes the kernel reread the size and the partitions of disks whose content a storage array has
- * replaced. Then waits until all disks are ready, because a mount right after the rescan could
- * fail.
+ * Rescans disks after a storage array has replaced their content, so that the kernel rereads their
+ * size and partitions. Then waits until all disks are ready, because a mount right after the rescan
+ * could fail.
  */
 
 import {writeFile} from 'node:fs/promises';
@@ -11,7 +11,7 @@ import {Places} from '../../kernel/places.ts';
 import {call, withRest, type Call} from '../call.ts';
 import {lastLine} from '../host/output.ts';
 
-/** How long a disk may take until it is ready, and the pause between two checks, ms. */
+/** How long to wait for a disk to become ready, and the pause between two checks, ms. */
 const readyMsMax = 5_000;
 const pauseMs = 500;
 /** The number of disks that are checked at the same time. */

@@ -28,11 +28,11 @@ import {remoteOptions} from '../../kernel/remote-shell.ts';
  * attributes, and do not enter other file systems.
  */
 const baseOptions = ['-HAXpogDtrlx', '--stats', '--delete', '--force'];
-/** rsync ends after this number of seconds without data. */
+/** rsync's I/O timeout: it exits if no data is transferred for this many seconds. */
 const silenceS = 600;
 /**
- * The exit code for files that disappeared during the copy. This is no failure, because running
- * programs delete files.
+ * rsync's exit code if source files vanished during the transfer. This is not a failure, because it
+ * is normal for running programs to delete files.
  */
 const vanished = 24;
 
@@ -64,7 +64,7 @@ export function rsyncArguments(
   ];
 }
 
-/** The snapshots of one run. The first transfer takes them, and the others use them too. */
+/** The snapshots of one sync. They are taken for the first transfer and reused for the others. */
 interface Snapshots {
   readonly taken: Promise<Result<Taken, string>>;
   readonly made: readonly Volume[];
@@ -106,7 +106,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
       resource.snap
         ? foreseeSnapshots(jobOf(resource, context), resource.src, rsyncArguments(resource, node))
         : [],
-    // All copies read the same disks, so they run one after the other.
+    // All transfers read the same disks, so they run one at a time.
     nodesMax: 1,
   });
   return {
@@ -145,7 +145,8 @@ async function copySnapshots(
     detail,
     durationMs: performance.now() - job.sinceMs,
   });
-  if (!taken.ok) return failed(`no snapshot, so nothing was copied: ${taken.error}`);
+  if (!taken.ok)
+    return failed(`nothing was copied, because no snapshot could be taken: ${taken.error}`);
   const outcome = await copyOnce(job, onSnapshots(job, taken.value, argv));
   if (outcome.kind === 'unknown') return outcome;
   // A snapshot that fills up during the transfer becomes invalid. So check the snapshot even if

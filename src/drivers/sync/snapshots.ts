@@ -20,7 +20,7 @@ interface Job {
   readonly sinceMs: number;
 }
 
-/** A dataset or subvolume that gets snapshots. */
+/** A dataset or subvolume of which snapshots are taken. */
 interface Source {
   /** Returns null if the snapshot was taken, else the reason. */
   take(): Promise<string | null>;

@@ -1,8 +1,9 @@
 /**
- * `[sync#N]` with `type = symclone`. A start activates the clones, so that the service uses the
- * data of that moment. A stop does not change them. `ha sync update` copies the sources to the
- * clones again, which discards what the service has written there. `ha sync restore` copies the
- * clones to their sources. The status of the clones does not decide whether the service is up.
+ * `[sync#N]` with `type = symclone`. A start activates the clones, which gives the service a
+ * point-in-time copy of the source devices. A stop does not change the clones. `ha sync update`
+ * copies the sources to the clones again, which discards what the service has written there.
+ * `ha sync restore` copies the clones to their sources. The status of the clones does not decide
+ * whether the service is up.
  */
 
 import {mkdir, writeFile} from 'node:fs/promises';
@@ -39,7 +40,7 @@ interface Order {
 
 /** The folder in which Solutions Enabler is always installed. */
 const programs = '/usr/symcli/bin';
-/** The pause between two checks while the array works, ms. */
+/** The polling interval while waiting for the array, ms. */
 const pauseMs = 2_000;
 /** How long the clones may take to become active after the array has reported success, ms. */
 const activeMsMax = 300_000;
@@ -125,7 +126,7 @@ async function look({host, resource, context}: Order): Promise<readonly CloneSes
   return read.ok ? read.value : `${program} list: ${read.error}`;
 }
 
-/** A time such as `Thu Feb 25 10:20:56 2010`, in the time zone of this host. */
+/** Parses a time such as `Thu Feb 25 10:20:56 2010`, in this host's time zone. */
 function readWallMs(text: string): number | null {
   const wallMs = Date.parse(text);
   return Number.isNaN(wallMs) ? null : wallMs;
@@ -180,7 +181,7 @@ async function recreate(
   if (busy.length > 0) {
     const detail = `the clones are not fully copied: ${statesOf(busy)}`;
     return scheduled && busy.every((one) => stageOf(one) !== 'other')
-      ? {kind: 'done', detail: `${detail}; skipped this time`}
+      ? {kind: 'done', detail: `${detail}; this scheduled update was skipped`}
       : refused(detail);
   }
   if (dryRun) return wouldSend(commandOf(order.resource, 'recreate', 'PAIRS'), old);
@@ -298,8 +299,8 @@ async function until(
 }
 
 /**
- * Makes the kernel read the disks of the clones again. This is done even if the clones were already
- * active, because an earlier start may have been interrupted.
+ * Rescans the clone disks on this host. This is done even if the clones were already active,
+ * because an earlier start may have been interrupted.
  */
 async function usable(
   sessions: readonly CloneSession[],

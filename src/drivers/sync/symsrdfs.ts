@@ -1,6 +1,6 @@
 /**
  * `[sync#N]` with `type = symsrdfs`. A start makes the devices on this node's array writable if
- * they are not. A stop does not change replication. The status of the copy does not decide whether
+ * they are not. A stop does not change replication. The replication status does not decide whether
  * the service is up.
  */
 
@@ -39,7 +39,7 @@ export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
       action === 'stop'
         ? []
         : [
-            `# nothing, if ${resource.group} is RDF1`,
+            `# no command is run if ${resource.group} is RDF1`,
             commandOf(resource, ['failover', '-establish']).join(' '),
           ],
     probe: (resource, context) => probe({host, resource, context}),
@@ -145,7 +145,7 @@ async function send(
 }
 
 /**
- * After a start, makes the kernel read the disks again, because they were write-protected before.
+ * Rescans the disks after a start, so that the kernel sees that they are no longer write-protected.
  */
 async function usable(
   order: Order,

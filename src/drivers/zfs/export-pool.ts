@@ -3,8 +3,8 @@
  * - First a normal export.
  * - Then unmount the pool's file systems, kill the processes that use them, and export again.
  * - Finally a forced export.
- * | If an export hangs, the remaining steps are skipped, because the pool's disks are not
- * responding.
+ *
+ * If an export hangs, the remaining steps are skipped, because the pool's disks are not responding.
  */
 
 import {call} from '../call.ts';

@@ -1,10 +1,12 @@
 /**
  * Imports a ZFS pool, after checking the host ids (host-id-guard.ts).
- * | The first attempt never uses force. It succeeds if the pool's last user has exported the pool.
- * A forced import follows only if the last user is a node of this service, and is proven to have
+ *
+ * The first attempt never uses force. It succeeds if the pool's last user has exported the pool. A
+ * forced import follows only if the last user is a node of this service, and is proven to have
  * stopped the service. With `multihost` on, ZFS itself refuses to import a pool that another host
  * is using.
- * | The pool is kept out of the ZFS cache file, so that no host imports it automatically at boot.
+ *
+ * The pool is kept out of the ZFS cache file, so that no host imports it automatically at boot.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -27,10 +29,10 @@ export interface ImportOrder extends PoolOrder {
   readonly stats: string;
 }
 
-/** How often an import is tried while the pool is not found. Its devices may still be appearing. */
+/** How many times to try the import if the pool is not found. Its disks may appear late. */
 const missingTries = 3;
 const missingPauseMs = 1_000;
-/** If an import takes longer than this, the log says what it is waiting for, ms. */
+/** If an import takes longer than this many ms, the reason for the wait is logged. */
 const announceMs = 3_000;
 
 export function importCommand(
@@ -113,9 +115,9 @@ function faultText({name, devices}: ZpoolResource, fault: ImportFault): string |
   const where = devices.length === 0 ? 'on this host' : `in ${devices.join(', ')}`;
   switch (fault.kind) {
     case 'active':
-      return `${name} is imported on ${fault.host}, which writes to it now: export it there first`;
+      return `${name} is imported and in use on ${fault.host}: export it there first`;
     case 'no-host-id':
-      return `${name} has multihost on and this host has no host id. To create one: zgenhostid`;
+      return `${name} has multihost=on, but this host has no host id. To create one: zgenhostid`;
     case 'missing':
       return (
         `no pool ${name} found ${where}: connect its disks, then list the available pools ` +
@@ -158,8 +160,8 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
 }
 
 /**
- * True if the host is a node of this service. A pool stores the name of the host, which may differ
- * from the node name by its domain.
+ * True if the host is a node of this service. The domain is ignored, because the host name in the
+ * pool and the node name may differ in it.
  */
 function isNode(host: string, order: {host: DriverHost; context: DriverContext}): boolean {
   const names = [order.host.node, ...order.context.service.nodes];

@@ -1,5 +1,5 @@
 /**
- * Finds out whether a pool is imported on this host, and its state.
+ * Finds out whether a pool is imported on this host, and what state it is in.
  * On Linux with OpenZFS, each probe reads this from /proc, because `zpool status` hangs if a pool
  * is suspended. For a healthy pool, `zpool status` runs only once a minute and adds the details. On
  * other systems, each probe runs `zpool status`.

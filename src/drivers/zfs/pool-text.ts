@@ -35,7 +35,7 @@ export function parseStatus(text: string, name: string): PoolStatus | null {
   };
 }
 
-/** The value of a key such as `scan`. If it has several lines, they are joined to one. */
+/** The value of a key such as `scan`. If it has several lines, they are joined into one. */
 function valueOf(lines: readonly string[], key: string): string {
   const start = lines.findIndex((line) => line.trimStart().startsWith(`${key}:`));
   if (start < 0) return '';
@@ -108,12 +108,12 @@ function foreign(text: string): ImportFault {
   };
 }
 
-/** True if `zpool status NAME` certainly says that the pool is not imported on this host. */
+/** True if `zpool status NAME` clearly states that the pool is not imported on this host. */
 export function saysAbsent(stderr: string): boolean {
   return /no such pool/i.test(stderr) || hasNoZfs(stderr);
 }
 
-/** True if neither the kernel nor zfs-fuse runs ZFS, so that no pool can be imported. */
+/** True if the error says that ZFS is not running on this host, in the kernel or as zfs-fuse. */
 export function hasNoZfs(stderr: string): boolean {
   const kernel = /ZFS modules? (?:are|is) not loaded|ZFS kernel modules? .*not loaded/i;
   return kernel.test(stderr) || /make sure that the zfs-fuse daemon is running/i.test(stderr);

@@ -1,4 +1,7 @@
-/** A ZFS pool. It is imported on the node that runs the service, and exported on all others. */
+/**
+ * The driver for a ZFS pool. The pool is imported on the node that runs the service, and exported
+ * on all others.
+ */
 
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';

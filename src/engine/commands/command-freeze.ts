@@ -77,7 +77,11 @@ function freezeScope(engine: Engine, scope: Scope, freeze: FreezeInfo | null, as
   if (scope.kind === 'cluster') {
     if (freeze === null) liftFromNode(engine, {...engine.facts, clusterFrozen: null});
     else setNodeFacts(engine, {...engine.facts, clusterFrozen: freeze});
-    reply(engine, asked.id, answer(exitCodes.done, `the cluster is ${word} on ${engine.node}`));
+    reply(
+      engine,
+      asked.id,
+      answer(exitCodes.done, `${engine.node} now treats the cluster as ${word}`),
+    );
     return;
   }
   const service = engine.byName.get(scope.service);
@@ -180,7 +184,7 @@ function freezeStart(
   openOrder(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
 }
 
-/** Stores the confirmation of an operator that the service does not run on the silent nodes. */
+/** Stores an operator's confirmation that the service does not run on the silent nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
   service.peerLatch = null;
   tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
@@ -189,8 +193,9 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 /**
  * Updates what we assume about silent nodes when a service is unfrozen here. A silent node has not
  * received the unfreeze, and it keeps a frozen service running even after its lease has expired. So
- * if the service was frozen while running there, we treat it as STOP_FAILED there, which blocks a
- * takeover. If the service's class tolerates running twice, we treat it as stopped instead.
+ * if a silent node had the service frozen and running, we record STOP_FAILED for that node, which
+ * blocks a takeover. If the service's class tolerates running twice, we treat it as stopped
+ * instead.
  */
 function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;

@@ -411,8 +411,8 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
 
 /**
  * Handles `ha confirm-dead`. An operator confirms that a node is off. This counts as the proof for
- * a takeover (rule D23 in docs/safety.md). The command is refused if the node was heard a short
- * time ago.
+ * a takeover (rule D23 in docs/safety.md). The command is refused if the node has sent a heartbeat
+ * recently.
  */
 function confirmDead(engine: Engine, node: NodeName, asked: Asked): void {
   const peer = engine.peers.get(node);
@@ -422,7 +422,7 @@ function confirmDead(engine: Engine, node: NodeName, asked: Asked): void {
   }
   if (isAlive(peer)) {
     const text =
-      `${node} was heard a short time ago. ` +
+      `${node} has sent a heartbeat recently. ` +
       'If it is off, wait until ha status shows it as silent, then repeat this command';
     reply(engine, asked.id, answer(exitCodes.unsafe, text));
     return;
@@ -447,7 +447,7 @@ function liftOf({facts, node}: Engine, {config, freeze}: ServiceRuntime): string
 
 function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
   const {name} = service.config;
-  // If the stop has failed, ending the freeze does not help.
+  // Suggest `ha unfreeze`, except after a failed stop, where it would not help.
   if (service.plan === null && service.freeze !== null && service.state !== 'STOP_FAILED') {
     return answer(
       exitCodes.frozen,

@@ -19,7 +19,7 @@ import type {Engine, Drain} from '../state/state.ts';
 /** The drain is complete once no service has moved for `restDeads` times the dead time. */
 const restDeads = 2;
 
-/** Returns the answer that refuses one more drain, or null if it may begin. */
+/** Returns a refusal if too many drain commands are already in progress, otherwise null. */
 export function drainRefusal(engine: Engine): Answer | null {
   if (engine.drains.length < ordersMax) return null;
   return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
@@ -65,7 +65,7 @@ function leadersFirst(engine: Engine): readonly ServiceRuntime[] {
   return engine.services.toSorted((one, other) => Number(isLed(one)) - Number(isLed(other)));
 }
 
-/** Answers the drains that are complete. Called at each heartbeat. */
+/** Replies to the drain commands that have finished. Called at each heartbeat. */
 export function settleDrains(engine: Engine): void {
   if (engine.drains.length === 0) return;
   engine.drains = engine.drains.filter((drain) => !settle(engine, drain));
@@ -85,7 +85,7 @@ function settle(engine: Engine, drain: Drain): boolean {
   const isOpen = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
   if (isMoving || isOpen) {
     if (nowMs < drain.deadlineMs) return false;
-    const text = `${head}, and services are still moving. To see the progress, type: ha status`;
+    const text = `${head}, but some services are still moving. To see the progress: ha status`;
     reply(engine, drain.id, answer(exitCodes.running, text));
     return true;
   }

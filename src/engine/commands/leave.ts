@@ -30,7 +30,7 @@ export function beginLeave(
   asked: Asked,
 ): void {
   if (engine.leaving !== 'no') {
-    reply(engine, asked.id, answer(exitCodes.busy, 'this daemon is shutting down already'));
+    reply(engine, asked.id, answer(exitCodes.busy, 'this daemon is already shutting down'));
     return;
   }
   const why = cause(
@@ -56,8 +56,8 @@ export function beginLeave(
 }
 
 /**
- * Stops a service before the daemon ends. A frozen service is not changed, because only an operator
- * may change it.
+ * Stops a service before the daemon exits. A frozen service is left alone, because only an operator
+ * may start or stop it.
  */
 function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   const why = cause('shutdown', 'the daemon on this node is shutting down');
@@ -69,7 +69,7 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   if (service.freeze === null) stopStandby(engine, service);
 }
 
-/** Informs the other nodes when all services have stopped, then ends the process. */
+/** Informs the other nodes when all services have stopped, then exits. */
 export function continueLeave(engine: Engine): void {
   const order = engine.leaveOrder;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;

@@ -15,7 +15,7 @@ const mayHaveChanged: readonly number[] = [exitCodes.done, exitCodes.failed, exi
 
 export function unrecordedAnswer(
   {answer, unrecorded}: Extract<Effect, {readonly type: 'reply'}>,
-  {message, hint = 'Look at the state directory.'}: HaError,
+  {message, hint = 'Check that the state directory is writable.'}: HaError,
 ): Answer {
   if (unrecorded === 'same' || !mayHaveChanged.includes(answer.exit)) return answer;
   if (unrecorded === 'refuse') {

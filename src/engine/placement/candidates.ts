@@ -13,8 +13,8 @@ import type {Engine} from '../state/state.ts';
 import {withClients} from './with-clients.ts';
 
 /**
- * True if the other node could start the service automatically. A node of the disaster site can
- * not.
+ * True if the other node could start the service automatically. Nodes at the disaster site never
+ * do.
  */
 export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const isReady = claimOf(service, peer)?.state === 'START_READY';
@@ -22,15 +22,15 @@ export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerR
 }
 
 /**
- * True if the other node is alive and neither frozen, drained, shutting down nor busy. So it could
- * start the service, at least if an operator orders it.
+ * True if the peer could start the service, at least on an operator's command. The peer must be
+ * alive, and must not be frozen, drained, shutting down or busy.
  */
 export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (!isAlive(peer) || !peer.proven) return false;
   if (isShut(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
-  // The peer must have the service stopped without reporting `unable`, or be in START_READY. In
-  // START_READY, `unable` is ignored, because the peer has just verified that it can start.
+  // The peer must report either STOPPED without the flag `unable`, or START_READY. In START_READY,
+  // `unable` is ignored, because the peer has just verified that it can start.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
   return able && claim.handTo === 0;
 }
@@ -83,7 +83,7 @@ export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | n
 }
 
 /**
- * The living node that has stopped the service to hand it over to this node. Null if there is none.
+ * The live peer that has stopped the service to hand it over to this node. Null if there is none.
  */
 export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const own = service.config.nodes.indexOf(engine.node) + 1;

@@ -1,6 +1,6 @@
 /**
- * The load of the nodes, as they report it to each other. It can decide which node starts a service
- * that is down. A running service is never moved because of load.
+ * Tracks the load that each node reports. A placement policy can use it to choose which node starts
+ * a service that is down. A running service is never moved because of load.
  */
 
 import type {PlacementPolicy} from '../../config/placement.ts';
@@ -16,7 +16,7 @@ export function loadsOf(engine: Engine): ReadonlyMap<NodeName, NodeLoad> {
   return loads;
 }
 
-/** The name of the node for display, with its load or score if the placement depends on this. */
+/** Formats a node's name, with its load or score if the placement policy uses that value. */
 export function rankedName(engine: Engine, policy: PlacementPolicy, node: NodeName): string {
   if (policy !== 'load avg' && policy !== 'score') return node;
   const load = loadsOf(engine).get(node);

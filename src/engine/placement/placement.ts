@@ -1,8 +1,9 @@
 /**
  * Chooses the preferred node for starting a service, from the data that the nodes exchange.
- * | Two nodes may briefly have different data and choose differently, so being chosen is not enough
+ *
+ * Two nodes may briefly have different data and choose differently, so being chosen is not enough
  * to start the service. If several nodes are ready to start it, or if the chosen node does not
- * start it, the configured order of `nodes` decides, which is the same everywhere.
+ * start it, the order in the key `nodes` decides. That order is the same on all nodes.
  */
 
 import type {PlacementPolicy} from '../../config/placement.ts';

@@ -158,7 +158,7 @@ export function hearReach(
   markDirty(engine, service);
 }
 
-/** Forgets what another node has reported. Call this when the daemon there was restarted. */
+/** Forgets what another node has reported. Call this when that node's daemon has restarted. */
 export function forgetReach(engine: Engine, node: NodeName): void {
   for (const {reach} of engine.services) reach.heard.delete(node);
 }
@@ -169,8 +169,8 @@ export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
 }
 
 /**
- * A service waits longer before each further move away from a node that clients can not reach. This
- * backoff is reset after this time without such a move, ms.
+ * How long the move backoff is remembered, ms. Each time a service moves because clients can not
+ * reach it, the next such move is delayed longer. The delay is reset after this time without one.
  */
 const movesKeptMs = 24 * 3_600_000;
 

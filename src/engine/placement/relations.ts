@@ -34,7 +34,7 @@ export function stateOn(engine: Engine, name: ServiceName, node: NodeName): Serv
   return claim?.state ?? 'UNKNOWN';
 }
 
-/** The node on which the service is up, according to living nodes. Null if there is none. */
+/** The node on which the service is up. Null if there is none. Silent nodes are not considered. */
 export function upNode(engine: Engine, name: ServiceName): NodeName | null {
   const nodes = engine.byName.get(name)?.config.nodes ?? [];
   const isHere = (node: NodeName): boolean => {
@@ -63,9 +63,10 @@ function missingParent(engine: Engine, {parents}: Placement): string | null {
   for (const text of parents) {
     const {service, node} = parentOf(text);
     const up = upNode(engine, service);
-    if (up === null) return `${service} must be up first, and is not up on any node`;
+    if (up === null)
+      return `the parent service ${service} must be up first, but is not up on any node`;
     if (node !== null && up !== node) {
-      return `${service} must be up on ${node} first, but is up on ${up}`;
+      return `the parent service ${service} must be up on ${node} first, but is up on ${up}`;
     }
   }
   return null;
@@ -79,7 +80,7 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
-    : `it depends on ${bound}, which is on another node, so it can not run on ${to}`;
+    : `it can not run on ${to}, because its parent ${bound} is tied to another node`;
 }
 
 /**
@@ -102,11 +103,14 @@ export function unfitFor(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
   if (beside === undefined) return null;
-  return `hard_anti_affinity: ${beside} is ${stateOn(engine, beside, node)} on ${node}`;
+  return (
+    `hard_anti_affinity forbids running on the same node as ${beside}, ` +
+    `which is ${stateOn(engine, beside, node)} on ${node}`
+  );
 }
 
 /**
- * The running services on this node that must run together with this one, directly or through
+ * The services running on this node that have a `hard_affinity` to `service`, directly or through
  * another service.
  */
 export function companionsOf(engine: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
@@ -147,7 +151,7 @@ export function neededBy(
     const node = upNode(engine, config.name);
     if (node === null) continue;
     const first = `stop ${config.name} first: ha stop ${config.name}`;
-    return `${config.name} needs ${name} and is up on ${node}; ${first}`;
+    return `${config.name} depends on ${name} and is running on ${node}; ${first}`;
   }
   return null;
 }
@@ -169,7 +173,7 @@ export function placedAmong(
   });
 }
 
-/** All nodes of the service in the order of its placement, even if they can not run it now. */
+/** All of the service's nodes in placement order, including those that can not run it now. */
 export function placedNodes(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {nodes, placement} = service.config;
   if (isByOrder(placement)) return nodes;
@@ -189,8 +193,8 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
 }
 
 /**
- * Called when the state of a service has changed on some node. The stopped services that have a
- * relation to it are checked again.
+ * Re-evaluates the stopped services that have a relation to the service `name`. Called when the
+ * state of `name` has changed on any node.
  */
 export function wakeRelated(engine: Engine, name: ServiceName): void {
   for (const service of engine.services) {

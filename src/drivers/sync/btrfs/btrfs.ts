@@ -2,7 +2,7 @@
  * The driver for `[sync#N]` with `type = btrfs`. Each sync takes one snapshot and sends it to the
  * other nodes, incrementally if sender and receiver share an earlier snapshot. A transfer can not
  * damage the receiver's existing data, because each received snapshot is separate and read-only.
- * When the service starts on the receiver, it gets a new subvolume made from the latest snapshot.
+ * When the service starts on the receiver, its subvolume is recreated from the latest snapshot.
  */
 
 import type {BtrfsCopyResource} from '../../../config/resources/sync-btrfs.ts';
@@ -51,7 +51,7 @@ export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResourc
   });
 }
 
-/** True for subvolumes with snapshots of other programs. These are not data of the service. */
+/** True if the path is in a snapshot folder (`.snap`, `.snapshots`), which is not service data. */
 const isSnapshot = (path: string): boolean => /(?:^|\/)\.snap(?:shots)?(?:\/|$)/.test(path);
 
 /**
@@ -72,7 +72,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   if (below !== undefined) {
     const remedy =
       'move it out of the replicated subvolume, and replicate it with its own [sync#N] section';
-    return refused(`the subvolume ${below} would be missing in the copy: ${remedy}`);
+    return refused(`the subvolume ${below} would be missing from the replica: ${remedy}`);
   }
   const name = pointName(Date.now(), run ?? job.context.epoch, isFinal);
   const folder = `${top}/${folderOf(job)}`;

@@ -1,4 +1,4 @@
-/** Finds where a btrfs with a label is mounted on a node. */
+/** Finds the mount points of a btrfs file system on a node, by the file system's label. */
 
 import {parseMountInfo, type Mount} from '../../fs/mount-table.ts';
 import {sentence} from '../../outcome.ts';

@@ -75,9 +75,9 @@ async function promote(
 }
 
 /**
- * True if all other nodes respond, and none has data from an epoch after `last`, the epoch of the
- * local data. Comparing `last` with the service's current epoch would be too strict, because a
- * start that fails before writing anything also raises the epoch.
+ * True if all other nodes respond, and none has data from a later epoch than `last`. `last` is the
+ * epoch of the local data. Comparing `last` with the service's current epoch would be too strict,
+ * because a start that fails before writing anything also raises the epoch.
  */
 async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -95,8 +95,9 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. This replaces the comparison of epochs while
- * no node has recorded one: `node` may hold data from before replication was configured.
+ * True if the subvolume on `node` is missing or empty. This test is used when no node has recorded
+ * an epoch that could be compared. `node` may still hold data from before replication was
+ * configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;

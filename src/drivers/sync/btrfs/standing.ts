@@ -35,7 +35,10 @@ export function standingOf({points, run, subvolumes}: Store, path: string): Stan
   return {copy: null, last: run ?? 0, asOfMs: handed?.timeMs ?? null};
 }
 
-/** Describes which data would be lost if the service started on this node. Null if none would. */
+/**
+ * Describes which data would be lost if the service started on this node. Null if nothing would be
+ * lost.
+ */
 export async function lossHere(job: BtrfsJob): Promise<string | null> {
   const {label, path} = job.resource.src;
   const store = await lookAt(job, null, job.resource.src);

@@ -46,7 +46,7 @@ export interface Store {
   readonly subvolumes: ReadonlySet<string>;
   /** The complete snapshots. The oldest comes first. */
   readonly points: readonly CopyPoint[];
-  /** The epoch of the last start that used the subvolume on this store's node. Null if none did. */
+  /** The epoch in which the service last used the subvolume on that node. Null if it never has. */
   readonly run: number | null;
   /** For each other node, the name of the last snapshot that it has received. */
   readonly common: ReadonlySet<string>;
@@ -76,8 +76,8 @@ export async function order(
 }
 
 /**
- * Reads which snapshots of a subvolume a node has, and which epoch used the subvolume last. Returns
- * an error message if this fails.
+ * Reads a node's snapshots of a subvolume, and the epoch in which the subvolume was last used.
+ * Returns an error message if this fails.
  */
 export async function lookAt(
   job: BtrfsJob,
@@ -90,7 +90,7 @@ export async function lookAt(
     const line = `LABEL=${label} /srv/${label} btrfs subvolid=5 0 0`;
     const what =
       typeof mounts === 'string' ? mounts : `the top-level subvolume of ${label} is not mounted`;
-    return `${what}. Add to /etc/fstab on ${nameOf(job.host, place)}, then mount: ${line}`;
+    return `${what}. Add this to /etc/fstab on ${nameOf(job.host, place)} and mount it: ${line}`;
   }
   const folder = folderOf(job);
   const {mountPoint} = top;

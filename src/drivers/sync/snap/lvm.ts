@@ -1,4 +1,4 @@
-/** Snapshots of thick and thin logical volumes, for a copy with `snap = yes`. */
+/** Snapshots of thick and thin logical volumes, for rsync with `snap = yes`. */
 
 import {err, ok, type Result} from '../../../kernel/result.ts';
 import {rowsOf} from '../../disk/volume-group.ts';
@@ -36,7 +36,7 @@ async function select(job: PlaceJob, which: string): Promise<Result<Row | null, 
   if (!printed.ok) return printed;
   const [row, second] = rowsOf(printed.value, 'lv');
   if (row === undefined) return ok(null);
-  if (second !== undefined) return err(`LVM has several volumes with ${which}`);
+  if (second !== undefined) return err(`more than one logical volume matches ${which}`);
   const text = (key: string): string => (typeof row[key] === 'string' ? row[key] : '');
   return ok({
     group: text('vg_name'),
@@ -47,7 +47,7 @@ async function select(job: PlaceJob, which: string): Promise<Result<Row | null, 
   });
 }
 
-/** Returns the logical volume of a mount whose type is in `mountOptions`. */
+/** Returns the logical volume behind a mount. Its file system must be listed in `mountOptions`. */
 export async function logicalVolume(job: PlaceJob, mount: Mount): Promise<Result<Volume, string>> {
   const [major, minor] = mount.numbers.split(':');
   const found = await select(job, `lv_kernel_major=${major} && lv_kernel_minor=${minor}`);
@@ -94,7 +94,7 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
       if (letters[4] === 'a' && letters[8] !== 'F') return null;
       return /[IS]/.test(letters[4] ?? '')
         ? `the snapshot ${snapshot} overflowed, because too much of ${path} changed during the ` +
-            'copy: copy at a quieter time, or set snapshot_autoextend_threshold in lvm.conf'
+            'transfer. Sync at a quieter time, or set snapshot_autoextend_threshold in lvm.conf'
         : `the snapshot ${snapshot} is not usable: lvs shows the attributes ${letters}`;
     },
   };

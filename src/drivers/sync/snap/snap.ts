@@ -2,7 +2,8 @@
  * Lets rsync copy from snapshots (`snap = yes`). rsync runs in a separate mount namespace, in which
  * each source folder is covered by a mount of its snapshot. So rsync uses the same paths as without
  * snapshots.
- * | These mounts are invisible to the host, and disappear when rsync exits or is killed. So a
+ *
+ * These mounts are invisible to the host, and disappear when rsync exits or is killed. So a
  * leftover snapshot is never mounted, and can not block the deactivation of its volume group.
  */
 
@@ -14,11 +15,11 @@ import {detached, output, type Volume} from './volume.ts';
 
 export interface Taken {
   readonly sources: readonly Source[];
-  /** The snapshots have the data up to this time, ms since 1970. */
+  /** The snapshots contain all writes up to this time (ms since 1970). */
   readonly asOfMs: number;
 }
 
-/** The time limit for creating one snapshot, ms. The file system first writes its cache. */
+/** Timeout for creating one snapshot, ms. It allows for the file system to flush its cache. */
 const createMs = 120_000;
 /**
  * The command prefix that creates rsync's mount namespace. With `slave` propagation, mounts and
@@ -44,7 +45,7 @@ export async function takeSnapshots(
   }
   const asOfMs = Date.now();
   for (const volume of volumesOf(sources)) {
-    if (job.context.signal.aborted) return err('the copy was cancelled');
+    if (job.context.signal.aborted) return err('the sync was cancelled');
     made.push(volume);
     // lvcreate is never cancelled, because it could leave the service's volume suspended.
     const created = await output(detached(job, createMs), 'run', volume.create);
@@ -66,7 +67,7 @@ async function removeSnapshot(job: PlaceJob, volume: Volume): Promise<string | n
   return removed.ok ? null : removed.error;
 }
 
-/** Removes snapshots. A failure is only logged, because the next copy tries again. */
+/** Removes snapshots. A failure is only logged, because the next sync tries again. */
 export async function removeSnapshots(job: PlaceJob, volumes: readonly Volume[]): Promise<void> {
   for (const volume of volumes) {
     const fault = await removeSnapshot(job, volume);
@@ -140,14 +141,14 @@ export function onSnapshots(
   return [...unshare, 'sh', '-ec', lines.join('; '), 'sh', ...argv];
 }
 
-/** For `--dry-run`: the commands of a copy, or why it would fail. */
+/** For `--dry-run`: returns the commands that a sync would run, or why the sync would fail. */
 export async function foreseeSnapshots(
   job: PlaceJob,
   paths: readonly string[],
   argv: readonly string[],
 ): Promise<readonly string[]> {
   const found = await findSources(job, paths);
-  if (!found.ok) return [`# it would fail, because there can be no snapshot: ${found.error}`];
+  if (!found.ok) return [`# the sync would fail, because no snapshot can be taken: ${found.error}`];
   const volumes = volumesOf(found.value);
   const {mounts} = scriptOf(job, found.value);
   return [

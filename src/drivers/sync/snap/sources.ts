@@ -1,4 +1,4 @@
-/** Finds the volumes that hold the sources of a copy with `snap = yes`. It changes nothing. */
+/** Finds the volumes that hold rsync's source folders, for `snap = yes`. Nothing is changed. */
 
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
@@ -13,7 +13,7 @@ import {inSubvolume} from './subvolume.ts';
 import {looked, output, type Location, type Volume} from './volume.ts';
 
 export interface Source extends Location {
-  /** As written in `src`. */
+  /** The source path, as configured in `src`. */
   readonly path: string;
   /**
    * The source folder, or the parent folder if the source is a file. Symbolic links are resolved.
@@ -47,7 +47,8 @@ async function locate(
   folder: string,
 ): Promise<Result<Location, string>> {
   const [mount, inside] = [mountAround(mounts, folder), bindIdentity(mounts, folder)?.root];
-  if (mount === null || inside === undefined) return err('its file system is not known');
+  if (mount === null || inside === undefined)
+    return err('its file system was not found in the mount table');
   if (mount.fsType === 'btrfs') return inSubvolume(job, mount, folder);
   if (/zfs/.test(mount.fsType)) {
     return err('it is on ZFS: use type = zfs, which replicates snapshots, or set snap = no');
@@ -63,7 +64,7 @@ async function locate(
   return volume.ok ? ok({volume: volume.value, inside}) : volume;
 }
 
-/** Returns all sources, or why a copy from snapshots is not possible. */
+/** Returns the sources with their volumes, or an error message if snapshots can not be used. */
 export async function findSources(
   job: PlaceJob,
   paths: readonly string[],

@@ -46,7 +46,7 @@ export async function inSubvolume(
   const shown = await show(job, top);
   if (!shown.ok) return shown;
   const uuid = fieldOf(shown.value, 'UUID');
-  if (uuid === undefined) return err(`btrfs shows no UUID of ${top}`);
+  if (uuid === undefined) return err(`btrfs reports no UUID for ${top}`);
   return ok({volume: volumeOf(job, top, uuid), inside: `/${relative(top, folder)}`});
 }
 

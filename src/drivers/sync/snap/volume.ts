@@ -1,4 +1,4 @@
-/** What a copy with `snap = yes` needs from LVM and from btrfs. */
+/** The common interface to LVM and btrfs snapshots, for rsync with `snap = yes`. */
 
 import type {DriverContext} from '../../../failover/types.ts';
 import {digestText} from '../../../kernel/hash.ts';
@@ -20,10 +20,11 @@ export interface Volume {
   readonly remove: readonly string[];
   /** The command that mounts the snapshot at a folder. */
   mount(folder: string): readonly string[];
-  /** Whether the snapshot exists. It is an error if something else has its name. */
+  /** Returns whether the snapshot exists, or an error if its name is in use for something else. */
   exists(job: PlaceJob): Promise<Result<boolean, string>>;
   /**
-   * Returns an error message if the snapshot does not contain all of the folder `inside`, or null.
+   * Returns an error message if a part of the folder `inside` would be missing from the snapshot.
+   * Otherwise returns null.
    */
   lacks?(job: PlaceJob, inside: string): Promise<string | null>;
   /** Why the snapshot has become unusable. Null if it is intact. */
@@ -47,9 +48,7 @@ export function snapshotName({context, resource}: PlaceJob, volume: string): str
   return `${namePrefix}${digestText(`${context.service.name} ${resource.rid} ${volume}`)}`;
 }
 
-/**
- * Returns a copy of the job with its own timeout. It keeps running if the transfer is cancelled.
- */
+/** Derives a job that has its own timeout, and that keeps running if the transfer is cancelled. */
 export function detached(job: PlaceJob, deadlineMs: number): PlaceJob {
   const context: DriverContext = {...job.context, deadlineMs, signal: new AbortController().signal};
   return {...job, context, sinceMs: performance.now()};

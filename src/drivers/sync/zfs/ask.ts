@@ -1,6 +1,5 @@
 /**
- * Runs ZFS commands on this host, or on another host over ssh. Also reads the state of a dataset
- * with them.
+ * Runs ZFS commands on this host, or on another host over ssh. Also reads the state of a dataset.
  */
 
 import {treeCommand, treeReader, type TreeQuestion} from '../../../zfs/read-tree.ts';
@@ -28,8 +27,8 @@ export async function order(
 }
 
 /**
- * Runs a command that may fail, for example because it has already been run before. Returns true if
- * it succeeded.
+ * Runs a command whose failure is harmless, for example because its work is already done. Returns
+ * true if it succeeded.
  */
 export async function quietly(
   job: CopyJob,
@@ -60,12 +59,12 @@ function wordOf(
 }
 
 /**
- * Hosts with an older ZFS. They are remembered, so that they are not asked again for properties
+ * The hosts that are known to have an older ZFS. Later queries to these hosts omit the properties
  * that only OpenZFS has.
  */
 const oldPlaces = new Set<Place>();
 
-/** True if the ZFS on that host is certainly not OpenZFS. */
+/** True if the host `place` is known to have an older ZFS instead of OpenZFS. */
 export function isOld(place: Place): boolean {
   return oldPlaces.has(place);
 }

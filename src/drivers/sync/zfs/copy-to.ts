@@ -1,6 +1,6 @@
 /**
- * Copies to one node. Compares the snapshots on both sides, sends what is missing, and protects the
- * common snapshot from deletion.
+ * Replicates a dataset to one node. Compares the snapshots on both sides, sends what is missing,
+ * and protects the common snapshot from deletion.
  */
 
 import {formatDuration} from '../../../kernel/duration.ts';
@@ -60,7 +60,7 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
         path,
         back[index] === null
           ? fault!
-          : `${fault}; --force tried to roll the copy back, but that failed: ${back[index]}`,
+          : `${fault}; --force tried to roll back the replica, but that failed: ${back[index]}`,
       );
     }
     if (due.length === 0) return settle({job, place, goal, ends, faults, sentCount});
@@ -76,7 +76,7 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
   }
   return {
     kind: 'failed',
-    detail: `the copy is still incomplete after ${roundsMax} transfers: see the log of the service`,
+    detail: `the replica is still incomplete after ${roundsMax} transfers: see the service's log`,
   };
 }
 
@@ -94,7 +94,7 @@ export async function lookAtBoth(job: CopyJob, place: Place): Promise<Ends | str
   return typeof target === 'string' ? target : {src, dst, source, target};
 }
 
-/** Creates the parent datasets that the first copy needs on the receiver. */
+/** Creates the parent datasets that the first transfer needs on the receiver. */
 async function prepare(job: CopyJob, place: Place, ends: Ends): Promise<string | null> {
   const parent = ends.dst.slice(0, ends.dst.lastIndexOf('/'));
   if (ends.target !== null || !parent.includes('/')) return null;
@@ -113,14 +113,14 @@ async function send(
     return `${from} is encrypted, but ZFS on the receiver is too old to store it encrypted`;
   const target = ends.target?.datasets.find((one) => one.path === path);
   const last = target?.points.findLast(({kind}) => kind === 'snapshot')?.name ?? null;
-  // Only the first dataset gets the property that marks a copy. The datasets below inherit it.
+  // Only the top dataset gets the property that marks a replica. Its children inherit it.
   const mark = path === '' ? markOf(copyNameOf(job)) : null;
   const about = {from, to, last, modern, chooses, encrypted, mark};
   for (const step of steps) {
     const sinceMs = performance.now();
     const fault = await transfer(job, place, {...about, step});
     if (fault === null) {
-      job.context.log(`the copy to ${to} took ${formatDuration(performance.now() - sinceMs)}`);
+      job.context.log(`the transfer to ${to} took ${formatDuration(performance.now() - sinceMs)}`);
       continue;
     }
     const back = fault.kind === 'changed' ? await rollBack(job, place, ends, {path, common}) : null;
@@ -195,9 +195,9 @@ async function settle(settled: Settled): Promise<Outcome> {
 }
 
 /**
- * Makes the copy read-only: if somebody wrote to it, ZFS would refuse the next incremental
- * transfer. Also marks it as a copy, so that no start takes it for the original. Returns what
- * failed.
+ * Makes the replica read-only, because after a write ZFS would refuse the next incremental
+ * transfer. Also marks it as a replica, so that a start does not mistake it for the original.
+ * Returns an error message for each step that failed.
  */
 async function protect(job: CopyJob, place: Place, root: Dataset): Promise<readonly string[]> {
   const set = (property: string): Promise<string | null> =>

@@ -26,7 +26,7 @@ export async function holdGoal(job: CopyJob, place: Place, goal: Point): Promise
 
 export interface Common {
   readonly goal: Point;
-  /** The dataset that is copied, and its copy. */
+  /** The replicated dataset, and its replica on the receiver. */
   readonly source: Dataset;
   readonly target: Dataset;
 }
@@ -44,7 +44,7 @@ export async function keepCommon(
   const copy = copyNameOf(job);
   const there = holdTag(copy, null);
   const {nodes, drpnodes} = context.service;
-  // If the service ran on the receiver earlier, the holds from that time have these tags.
+  // The tags of holds that the receiver may still have from a time when it was the sender.
   const former = [...new Set([...nodes, ...drpnodes])].map((node) => holdTag(copy, node));
   const held = ['zfs', 'hold', ...below(resource), there, `${resource.dst}@${goal.name}`];
   await quietly(job, place, held);
@@ -129,8 +129,8 @@ async function release(
 }
 
 /**
- * The snapshots of `zfssnap` resources are replicated together with the data. This deletes the old
- * ones on the receiver, so that each dataset has as many there as on this node.
+ * The snapshots of `zfssnap` resources are replicated together with the data. This function deletes
+ * the old ones on the receiver, so that the receiver keeps as many per dataset as this node.
  */
 export async function keepSnapshots(job: CopyJob, place: Place, {datasets}: Tree): Promise<void> {
   const {context, resource} = job;
@@ -166,7 +166,7 @@ interface Old {
 
 /** Maximum number of snapshots deleted after one sync. The next sync deletes the rest. */
 const destroyedMax = 200;
-/** The number of snapshots in one command, if ZFS supports several. */
+/** How many snapshots to delete with one command, if this ZFS accepts a list. */
 const togetherMax = 50;
 
 async function destroyOld(job: CopyJob, place: Place, {dataset, own, rules}: Old): Promise<void> {

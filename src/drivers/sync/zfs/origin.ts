@@ -43,8 +43,8 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         : [`# the last changes of ${copy.src} are sent to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
-    // If a forced start fails and is undone, the stop also gets `forced`. Clear it, or the stop
-    // would overwrite newer data on the other nodes.
+    // The stop that rolls back a failed forced start inherits the flag `forced`. Clear the flag, or
+    // the stop would overwrite newer data on the other nodes.
     stop: (resource, context) => handOver(jobOf(resource, {...context, forced: false})),
   };
 }
@@ -78,8 +78,8 @@ const halfText = (dataset: string): string =>
   `${dataset} was not copied completely, so the service can not start with it`;
 
 /**
- * Returns the time of the last snapshot. If the datasets have different times, the earliest one
- * counts. 0 if a dataset has no snapshot.
+ * Returns the time of the latest snapshot. If that time differs between the datasets, returns the
+ * earliest. Returns 0 if a dataset has no snapshot.
  */
 function asOf({datasets}: Tree): number {
   return Math.min(...datasets.map(({points}) => points.at(-1)?.createdMs ?? 0));
@@ -122,8 +122,8 @@ async function promote(
 }
 
 /**
- * Turns the dataset on this node into the original. Returns null if this succeeded. Each step can
- * be repeated.
+ * Turns the dataset on this node into the original. Returns null if this succeeded. Each step is
+ * safe to repeat after an interruption.
  */
 async function takeUp(job: CopyJob, wasOriginal: boolean): Promise<string | null> {
   const number = `${runProperty}=${job.context.epoch}`;
@@ -166,7 +166,7 @@ async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean
 
 async function makeWritable(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;
-  // Restores the value of `readonly` that the original had, if this value was sent with the data.
+  // `zfs inherit -S` restores the sender's value of `readonly`, if it was received with the data.
   // An older ZFS does not support -S.
   const words = ['zfs', 'inherit', '-r'];
   if (!(await quietly(job, null, [...words, '-S', 'readonly', src]))) {
@@ -225,8 +225,8 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
       return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
     }
     const isFinal = context.stillRuns !== true;
-    // The application has stopped, so the commands that are configured to run before and after a
-    // snapshot are skipped. They only run if a part of it may still be running.
+    // The commands `before` and `after` pause and resume the application. Skip them if the service
+    // has stopped completely.
     const still = isFinal ? {...job, resource: {...resource, before: null, after: null}} : job;
     const taken = await takeSnapshot(still);
     if (taken.kind !== 'done') return unsent(taken.detail);
@@ -264,7 +264,8 @@ const unsent = (why: string): Untimed => ({
  */
 async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   const {kind, detail, hasArrived} = await copyTo(job, node);
-  // A copy that has all data but stays writable must not keep the service from starting there.
+  // If all data has arrived, only log an error such as a failure to make the replica read-only.
+  // Such an error must not prevent a start on that node.
   if (hasArrived === true) job.context.log(`${node}: ${detail}`);
   else if (kind !== 'done') return detail;
   const last = job.context.stillRuns === true ? 0 : job.context.epoch;
@@ -273,9 +274,9 @@ async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
 }
 
 /**
- * Turns the original into a copy. Returns null if this succeeded, otherwise an error message.
- * After a failed step the others must not run. A copy without its epoch counts as incomplete, and a
- * read-only dataset that is not marked as a copy would stay read-only at the next start.
+ * Turns the original into a copy. Returns null if this succeeded, otherwise an error message. It
+ * stops at the first failed step, for two reasons. A copy without its epoch would count as
+ * incomplete. And a read-only dataset without the copy mark would stay read-only at the next start.
  */
 async function makeCopy(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;

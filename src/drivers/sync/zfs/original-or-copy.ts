@@ -3,7 +3,7 @@
  * A copy normally has the property `ha:copy`. The property may be missing after an interrupted
  * transfer, or with an older ZFS. So a dataset without it only counts as the original if one of
  * these is true:
- * - The service has started with it on this host, and has stored its epoch in it.
+ * - The dataset has an epoch that a start on this host has stored.
  * - There is no sign that the dataset was received from another host.
  */
 

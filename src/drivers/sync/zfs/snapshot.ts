@@ -16,8 +16,8 @@ export async function takeSnapshot(job: CopyJob): Promise<Untimed> {
 }
 
 /**
- * Deletes the new snapshot from the excluded datasets. They have it too, because only one recursive
- * snapshot captures all datasets at the same moment.
+ * Deletes the new snapshot from the excluded datasets. The snapshot includes them because it must
+ * be recursive to capture all datasets atomically.
  */
 async function dropExcluded(job: CopyJob, name: string): Promise<void> {
   const {src, exclude} = job.resource;

@@ -1,6 +1,6 @@
 /**
- * Tests a copy. One of its snapshots is cloned, and the clone is mounted, so that programs can read
- * and write it. The copy itself is not changed.
+ * Tests a replica (`ha dr test`). One of its snapshots is cloned, and the clone is mounted
+ * writable. The replica itself is not changed.
  * The daemon finds a running test by its clone in the pool. So a test can also be ended after a
  * restart of the daemon.
  */
@@ -23,7 +23,7 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   if (root === null) {
     const {rid} = job.resource;
     return refused(
-      `${job.host.node} has no copy of ${rid}. To use the copy on another node, add --node NODE`,
+      `${job.host.node} has no copy of ${rid}. To test another node's copy, add --node NODE`,
     );
   }
   if (typeof root !== 'string') return refused(root.fault);
@@ -67,8 +67,8 @@ interface Trial {
 }
 
 /**
- * Returns the name of the test clone. It is created next to the copy, or inside the copy if that is
- * a whole pool.
+ * Returns the name of the test clone. The clone is a sibling of the replica, or its child if the
+ * replica is a whole pool.
  */
 function trialOf(root: string): string {
   return root.includes('/') ? `${root}.trial` : `${root}/trial`;
@@ -96,7 +96,7 @@ async function copyHere(job: CopyJob): Promise<string | {readonly fault: string}
   const mark = markOf(copyNameOf(job));
   const rows = stdout.split('\n').map((line) => line.split('\t'));
   const names = rows.flatMap(([name = '', value]) => (value === mark ? [name] : []));
-  // An older copy with another name may still exist. The configured name has priority.
+  // An older replica may still exist under another name, so prefer the configured name.
   const {dst} = job.resource;
   if (names.length < 2 || names.includes(dst))
     return names.includes(dst) ? dst : (names[0] ?? null);
@@ -148,8 +148,8 @@ async function begin(
 }
 
 /**
- * If the clone was just in use, it can not be unmounted at once. So its deletion is tried several
- * times.
+ * Maximum number of attempts to delete the test clone. A clone that was just in use can not be
+ * unmounted at once.
  */
 const triesMax = 5;
 const pauseMs = 200;
