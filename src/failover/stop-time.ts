@@ -3,7 +3,7 @@
 import type {ServiceConfig} from '../config/types.ts';
 import {plansParallelMax} from '../kernel/limits.ts';
 
-/** Returns how long the slowest of these services may take to stop, ms. */
+/** Returns how many ms the slowest of these services may take to stop. */
 export function longestStopMs(services: Iterable<ServiceConfig>): number {
   return Math.max(0, ...stopTimes(services));
 }

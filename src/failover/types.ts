@@ -61,7 +61,7 @@ export interface ActionPlan extends Grounds {
    */
   readonly whole: boolean;
   /**
-   * True if the action is only for some resources, and does not change the state of the service.
+   * True if the action applies to only some resources and leaves the service's state unchanged.
    * Resources that were already up stay up, even if a start fails.
    */
   readonly within: boolean;
@@ -80,8 +80,8 @@ export interface FenceReport {
   /** True only if it was verified that the node is off. False proves nothing. */
   readonly off: boolean;
   /**
-   * Which of the node's fence devices has switched it off, given as the device's level. The devices
-   * are tried in the order of their levels. Null if none has succeeded.
+   * The level of the fence device that switched the node off, or null if no device succeeded. A
+   * node's devices are tried in the order of their levels.
    */
   readonly level: number | null;
   /** One message per attempt: agent, exit code, last line of output. It contains no secrets. */
@@ -105,7 +105,7 @@ export interface StepOutcome {
   readonly untouched?: boolean;
   /** True if a process of the action could not be ended. The resource then never counts as down. */
   readonly lingering?: boolean;
-  /** The probe after the action. Absent if there was none. */
+  /** The result of the probe after the action. Absent if there was none. */
   readonly seen?: ProbeOutcome;
 }
 
@@ -141,7 +141,7 @@ export interface PlanProgress {
   readonly phase: 'begin' | 'settling' | StepKind;
   readonly detail: string;
   readonly durationMs: number;
-  /** The probe at the end of the step. */
+  /** The result of the probe at the end of the step. */
   readonly seen?: ProbeOutcome;
 }
 
@@ -224,15 +224,15 @@ export interface DriverContext extends Grounds {
   readonly deadlineMs: number;
   /** Fires when the action is cancelled, the call times out or the daemon shuts down. */
   readonly signal: AbortSignal;
-  /** Writes lines to the log of the service. Their length is limited. */
+  /** Writes a line to the service's log. The line length is limited. */
   readonly log: (line: string) => void;
 }
 
 /** The data that a driver gets when it looks for an obstacle to a start. */
 export interface ObstacleContext extends DriverContext {
   /**
-   * True if another node runs the service. The addresses of the service are then in use on that
-   * node, but this is no obstacle.
+   * True if another node runs the service. The service's IP addresses are then expected to be in
+   * use, so they do not count as an obstacle.
    */
   readonly isElsewhere: boolean;
 }

@@ -39,7 +39,7 @@ export function forecastClients(ground: Ground): FaultForecast {
   const moment = (node: Moment['node'], span: Span, text: string): Moment => {
     return {...span, node, text, reason: null};
   };
-  const out = `clients have had no connection for ${time(patienceMs)}`;
+  const out = `clients have been unable to reach ${owner} for ${time(patienceMs)}`;
   return {
     ...base,
     outcome: 'moves',
@@ -47,7 +47,7 @@ export function forecastClients(ground: Ground): FaultForecast {
     start,
     moments: [
       moment(owner, {fromMs: 0, untilMs: interfaceLookMs}, 'notices that the link is down'),
-      moment(owner, stop, `stops ${name}: ${out}, and clients can reach ${contender}`),
+      moment(owner, stop, `stops ${name}: ${out}, but can reach ${contender}`),
       moment(contender, start, `starts ${name}, which ${owner} has stopped`),
     ],
   };

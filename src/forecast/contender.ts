@@ -98,8 +98,8 @@ function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
 }
 
 /**
- * Returns the state of the fencing `sinceMs` after the fence agent was called. `sinceMs` is
- * negative before the call.
+ * Returns the fencing state at a given time. `sinceMs` is the time since the fence agent was
+ * called, and is negative before the call.
  */
 function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confirmed' {
   if (sinceMs < 0) return 'none';
@@ -107,8 +107,8 @@ function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confir
 }
 
 /**
- * Returns the times after the fault at which a timeout expires that matters for the verdict, such
- * as a dead time or a lease. The verdict can only change at these times.
+ * Returns the times after the fault at which the verdict can change. At each of them a timeout
+ * expires, such as a dead time or a lease.
  */
 function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number[] {
   const {config} = ground;

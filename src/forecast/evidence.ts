@@ -38,8 +38,8 @@ export function seenMs({renewMs, ioMs}: DiskConfig, phase: Phase): number {
 }
 
 /**
- * Returns how long after a disk timeout has expired the takeover node has read the disk again, and
- * so notices the expiry, ms. In the `early` case there is no such delay.
+ * Returns the delay in ms between the expiry of a disk timeout and the takeover node's next disk
+ * read, which detects the expiry. In the `early` case there is no delay.
  */
 export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
@@ -47,7 +47,7 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
 
 /**
  * Returns the lease time and the watchdog timeout that the failed node announced in its heartbeats.
- * A node only announces a watchdog that is armed, and otherwise 0.
+ * A node announces a watchdog timeout of 0 unless its watchdog is armed.
  */
 export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);

@@ -36,8 +36,8 @@ export function shotOf(
  * True if the fault makes the active node fence the passive one. When the two nodes lose contact,
  * both try to fence, and the active node is first because it runs more services.
  *
- * This does not happen with a shared disk or an arbiter. Either the active node then sees there
- * that its peer is alive, or it has lost access to the disk or arbiter and must not fence.
+ * This does not happen with a shared disk or an arbiter. If the active node can reach the disk or
+ * arbiter, it sees that its peer is alive. If it can not, it is not allowed to fence.
  */
 export function ownerFires({config, contender, service}: Ground, spec: FaultSpec): boolean {
   const {fences, disks, arbiter, takeover} = config;

@@ -31,9 +31,9 @@ export interface OwnerForecast {
   /** How long before the end of the lease the node begins to stop the service, ms. */
   readonly reserveMs: number;
   /**
-   * Shows the risk that a slow stop is still running when the other node takes over. If that can
-   * happen, this is the service's stop timeout, ms. It is 0 if the stop always ends within
-   * `reserveMs`, or if a watchdog resets the node in time.
+   * The service's stop timeout in ms, if a slow stop could still be running when the other node
+   * takes over. It is 0 if the stop always ends within `reserveMs`, or if a watchdog resets the
+   * node in time.
    */
   readonly overdueMs: number;
 }
@@ -45,7 +45,7 @@ export function forecastOwner(ground: Ground, signs: Signs, state: OwnerState): 
       return {
         ...idle,
         runsOn: false,
-        moments: [moment(ground, [0, 0], 'off, with all its services')],
+        moments: [moment(ground, [0, 0], 'is off, so all its services are down')],
       };
     case 'unattended':
     case 'asleep':
@@ -74,9 +74,9 @@ function watchdogOf({config, owner, service}: Ground): number | null {
 }
 
 /**
- * The watchdog is fed at intervals of this fraction of its timeout. So if the daemon dies, the
- * reset comes three quarters of the timeout later at the earliest. If a stall had delayed the last
- * feed, the reset comes a little sooner.
+ * The watchdog is fed at intervals of this fraction of its timeout. So when the daemon dies, at
+ * least three quarters of the timeout remain until the reset, or a little less if a stall has
+ * delayed the feed.
  */
 const feedShare = 1 / feedsPerTimeout;
 

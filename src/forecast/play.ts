@@ -174,7 +174,7 @@ function splitText({owner}: Ground, played: Played): string {
   // With a `condition`, the active node's daemon is working and stops the service. The other node
   // waits a fixed time for this stop, so the service only runs twice if the stop is slower.
   if (condition !== null) {
-    return `also runs on ${owner} if ${condition}. Its stop_timeout allows ${time(overdueMs)}`;
+    return `also runs on ${owner} if ${condition}. A stop may take up to ${time(overdueMs)}`;
   }
   switch (spec.owner) {
     case 'unattended':

@@ -37,8 +37,8 @@ interface Question {
 }
 
 /**
- * Returns the cases with `split` first. Cases with the same remedy follow each other. `weak` has
- * the nodes whose watchdog can not give the proof that the configuration expects.
+ * Returns the cases with `split` first. Cases with the same remedy are grouped together. `weak`
+ * lists the nodes whose watchdog can not give the proof that the configuration expects.
  */
 export function scenariosOf(
   config: ClusterConfig,
@@ -70,8 +70,8 @@ function isSplit({kind}: Scenario): boolean {
 
 /**
  * Groups the services that have the same class, nodes and stop time, and so behave alike in every
- * fault. Only the first service of each group is simulated, which saves time if there are a
- * thousand. Returns a map from that service to the names of all services in its group.
+ * fault. Only the first service of each group is simulated, which saves time in a cluster with many
+ * services. Returns a map from that service to the names of all services in its group.
  */
 function alikeIn({services}: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
   const groups = Map.groupBy(services, (service) =>
@@ -115,7 +115,7 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
   if (!possible || proofNeeded !== 'P3') return [];
   const isFenced = nodes.every((node) => config.fences.some((fence) => fence.node === node));
   const failing = isFenced
-    ? 'neither its fencing nor its watchdog resets it'
+    ? 'both fencing and its watchdog fail'
     : 'its watchdog fails (it is broken, or a virtual machine is paused)';
   const title = `a node loses its links and ${mainstay(config)}, while ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
@@ -123,8 +123,8 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
 }
 
 /**
- * Returns the words for what a node must lose, besides its network links, before it has to stop its
- * services: `its disk`, `etcd`, or both. These are the places where it renews its lease.
+ * Names the places where a node renews its lease, for use in a message: `its disk`, `etcd`, or
+ * both. A node must stop its services if it loses these as well as its network links.
  */
 function mainstay({disks, arbiter}: ClusterConfig): string {
   const names = [disks.length > 0 ? 'its disk' : '', arbiter === null ? '' : 'etcd'];

@@ -9,7 +9,7 @@ import type {ReasonCode} from '../kernel/reasons.ts';
 
 /**
  * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the next
- * node, which could take it over. `weak` has the nodes whose watchdog can not give the proof that
+ * node, which could take it over. `weak` lists the nodes whose watchdog can not give the proof that
  * the configuration expects.
  */
 export interface Ground {
@@ -83,8 +83,8 @@ export interface ServiceForecast {
   /** The node that could take the service over. Null if the service has no other node. */
   readonly contender: NodeName | null;
   /**
-   * The nodes at the disaster site of the service. They start it only if an operator orders it.
-   * Absent if there are none.
+   * The nodes at the disaster site of the service. They start the service only on an operator's
+   * command. Absent if there are none.
    */
   readonly byOrder?: readonly NodeName[];
   readonly faults: readonly FaultForecast[];

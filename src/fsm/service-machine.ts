@@ -13,8 +13,8 @@ import type {ServiceState} from '../kernel/words.ts';
 import type {ServiceEvent, ServiceIntent} from './types.ts';
 
 /**
- * The service's saved freeze and failure from before the daemon restarted. Each is null if there
- * was none.
+ * The state that the previous daemon saved for the service: its freeze and its failure. Each is
+ * null if there was none.
  */
 export interface ServiceInput {
   readonly frozen: 'stop' | 'start' | null;

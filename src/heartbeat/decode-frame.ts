@@ -294,7 +294,7 @@ function readExtensions(
   return mandatory ? 'unknown-mandatory-field' : {unableAt, reachAt, looksAt, load};
 }
 
-/** Returns the beginning of each row of the extension `looks`. An incomplete row is ignored. */
+/** Returns the byte offset of each row of the extension `looks`. An incomplete row is ignored. */
 function rowsOf(start: number, bytes: number, claimsCount: number): readonly number[] {
   const rowBytes = layout.lookHeadBytes + claimsCount * layout.lookBytes;
   const count = Math.min(nodesMax, Math.floor(bytes / rowBytes));

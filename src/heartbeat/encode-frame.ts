@@ -289,8 +289,8 @@ function flagsToBits(flags: FrameFlags): number {
   );
 }
 
-// The checksum of the configuration rarely changes, so it is only converted to its two numbers
-// after a change.
+// Caches the configuration checksum as two 32-bit numbers. The checksum rarely changes, so its text
+// rarely has to be parsed again.
 let digestText = '';
 let digestHigh = 0;
 let digestLow = 0;

@@ -16,8 +16,8 @@ export interface OwnLife {
 
 export class LaterLife {
   /**
-   * The daemon with the higher incarnation counts as ended if nobody has heard it for this long,
-   * ms.
+   * The daemon with the higher incarnation is assumed to have exited if no node has heard it for
+   * this many ms.
    */
   readonly #silenceMs: number;
   /**

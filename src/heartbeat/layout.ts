@@ -18,7 +18,7 @@ export const frameMagic = 0x48417573;
 export const frameVersion = 1;
 /** The size of the signature: HMAC-SHA256 cut to 128 bits. */
 export const tagBytes = 16;
-/** The size of a record on a shared disk. A disk writes this many bytes in one step. */
+/** The size of a record on a shared disk. A disk writes this many bytes atomically. */
 export const recordBytes = 512;
 /**
  * In the list of heard nodes, the entries for one node form a group. This is the size of a group's
@@ -57,7 +57,7 @@ export const loadBytes = 3;
  * the sender's responses to that node.
  */
 export const extensionLooks = 0x8003;
-/** The size of the node name's hash, with which each row in `looks` begins. */
+/** The size of a row header in `looks`. The header is the hash of a node name. */
 export const lookHeadBytes = 4;
 export const lookBytes = 2;
 /**

@@ -74,8 +74,8 @@ const gapBeatsMax = {link: 2, disk: 3} as const;
  */
 const unreadableMax = 3;
 /**
- * Upper limit for the count of a link's failures. Each failure doubles the hold-down time. The
- * limit does not affect that time, which has its own maximum and reaches it much earlier.
+ * Upper limit for a link's failure counter. Each failure doubles the hold-down time, but that time
+ * reaches its own maximum long before the counter reaches this limit.
  */
 const flapsMax = 32;
 
@@ -88,7 +88,8 @@ export class LinkTrack {
   readonly medium: MediumSpec;
   readonly #holdMsMax: number;
   /**
-   * The highest number of a valid heartbeat in this incarnation of the node. 0 if there is none.
+   * The highest sequence number of a valid heartbeat since the peer's daemon started. 0 if there is
+   * none.
    */
   sequence = 0;
   #window = 0;
@@ -121,8 +122,8 @@ export class LinkTrack {
   }
 
   /**
-   * Classifies a heartbeat by its number. `new`: higher than all before. `again`: a duplicate of
-   * one of the last 32 heartbeats. `old`: anything else.
+   * Classifies a heartbeat by its sequence number. `new`: higher than all before. `again`: a
+   * duplicate of one of the last 32 heartbeats. `old`: anything else.
    */
   judgeSequence(sequence: number): 'new' | 'again' | 'old' {
     const behind = this.sequence - sequence;
@@ -131,8 +132,8 @@ export class LinkTrack {
   }
 
   /**
-   * Stores the number of a verified heartbeat that was `new`. A gap is no sign of loss, because the
-   * sender uses one counter for all its links and disks.
+   * Stores the sequence number of a verified `new` heartbeat. A gap does not mean packet loss,
+   * because the sender uses one counter for all its links and disks.
    */
   commitSequence(sequence: number): void {
     const ahead = sequence - this.sequence;

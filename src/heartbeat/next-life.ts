@@ -1,4 +1,4 @@
-/** Computes the number of a daemon start (incarnation). */
+/** Computes the incarnation, a number that grows with each start of the daemon. */
 
 import {assert} from '../kernel/assert.ts';
 
@@ -11,7 +11,7 @@ const stepMax = 1_000_003;
  * Normally the result is the current time in seconds, but at least `stored` + 1. So with a correct
  * clock, the incarnation grows even if the saved number was lost.
  *
- * If the clock is behind `stored`, it gives no such protection. The state directory may have been
+ * If the clock is behind `stored`, the time does not help. The state directory may have been
  * restored from a backup, so that `stored` + 1 was already used. To make a collision unlikely, a
  * pseudo-random number is added to `stored`, derived from the clock's milliseconds.
  */

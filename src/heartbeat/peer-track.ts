@@ -53,8 +53,7 @@ export class PeerTrack {
    */
   floor: KnownLife;
   /**
-   * The incarnation of the other daemon: the number of its last known start. 0 if there is none
-   * yet. It only grows.
+   * The last known incarnation of the peer's daemon, or 0 if none is known yet. It never decreases.
    */
   incarnation = 0;
   nonce = 0;
@@ -76,7 +75,7 @@ export class PeerTrack {
    * when the peer's daemon restarts.
    */
   echoSentMs = never;
-  /** True if the node has confirmed one of our heartbeats since our start. */
+  /** True if the peer has acknowledged one of our heartbeats since this daemon started. */
   heardProven = false;
   /**
    * The sequence number of the peer's first heartbeat that acknowledged one of ours, or 0. That
@@ -154,7 +153,7 @@ export class PeerTrack {
     this.strangerMs = nowMs;
   }
 
-  /** Stores the number of a valid heartbeat. */
+  /** Stores the sequence number of a valid heartbeat. */
   commit(mediumIndex: number, sequence: number): void {
     this.tracks[mediumIndex]!.commitSequence(sequence);
   }

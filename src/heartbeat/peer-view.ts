@@ -20,7 +20,7 @@ import type {Authenticator, DropReason, Heard} from './types.ts';
 
 export interface PeerViewOptions {
   readonly self: NodeName;
-  /** The number of this daemon start. It must be saved before the first heartbeat is sent. */
+  /** This daemon's incarnation. It must be saved before the first heartbeat is sent. */
   readonly incarnation: number;
   readonly nonce: number;
   /** All nodes of the cluster, this one included. */
@@ -100,8 +100,8 @@ export class PeerView {
   }
 
   /**
-   * Call this when a heartbeat is sent. `sequence` is its number. It must be higher than the number
-   * of the last heartbeat on any link or disk.
+   * Call this when a heartbeat is sent. `sequence` must be higher than the sequence number of the
+   * last heartbeat on any link or disk.
    */
   noteSent(sequence: number, nowMs: number): void {
     this.#own.sent.note(sequence, nowMs);
@@ -145,14 +145,14 @@ export class PeerView {
     return echoSentMs === never ? null : echoSentMs;
   }
 
-  /** True if the node has confirmed one of our heartbeats, so it was alive after our start. */
+  /** True if `node` has acknowledged one of our heartbeats, and so was alive after our start. */
   heardProvenThisLife(node: NodeName): boolean {
     return this.#peerOf(node).heardProven;
   }
 
   /**
-   * `incarnation`: the number of the last known daemon start on that node. 0 if there is none.
-   * `count`: how many daemon starts on that node were noticed since our own start.
+   * Returns the last known incarnation of `node` (0 if none is known), and how many daemon starts
+   * we have seen on that node since this daemon started.
    */
   life(node: NodeName): {readonly incarnation: number; readonly count: number} {
     const peer = this.#peerOf(node);
@@ -168,8 +168,8 @@ export class PeerView {
   }
 
   /**
-   * Gives this daemon a new incarnation. Confirmations of heartbeats with the previous incarnation
-   * do not count any more.
+   * Gives this daemon a new incarnation. Acknowledgements of heartbeats with the previous
+   * incarnation no longer count.
    */
   takeLife(incarnation: number): void {
     assert(
@@ -193,7 +193,7 @@ export class PeerView {
   }
 
   /**
-   * Returns how much longer the previous daemon of `node` may still be running, ms, or 0. A new
+   * Returns for how many more ms the previous daemon of `node` may still be running, or 0. A new
    * daemon under that name does not prove that the previous one has exited, because the two may be
    * on different machines.
    */
@@ -214,8 +214,8 @@ export class PeerView {
   }
 
   /**
-   * The earliest time at which a result of this class changes without an input. Null if there is
-   * none.
+   * Returns the next time at which a timeout changes this view, even if no heartbeat arrives. Null
+   * if no timeout is pending.
    */
   nextDueMs(nowMs: number): number | null {
     // Only a heartbeat or a stall changes these times, and both reset the stored result.

@@ -43,7 +43,7 @@ export function peekLiveness(
   return header.medium === expected.disk ? header : 'wrong-medium';
 }
 
-/** Returns the further pages, and why some pages were ignored. */
+/** Decodes the pages (the records after the first one). Also returns why any page was ignored. */
 export function readPages(
   liveness: FrameHeader,
   slot: Uint8Array,

@@ -1,10 +1,10 @@
 /**
- * Checks each heartbeat that comes from a link or a shared disk, and notes in the track of its
- * sender what it proves. Every heartbeat must pass the same checks. A heartbeat that fails a check
- * is counted, and changes nothing else.
+ * Checks each heartbeat that comes from a link or a shared disk, and records what the heartbeat
+ * proves in the sender's `PeerTrack`. Every heartbeat must pass the same checks. A heartbeat that
+ * fails a check is counted, and changes nothing else.
  *
- * A heartbeat only proves that its sender is alive if it confirms a recent heartbeat of ours. So
- * replays, links that work in one direction only, and delayed packets prove nothing.
+ * A heartbeat only proves that its sender is alive if it acknowledges a recent heartbeat of ours.
+ * So replays, links that work in one direction only, and delayed packets prove nothing.
  */
 
 import {assert} from '../kernel/assert.ts';
@@ -157,7 +157,9 @@ export class Receiver {
     return {kind: 'accepted', node: peer.node, frames, firstOfLife, fresh};
   }
 
-  /** Updates the node with a valid heartbeat. Returns true if the other daemon was restarted. */
+  /**
+   * Records a valid heartbeat in the peer's state. Returns true if the peer's daemon was restarted.
+   */
   #commit(seat: Seat, frame: Frame): boolean {
     const {peer, mediumIndex, nowMs} = seat;
     const firstOfLife = frame.incarnation > peer.incarnation;

@@ -27,7 +27,7 @@ export class SentRing {
     this.#spacingMs = spanMs / (entriesMax / 2);
   }
 
-  /** Call this for each heartbeat, in the order of their numbers. */
+  /** Call this for each heartbeat that is sent, in order of sequence number. */
   note(sequence: number, nowMs: number): void {
     assert(sequence > this.#lastSequence, 'a sequence was used twice');
     this.#lastSequence = sequence;
@@ -40,8 +40,8 @@ export class SentRing {
   }
 
   /**
-   * Returns the time when the heartbeat was sent, or a slightly earlier one. `never` if this was
-   * too long ago, or if there was none.
+   * Returns the time when the heartbeat was sent, or a slightly earlier one. Returns `never` if the
+   * heartbeat is too old or was never sent.
    */
   dateOf(sequence: number): number {
     if (sequence > this.#lastSequence) return never;

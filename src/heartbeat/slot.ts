@@ -20,7 +20,7 @@ export interface SlotOptions {
 export interface EncodedSlot {
   /** The whole slot, with zeros in unused records. One write to the disk contains all of it. */
   readonly bytes: Uint8Array;
-  /** How many services were written. The next write continues with the others. */
+  /** How many service states fitted into the slot. The next write continues with the rest. */
   readonly claimsWritten: number;
   /**
    * How many services are in the first record, together with the heartbeat. The others are only in

@@ -12,7 +12,7 @@ export interface FrameFlags {
   /** The sender shuts down. All its services are stopped, and probes have confirmed this. */
   readonly leaving: boolean;
   /**
-   * The sender's daemon ends for some time, but its services continue to run (`ha daemon stop
+   * The sender's daemon is stopping temporarily, but its services continue to run (`ha daemon stop
    * --keep`).
    */
   readonly keeping: boolean;
@@ -40,8 +40,8 @@ export interface Heard {
   readonly medium: number;
   readonly incarnation: number;
   /**
-   * The number of the last heartbeat that the sender received from `peer` on `medium`. 0 if there
-   * was none in this incarnation.
+   * The sequence number of the last heartbeat that the sender received from `peer` on `medium`. 0
+   * if there was none in this incarnation.
    */
   readonly sequence: number;
 }
@@ -51,7 +51,7 @@ export interface ServiceClaim {
   /** hashName of the service. */
   readonly service: number;
   readonly state: ServiceState;
-  /** The number of the last start of the service that the sender knows (epoch). */
+  /** The service's latest epoch that the sender knows. The epoch grows with each start. */
   readonly epoch: number;
   /**
    * True if the sender made the start with this `epoch`, so it was the last node to start the
@@ -109,7 +109,7 @@ export interface Frame {
    * the same name.
    */
   readonly nonce: number;
-  /** The number of the heartbeat. There is one counter for all links and disks. */
+  /** The heartbeat's sequence number. There is one counter for all links and disks. */
   readonly sequence: number;
   readonly flags: FrameFlags;
   /**
@@ -132,7 +132,7 @@ export interface Frame {
    */
   readonly leaseMs: number;
   readonly watchdogMs: number;
-  /** The TCP port of the sender for connections between the nodes. 0 if it has none. */
+  /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */
   readonly load: NodeLoad | null;

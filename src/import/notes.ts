@@ -1,5 +1,6 @@
 /**
- * Collects the settings of an old configuration that work differently here, or have no counterpart.
+ * Collects the settings of an old configuration that work differently in understudy, or have no
+ * equivalent.
  */
 
 import type {Place} from '../config/place.ts';

@@ -45,7 +45,7 @@ export interface Plan {
   readonly notes: readonly ImportNote[];
 }
 
-/** Only root can read the file of a service, because parameters of agents may be passwords. */
+/** Service files are readable only by root, because agent parameters may contain passwords. */
 const fileMode = 0o600;
 const commentColumns = 98;
 
@@ -142,7 +142,7 @@ export function textOfBundle(bundle: Bundle): string {
   return Buffer.from(definingFile(bundle)?.content ?? '', 'base64').toString('utf8');
 }
 
-/** Creates names for services that are valid here and differ from each other. */
+/** Creates service names that are unique and valid in understudy. */
 export class ServiceNames {
   readonly #taken = new Set<string>(['cluster', 'node', 'auth']);
 

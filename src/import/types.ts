@@ -4,8 +4,8 @@ import type {Bundle} from '../config/bundle.ts';
 
 export interface ImportNote {
   /**
-   * `changed`: the setting works differently here. `missing`: understudy has no counterpart.
-   * `needless`: the setting is not needed here.
+   * `changed`: the setting works differently in understudy. `missing`: understudy has no
+   * equivalent. `needless`: understudy does not need the setting.
    */
   readonly kind: 'changed' | 'missing' | 'needless';
   readonly text: string;

@@ -40,8 +40,8 @@ export const joinFilesMax = 40;
 export const joinLineCharsMax = 8 * limits.files.fileBytes.most;
 const textCharsMax = 500;
 /**
- * Space that the `files` message needs in addition to the files, for fields such as the node name.
- * In characters.
+ * The number of characters reserved in the `files` message for fields other than the files, such as
+ * the node name.
  */
 const introductionCharsMax = 4_096;
 

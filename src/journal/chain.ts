@@ -11,7 +11,8 @@ import type {JournalEntry, JournalRecord} from './types.ts';
 export type HashText = (text: string) => string;
 
 /**
- * The end of the journal. The next line has the number `seq` + 1, and its checksum includes `hash`.
+ * The end of the journal. The next line has the sequence number `seq` + 1, and its checksum
+ * includes `hash`.
  */
 export interface ChainPoint {
   readonly seq: number;

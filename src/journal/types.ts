@@ -7,8 +7,8 @@
 import type {ReasonCode} from '../kernel/reasons.ts';
 
 /**
- * The fields of a new record. The journal adds the number of the record, the date, the incarnation
- * of the daemon, and the checksum.
+ * The fields of a new record. The journal adds the sequence number, the timestamp, the daemon's
+ * incarnation and the checksum.
  */
 export interface JournalEntry {
   readonly kind: string;

@@ -9,7 +9,7 @@ import type {JournalRecord} from './types.ts';
 
 /**
  * `torn`: the last line is incomplete. `corrupt`: the line is not a record. `altered`: the checksum
- * of the line is wrong. `gap`: numbers are missing or repeated.
+ * of the line is wrong. `gap`: sequence numbers are missing or repeated.
  */
 export type FaultKind = 'torn' | 'corrupt' | 'altered' | 'gap';
 
@@ -17,7 +17,7 @@ export interface JournalFault {
   readonly kind: FaultKind;
   /** The line number in the file, from 1. 0 if it is unknown. */
   readonly line: number;
-  /** The number that the record should have. Null if it is unknown. */
+  /** The sequence number that the record should have. Null if it is unknown. */
   readonly expectedSeq: number | null;
   /** The error message. */
   readonly text: string;
@@ -27,8 +27,8 @@ export interface JournalReading {
   readonly records: readonly JournalRecord[];
   readonly faults: readonly JournalFault[];
   /**
-   * The number and checksum of the last record. The check of the next file needs them. Null if they
-   * are unknown.
+   * The last record's sequence number and checksum, which are needed to verify the next file. Null
+   * if they are unknown.
    */
   readonly end: ChainPoint | null;
 }

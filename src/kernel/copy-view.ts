@@ -16,14 +16,14 @@ export interface CopyView {
   readonly lags?: readonly CopyLag[];
 }
 
-/** How old a copy is. */
+/** The replication lag of one replica. */
 export interface CopyLag {
   readonly node: string;
-  /** The age of the data in the copy. Null if the copy has never received data. */
+  /** The age of the replica's data. Null if the replica has never received data. */
   readonly ageMs: number | null;
-  /** The maximum allowed age of the copy, ms. An older copy is due for an update. */
+  /** The replica's maximum allowed age, in ms. An older replica is due for an update. */
   readonly maxMs: number;
-  /** Why the last update of the copy has failed. Null if it succeeded. */
+  /** Why the last update of the replica failed. Null if it succeeded. */
   readonly fault: string | null;
   /**
    * The age of each dataset in the replica, oldest first. If there are many datasets, only the
@@ -40,7 +40,7 @@ export interface DatasetLag {
 }
 
 /**
- * Returns the name of the oldest dataset, which determines the copy's age. Null if all known
+ * Returns the name of the oldest dataset, which determines the replica's age. Null if all known
  * datasets have the same age.
  */
 export function oldestOf({datasets = []}: CopyLag): string | null {

@@ -229,5 +229,5 @@ function agentName(agent: string): string {
   return agent.split('/').at(-1)!;
 }
 
-/** After the command `off`, the pause between two `status` calls while the node is still on, ms. */
+/** The interval in ms at which `status` is polled after `off`, until the node is off. */
 export const powerPollMs = 500;

@@ -6,7 +6,7 @@
 
 const hourMs = 3_600_000;
 /**
- * Maximum number of recorded hours: a week, if the copy is updated every hour. Hours without an
+ * Maximum number of recorded hours: a week, if the replica is updated every hour. Hours without an
  * update are not recorded.
  */
 export const lagHoursMax = 168;
@@ -25,9 +25,9 @@ export interface LagHour {
 export interface LagTrace {
   readonly service: string;
   readonly rid: string;
-  /** The node that has the copy. */
+  /** The node that holds the replica. */
   readonly node: string;
-  /** The maximum age of the copy, ms. An older copy is late. */
+  /** The replica's maximum allowed age, in ms. An older replica is overdue. */
   readonly maxMs: number;
   /** Oldest first. */
   readonly hours: readonly LagHour[];

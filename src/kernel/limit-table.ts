@@ -43,7 +43,7 @@ const cluster = table({
     of: "blocks in one node's slot on a heartbeat disk (`slot_blocks`)",
     beyond: outOfRange,
   },
-  slot: {most: 2 ** 40, of: 'number of a slot (`slot`)', beyond: outOfRange},
+  slot: {most: 2 ** 40, of: 'start block of a slot (`slot`)', beyond: outOfRange},
   fenceLevels: {most: 9, of: 'levels of `[fence#NODE.LEVEL]`', beyond: outOfRange},
   pingTargets: {most: 8, of: '`targets` of `[ping]`', beyond: 'HA_CONF_PING_TARGETS'},
   endpoints: {most: 9, of: '`endpoints` of `[arbitrator#1]`', beyond: tooMany},
@@ -73,7 +73,7 @@ const files = table({
   brackets: {most: 20, of: 'nested parentheses in an expression', beyond: 'HA_CONF_EXPRESSION'},
   findings: {
     most: 200,
-    of: 'errors in the output of `ha check`, and as many warnings, and as many notes',
+    of: 'errors that `ha check` prints; the same limit applies to warnings and to notes',
     beyond: 'HA_CONF_MORE_FINDINGS',
   },
   clusterKeys: {most: 2, of: 'keys in `secret.key`', beyond: 'HA_KEY_FORMAT'},

@@ -28,8 +28,8 @@ export const frameBytesMax = limits.running.frameBytes.most;
  */
 export const servicesPerTurnMax = 64;
 /**
- * Maximum number of commands (start, switch and others) at the same time. Further ones are refused
- * with exit code 109.
+ * Maximum number of commands (start, switch and others) that can be in progress at once. Further
+ * ones are refused with exit code 109.
  */
 export const ordersMax = limits.running.orders.most;
 /**

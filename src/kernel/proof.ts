@@ -1,8 +1,8 @@
 /** The proofs of docs/safety.md, and which proof each class of service needs. */
 
 /**
- * P0 is only silence. P4 means that the other node is verified to be off, or has shut down in an
- * orderly way.
+ * The proofs, from weakest to strongest. P0 means only missed heartbeats. P4 means that the other
+ * node is verified to be off, or has shut down cleanly.
  */
 export const proofClasses = ['P0', 'P1', 'P2', 'P3', 'P4'] as const;
 export type ProofClass = (typeof proofClasses)[number];

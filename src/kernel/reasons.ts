@@ -53,7 +53,7 @@ export const reasons = {
   'quorum-granted':
     'a majority of the nodes lost contact with the other node long enough ago to allow a takeover',
   'quorum-wait':
-    'the other node may have lost quorum only just now, so its services may not have stopped yet',
+    'the other node may only just have lost quorum, so its services may still be running',
   'no-quorum': 'this node has no majority: too few nodes answer it',
   'arbiter-wait': 'the other node may still hold its lease in the arbiter',
   'arbiter-unreachable': 'the arbiter does not answer, so no lease can be checked or renewed',
@@ -74,7 +74,7 @@ export const reasons = {
   'peer-maintenance':
     'the daemon of the other node was stopped for maintenance, and its services keep running',
   'auth-failing':
-    'heartbeats still arrive from the other node, but with a wrong signature; it may be alive',
+    'the other node may be alive: its heartbeats still arrive, but with a wrong signature',
   'links-degraded': 'a heartbeat link to the other node does not work correctly',
   'one-way': 'heartbeats from the other node arrive, but that node receives none from this node',
   'frozen': 'the service is frozen here',
@@ -162,7 +162,7 @@ export const reasons = {
   'start-paused': 'the start failed on this node and will be retried later',
   'start-again': 'the start failed on this node and is being retried now',
   'undo-failed': 'a resource failed to start, and the start could not be undone',
-  'stop-failed': 'a resource could not be stopped, or its probe still says up',
+  'stop-failed': 'a resource could not be stopped, or its probe still reports it as up',
   'outcome-unknown': 'an action ended without a clear result',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's probes have not given a clear result yet",
@@ -172,7 +172,7 @@ export const reasons = {
   'declared':
     "an operator set the service's recorded state by hand; nothing was started or stopped",
   'frozen-by-operator': 'an operator froze the service',
-  'unfrozen': 'the freeze was ended',
+  'unfrozen': 'the freeze was lifted',
 } as const;
 
 export type ReasonCode = keyof typeof reasons;

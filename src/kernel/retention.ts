@@ -111,8 +111,8 @@ const isIn = (one: KeepRule, other: KeepRule, isFirst: boolean): boolean =>
   (one.count < other.count || (one.count === other.count && isFirst));
 
 /**
- * Converts the steps of a zrepl grid, such as `24x1h`, to rules. Each step covers the time before
- * the previous step. `meaning` says how to read the unit `m`.
+ * Converts the steps of a zrepl grid, such as `24x1h`, to rules. Each step reaches further into the
+ * past than the previous one. `meaning` says how to read the unit `m`.
  */
 function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
   let [endMs, longestMs] = [0, 0];

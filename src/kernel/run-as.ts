@@ -10,7 +10,10 @@ export interface RunAs {
   readonly umask: number | null;
   /** Variables in addition to those that every command gets. */
   readonly environment: ReadonlyMap<string, string>;
-  /** Limits by their names in prlimit(1). Each value is both the hard and the soft limit. */
+  /**
+   * Resource limits, keyed by their names in prlimit(1). Each value is both the hard and the soft
+   * limit.
+   */
   readonly limits: ReadonlyMap<string, number>;
 }
 

@@ -36,7 +36,7 @@ export interface DiskClientOptions {
    */
   readonly onSlot: (node: NodeName, bytes: Uint8Array, issuedMs: number) => void;
   readonly onState: (state: DiskState) => void;
-  /** Called with a text for the log, for example that direct access is not possible. */
+  /** Called with a log message, such as a warning that direct I/O is not supported. */
   readonly onNote: (text: string) => void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The messages between the daemon and the process for a shared disk. Each one is a line of JSON.
+ * The messages between the daemon and the I/O process of a shared disk. Each one is a line of JSON.
  */
 
 import {recordBytes} from '../layout.ts';
@@ -27,8 +27,8 @@ export interface DiskCommand {
   /** The slot of this node as `packSlot` returns it. Null if nothing must be written. */
   readonly write: string | null;
   /**
-   * If the write has not begun by this time, it is cancelled, because its data is then outdated. In
-   * ms, on the clock of process.hrtime.
+   * The deadline for starting the write, in ms of process.hrtime. A later write is cancelled,
+   * because its data would be outdated.
    */
   readonly untilMs: number;
 }

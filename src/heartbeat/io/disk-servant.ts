@@ -1,11 +1,11 @@
 /**
- * The process for one shared disk. It only reads and writes slots. It is a separate process,
+ * The I/O process for one shared disk. It only reads and writes slots. It is a separate process,
  * because a read may hang for ever and would block a thread of the daemon. The daemon judges the
  * disk by the age of the last report. The process ends when its standard input ends.
  *
- * On Linux the device is opened with O_DIRECT. Otherwise a read could return old data from the
- * memory of this machine. O_DIRECT needs a buffer whose address is aligned to the blocks of the
- * disk. WebAssembly.Memory provides such buffers.
+ * On Linux the device is opened with O_DIRECT. Otherwise a read could return stale data from this
+ * machine's page cache. O_DIRECT needs a buffer whose address is aligned to the blocks of the disk.
+ * WebAssembly.Memory provides such buffers.
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
@@ -66,8 +66,8 @@ function serve(): void {
 }
 
 /**
- * Handles one request. If the write fails, the other slots are still read, because a read-only disk
- * also shows the other nodes.
+ * Handles one request. If the write fails, the other slots are still read, because the other nodes'
+ * heartbeats can be read even from a read-only disk.
  */
 function round(command: DiskCommand): void {
   const {id, write, untilMs} = command;
@@ -157,7 +157,7 @@ function openDevice(): OpenDevice {
     const stat = fstatSync(fd);
     const isFile = stat.isFile();
     const isDevice = stat.isBlockDevice() || (direct === 0 && stat.isCharacterDevice());
-    if (!isFile && !isDevice) throw new DiskFailure('it is neither a disk nor a file');
+    if (!isFile && !isDevice) throw new DiskFailure('the path is not a disk or a regular file');
     if (note !== null && !isFile)
       throw new DiskFailure('the device does not support direct I/O (O_DIRECT)');
     const blockBytes = probeBlockBytes(fd);
@@ -199,7 +199,8 @@ function checkNeighbours(blockBytes: number): void {
 }
 
 /**
- * Allocates an aligned buffer for the largest slot, rounded up to whole disk blocks at both ends.
+ * Allocates an aligned buffer for the largest slot. The buffer has room for two extra disk blocks,
+ * because a slot may begin and end in the middle of a block.
  */
 function alignedBuffer({own, peers}: DiskTask): Buffer {
   const longest = Math.max(...[own, ...peers].map((range) => range.lengthBytes));

@@ -15,14 +15,14 @@ import {settled} from '../../drivers/host/faults.ts';
 export interface InterfaceState {
   readonly iface: string | null;
   readonly address: string | null;
-  /** What is wrong, as text. Null if nothing is wrong. */
+  /** The error message, or null if the interface works. */
   readonly fault: string | null;
 }
 
 export interface InterfaceWatchOptions {
   /** The name of the interface. Null if the interface is found by its address. */
   readonly iface: string | null;
-  /** The address that the interface must have. Null for its first address. */
+  /** The address that the interface must have. If null, the interface's first address is used. */
   readonly address: string | null;
   readonly family: 4 | 6;
   /** The interval between two checks, ms. */

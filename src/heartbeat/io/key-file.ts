@@ -36,7 +36,7 @@ const fileBytesMax = 4_096;
 const distinctBytesMin = 12;
 
 /**
- * The possible errors of the file, with their remedies. The codes never change (docs/errors.md).
+ * The error codes for the key file, with their remedies. The codes never change (docs/errors.md).
  */
 export const keyErrors = {
   HA_KEY_MISSING: 'Type "ha init" on one node and copy secret.key to the others.',
@@ -99,7 +99,7 @@ export function parseKeyFile(content: string, path: string): Result<readonly Clu
   }
   if (keys.length === 0) return failure('HA_KEY_FORMAT', `${path}: the file contains no key`);
   if (keys.length > keysMax) {
-    return failure('HA_KEY_FORMAT', `${path}: expected at most 2 keys, found ${keys.length}`);
+    return failure('HA_KEY_FORMAT', `${path} has ${keys.length} keys, but at most 2 are allowed`);
   }
   if (keys.length === keysMax && keys[0]!.id === keys[1]!.id) {
     const {id} = keys[0]!;

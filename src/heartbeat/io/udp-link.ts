@@ -56,7 +56,7 @@ export class UdpLink {
   readonly #family: 4 | 6;
   readonly #watch: InterfaceWatch;
   /**
-   * The sockets that receive: one for each multicast group, or one for each own address of a
+   * The sockets that receive: one for each multicast group, or one for each local address of a
    * unicast link.
    */
   readonly #listeners: readonly UdpSocket[];
@@ -67,7 +67,7 @@ export class UdpLink {
   readonly #senders: readonly UdpSocket[];
   readonly #rejoinTimer: NodeJS.Timeout;
   readonly #peers = new Map<NodeName, string>();
-  /** For each destination, the error code of the last heartbeat. Null if it was sent. */
+  /** For each destination, the error code of the last send. Null if the send succeeded. */
   readonly #sendErrors: (string | null)[];
   readonly #listenFaults: (string | null)[];
   readonly #copyFaults: (string | null)[];
@@ -159,8 +159,8 @@ export class UdpLink {
   }
 
   /**
-   * Call this when a valid heartbeat has come from this address. From then on, copies are also sent
-   * there.
+   * Call this when a valid heartbeat from `node` has arrived from `address`. From then on, a
+   * unicast copy of each heartbeat is sent to that address.
    */
   learnPeer(node: NodeName, address: string): void {
     const {kind, loopback} = this.#options.link;
@@ -271,7 +271,7 @@ export class UdpLink {
     if (this.#closed) return;
     const {sendTo} = this.#end;
     const failed = sendTo.length > 0 && this.#sendErrors.every((errorCode) => errorCode !== null);
-    const sendFault = failed ? `nothing can be sent: ${this.#sendErrors[0]}` : null;
+    const sendFault = failed ? `can not send heartbeats: ${this.#sendErrors[0]}` : null;
     const listenFault = this.#listenFaults.find((fault) => fault !== null) ?? null;
     const fault = this.#watchFault ?? listenFault ?? sendFault;
     if (fault === this.#fault) return;

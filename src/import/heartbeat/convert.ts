@@ -1,6 +1,5 @@
 /**
- * Creates our files from `ha.cf` and `haresources`, the files of the cluster manager heartbeat
- * (Linux-HA).
+ * Creates our files from `ha.cf` and `haresources`, the configuration files of Linux-HA Heartbeat.
  */
 
 import {formatDuration, parseDuration} from '../../kernel/duration.ts';
@@ -22,7 +21,7 @@ export interface HeartbeatSource {
 }
 
 const read = ['node', 'bcast', 'mcast', 'ucast', 'ping', 'ping_group', 'deadtime', 'watchdog'];
-const daemon = 'settings of the old daemon';
+const daemon = 'these settings only concern the old heartbeat daemon';
 const settingsOfDaemon =
   'keepalive warntime initdead udpport baud debugfile logfile use_logd logfacility debug ' +
   'apiauth deadping hopfudge rtprio realtime msgfmt coredumps conn_logd_time compression ' +
@@ -31,12 +30,12 @@ const settingsOfDaemon =
   'crmd_spawns_pengine env';
 const needless = new Map(settingsOfDaemon.split(' ').map((word) => [word, daemon]));
 const ways: Readonly<Record<string, string>> = {
-  hbaping: 'write the addresses of routers into [ping]',
-  mcast6: 'heartbeats use IPv4: write an [hb#N] for this network',
-  ucast6: 'heartbeats use IPv4: write an [hb#N] for this network',
+  hbaping: 'list the addresses of your routers in a [ping] section instead',
+  mcast6: 'ha sends heartbeats over IPv4: add an IPv4 [hb#N] section for this network',
+  ucast6: 'ha sends heartbeats over IPv4: add an IPv4 [hb#N] section for this network',
   serial: 'ha has no serial heartbeat: use a second network, or a shared disk',
-  stonith: 'write [fence#NODE] with an agent of the package fence-agents',
-  stonith_host: 'write [fence#NODE] with an agent of the package fence-agents',
+  stonith: 'add a [fence#NODE] section with an agent from the fence-agents package',
+  stonith_host: 'add a [fence#NODE] section with an agent from the fence-agents package',
   respawn: 'run the program from a systemd unit instead',
   autojoin: 'add a node with ha invite and ha join',
   crm: 'Pacemaker managed the resources: type ha import pacemaker CIB-FILE',

@@ -1,6 +1,7 @@
 /**
- * Converts haresources of heartbeat. Each line becomes a service. heartbeat starts the resources of
- * a line from left to right, but here they start in the order of their types (docs/resources.md).
+ * Converts the `haresources` file of Linux-HA Heartbeat. Each line becomes a service. Heartbeat
+ * starts a line's resources from left to right, but understudy starts them in the order of their
+ * types (docs/resources.md).
  */
 
 import type {Place} from '../../config/place.ts';
@@ -35,11 +36,11 @@ const statusRemark =
 const returnRemark =
   'A running service does not move back when the preferred node returns. Use ha switch.';
 const missingWays: Readonly<Record<string, string>> = {
-  MailTo: 'write an [alert#N]',
-  AudibleAlarm: 'write an [alert#N]',
+  MailTo: 'add an [alert#N] section instead',
+  AudibleAlarm: 'add an [alert#N] section instead',
   SendArp: 'each [ip#N] announces its address itself',
-  LinuxSCSI: 'write scsireserv = yes',
-  ServeRAID: 'write an [app#N]',
+  LinuxSCSI: 'set scsireserv = yes in the service instead',
+  ServeRAID: 'add an [app#N] section with a script instead',
 };
 
 export function serviceOf(

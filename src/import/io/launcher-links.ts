@@ -32,7 +32,7 @@ export async function withOwnLaunchers(directory: string, bundle: Bundle): Promi
   if (target === null || files === null) {
     return {
       bundle: {...bundle, entries: rest},
-      unread: [`${folder} is a link, but not to a folder`],
+      unread: [`${folder} is a symbolic link that does not point to a folder`],
     };
   }
   const {changedMs} = link;

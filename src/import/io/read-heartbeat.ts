@@ -1,4 +1,4 @@
-/** Reads ha.cf and haresources of heartbeat. The files are not changed. */
+/** Reads the Linux-HA files ha.cf and haresources. The files are not changed. */
 
 import {readdir} from 'node:fs/promises';
 import {BlockList, isIPv4} from 'node:net';

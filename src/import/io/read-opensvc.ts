@@ -24,7 +24,7 @@ const otherKinds = ['vol', 'cfg', 'sec', 'usr', 'nscfg', 'ccfg'];
 
 interface Found {
   readonly directory: string;
-  /** Null for a service in the directory itself. */
+  /** The OpenSVC namespace. Null for a service at the top level of the configuration directory. */
   readonly namespace: string | null;
   readonly service: string;
   /** The name of the service in understudy. */
@@ -75,7 +75,7 @@ async function iniOf(path: string): Promise<IniView> {
   return new IniView('failure' in read ? null : decodeText(read.bytes).text);
 }
 
-/** Finds the services in the directory itself and in its namespaces. */
+/** Finds the services at the top level of the configuration directory and in its namespaces. */
 async function findServices(directory: string): Promise<{
   readonly found: readonly Found[];
   readonly notes: ImportNote[];
@@ -87,7 +87,7 @@ async function findServices(directory: string): Promise<{
     const services = new Set(files.flatMap((file) => serviceOfFile(file) ?? []));
     for (const service of services) {
       if (!isName(service)) {
-        notes.push(missing(`"${service}" can not be the name of a service here: rename its file`));
+        notes.push(missing(`"${service}" is not a valid service name in ha: rename its file`));
         continue;
       }
       const name = found.has(service) ? `${namespace ?? 'root'}-${service}` : service;
@@ -98,7 +98,7 @@ async function findServices(directory: string): Promise<{
         );
         continue;
       }
-      if (namespace !== null) notes.push(changed(`${old} is called ${name} here`));
+      if (namespace !== null) notes.push(changed(`${old} is imported as ${name}`));
       found.set(name, {directory: folder, namespace, service, name});
     }
   };
@@ -136,7 +136,7 @@ function withOneFile(bundle: Bundle, notes: ImportNote[]): Bundle | null {
   const [first, second] = files;
   if (first === undefined) return null;
   if (second === undefined) return bundle;
-  notes.push(changed(`${service}: ${first.path} is used, and ${second.path} is not`));
+  notes.push(changed(`${service}: ${first.path} is imported, and ${second.path} is ignored`));
   return {service, entries: entries.filter((entry) => entry !== second)};
 }
 

@@ -1,6 +1,5 @@
 /**
- * Reads the configuration of Pacemaker, and corosync.conf in the same directory. No file is
- * changed.
+ * Reads a Pacemaker configuration, and the corosync.conf in the same directory. No file is changed.
  */
 
 import {isIPv4} from 'node:net';

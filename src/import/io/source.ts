@@ -1,4 +1,4 @@
-/** The options of every importer, and functions to read files and to look up names. */
+/** The options that all importers share, and helpers to read files and resolve host names. */
 
 import {lookup, lookupService} from 'node:dns/promises';
 import {mapBounded, readBounded, within} from '../../config/io/bounded.ts';
@@ -11,8 +11,8 @@ export interface SourceOptions {
   readonly path: string;
   readonly ownNode: string;
   /**
-   * The nodes from the option `--nodes`. Null without this option: the old files then name the
-   * nodes.
+   * The nodes from the option `--nodes`. If null, the node names are taken from the old
+   * configuration.
    */
   readonly nodes: readonly string[] | null;
 }

@@ -30,8 +30,8 @@ export async function writeImported(
 }
 
 /**
- * True if the text contains a key or an option with the name of a secret, such as `password`. The
- * file is then only readable for root.
+ * True if the text contains a key or an option whose name suggests a secret, such as `password`.
+ * Such a file is made readable only by root.
  */
 function hasSecret(text: string): boolean {
   return text.split('\n').some((line) => {

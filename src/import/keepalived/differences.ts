@@ -28,7 +28,7 @@ export function nameDifferences(source: KeepalivedSource): void {
       const text =
         `this line is for ${node} and was not imported, so all nodes ` +
         `get the values of ${own.node}`;
-      source.notes.missing(one, `${text}. Write KEY@${node} where they differ`);
+      source.notes.missing(one, `${text}. Add KEY@${node} for each value that differs`);
     }
     // Warn about lines that apply to the local node but not to the other node. A whole
     // vrrp_instance is an exception: the other node is then simply not listed in that service.

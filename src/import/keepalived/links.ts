@@ -1,6 +1,6 @@
 /**
- * Creates heartbeat links for the networks that VRRP uses, and an alert for the mails of
- * keepalived.
+ * Creates heartbeat links for the networks that VRRP uses, and an alert that replaces keepalived's
+ * email notifications.
  */
 
 import {isIPv4} from 'node:net';
@@ -127,7 +127,7 @@ export function alertOf(
   const [, host = '127.0.0.1', port = '25'] = named(body, 'smtp_server')[0]?.words ?? [];
   const from = valueOf(body, 'notification_email_from');
   const remark =
-    'Mails are only sent for faults that last, not for every change of state. To send a test ' +
+    'ha sends mail only for persistent faults, not for every state change. To send a test ' +
     'mail, type ha alert test.';
   return [
     {

@@ -153,7 +153,7 @@ const network = 'put this setting into the network configuration of each node';
 const balancing =
   'ha does no load balancing: use haproxy, or keep keepalived for it and remove its ' +
   'vrrp_instance blocks';
-const events = 'read events with "ha events -f", or write an [alert#N] with a command';
+const events = 'read events with "ha events -f", or add an [alert#N] section with a command';
 
 /** For each keyword, what to use instead. */
 export const counterparts: ReadonlyMap<string, string> = new Map([
@@ -188,7 +188,7 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['track_group', network],
   [
     'virtual_rules',
-    'write an [app#N] whose start command adds the rules and whose stop command deletes them',
+    'add an [app#N] section whose start command adds the rules and whose stop command deletes them',
   ],
   [
     'bfd_instance',
@@ -211,7 +211,7 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['notify_fifo', events],
   ['vrrp_notify_fifo', events],
   ['lvs_notify_fifo', events],
-  ['notify_fault', 'write an [alert#N] with a command'],
+  ['notify_fault', 'add an [alert#N] section with a command'],
   ['notify_stop', 'use the key "post_stop" of the service, which runs after each stop'],
   ['notify_deleted', 'use the key "post_stop" of the service, which runs after each stop'],
   ['notify_master_rx_lower_pri', 'nodes have no priorities in ha'],

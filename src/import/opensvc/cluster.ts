@@ -61,7 +61,7 @@ function quorumOf(cluster: IniView, {nodes}: Surroundings): Part {
   if (nodes.length > 2 && !hasDisk) return {lines: ['no_quorum = self-fence'], notes: []};
   const instead = hasDisk
     ? 'ha uses the lease on the shared disk instead'
-    : 'one of two nodes is never a majority; add a shared disk, fencing or etcd';
+    : 'with two nodes, the survivor never has a majority; add a shared disk, fencing or etcd';
   return {lines: [], notes: [changed(`quorum = true is not used: ${instead}`)]};
 }
 
@@ -88,8 +88,8 @@ function arraysOf({cluster, node, auth, around}: ClusterSource): readonly Part[]
 }
 
 /**
- * A fence command without a status check proves nothing. So it is written as a comment, and a
- * person must decide about it.
+ * Converts the `[stonith#NODE]` sections. They are written commented out, because a fence command
+ * without a status check proves nothing. The operator must add that check.
  */
 function fencesOf(cluster: IniView): readonly Part[] {
   return cluster.family('stonith').flatMap(({name, section}) => {
@@ -112,12 +112,12 @@ function fencesOf(cluster: IniView): readonly Part[] {
 const others: Readonly<Record<string, string>> = {
   arbitrator: 'use etcd ([arbitrator#1]), a shared disk or fencing',
   pool: 'ha does not create storage',
-  network: 'containers use the networks of their container engine',
-  relay: 'use a network or a shared disk',
-  hook: 'write an [alert#N] with a command, which is run after a fault',
+  network: 'ha does not create networks; define them in your container engine',
+  relay: 'ha has no relay; send heartbeats over a network or a shared disk',
+  hook: 'add an [alert#N] section with a command; ha runs the command after a fault',
 };
 
-/** Sections that are not converted, one line for each type. */
+/** Returns the notes about sections that are not converted, one for each type. */
 function leftOut({cluster, node}: ClusterSource): readonly ImportNote[] {
   const kinds = [...cluster.sections, ...node.sections].map(({name}) => name.split('#')[0]!);
   const notes = [...new Set(kinds)].flatMap((kind) => {
@@ -129,6 +129,6 @@ function leftOut({cluster, node}: ClusterSource): readonly ImportNote[] {
     return type === 'hp3par' ? [] : [missing(`[${section.name}] type = ${type} is not converted`)];
   });
   const vip = cluster.get('cluster', 'vip');
-  const text = `[cluster] vip = ${vip}: write a service with this address as [ip#1]`;
+  const text = `[cluster] vip = ${vip}: create a service with this address in its [ip#1] section`;
   return [...notes, ...arrays, ...(vip === null ? [] : [missing(text)])];
 }

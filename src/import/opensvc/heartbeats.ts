@@ -90,7 +90,7 @@ function unicast(section: IniSection, around: Surroundings): Part {
   const lines = [...addresses, ...interfaceLines(section, around)];
   const text = `[${section.name}] uses UDP instead of TCP: allow UDP in the firewalls`;
   const who = unknown.join(' and ');
-  const lost = `the address of ${who} is unknown: write address@NODE into [${section.name}]`;
+  const lost = `the address of ${who} is unknown: set address@NODE in [${section.name}]`;
   return {lines, notes: [changed(text), ...(unknown.length === 0 ? [] : [changed(lost)])]};
 }
 
@@ -98,7 +98,7 @@ function interfaceLines(section: IniSection, {nodes}: Surroundings): readonly st
   return keyLines('iface', nodes, (node) => valueOn(section, 'intf', node));
 }
 
-/** Keeps the multicast group, because the network may only allow this one. */
+/** Keeps OpenSVC's multicast group, because the network may not allow any other group. */
 function groupLines(section: IniSection): readonly string[] {
   const group = valueOn(section, 'addr', null);
   return group === null ? [] : [`group = ${group}`];

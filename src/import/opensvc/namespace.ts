@@ -1,7 +1,7 @@
 /**
- * Lists what changes for a service that leaves its namespace. OpenSVC puts the namespace into the
- * names of containers and into paths. Under other names, the daemon would not find what is running,
- * and would start it a second time.
+ * Lists what changes when a service is imported from an OpenSVC namespace. OpenSVC includes the
+ * namespace in container names and paths, but understudy does not. So the daemon would not find a
+ * running container, and would start a second one.
  */
 
 import {IniView} from '../ini-view.ts';
@@ -36,12 +36,12 @@ export function namespaceNotes(text: string, moved: Moved): readonly ImportNote[
     );
   const volumes = lacking('volume', 'path').map(
     (rid) =>
-      `${rid} uses a different folder in ha; write the old folder in "path": ` +
+      `${rid} uses a different folder in ha; set "path" to the old folder: ` +
       `/srv/NAME.${namespace}.vol.CLUSTER`,
   );
   const values = file.sections.flatMap(({entries}) => entries.map(({raw}) => raw)).join('\n');
   const references = [...ofNamespace, ...(name === service ? [] : ofName)]
     .filter((word) => new RegExp(`\\{(?:\\w+:)?${word}\\}`).test(values))
-    .map((word) => `{${word}} has a different value in ha; write the old value in its place`);
+    .map((word) => `{${word}} has a different value in ha; replace it with its value in OpenSVC`);
   return [...containers, ...volumes, ...references].map((said) => changed(`${name}: ${said}`));
 }

@@ -1,6 +1,7 @@
 /**
- * Keys whose meaning depends on the version of OpenSVC. The reader of service files refuses them,
- * because it does not know the version. For a file of 2.x or 3 the meaning is written out.
+ * Rewrites settings whose meaning depends on the OpenSVC version. Our configuration parser refuses
+ * them, because it does not know the version. In a file from OpenSVC 2.x or 3, the importer
+ * replaces them with explicit values.
  */
 
 import type {KeyPath} from '../../config/edit-ini.ts';
@@ -12,7 +13,7 @@ import type {IniView} from '../ini-view.ts';
 export interface Rewrite {
   readonly path: KeyPath;
   readonly value: string;
-  /** What the user is told. */
+  /** The explanation for the import report. */
   readonly why: string;
 }
 
@@ -21,10 +22,14 @@ export function rewritesOf(file: IniView): readonly Rewrite[] {
   return [...sections.flatMap(shellCommands), ...defaultImages(file)];
 }
 
-/** Triggers: early versions of 1.x run them without a shell. */
+/**
+ * Wraps triggers that use shell syntax in `/bin/sh -c`. Early OpenSVC 1.x versions run triggers
+ * without a shell.
+ */
 function shellCommands({name, entries}: IniSection): readonly Rewrite[] {
   const isCommand = (key: string): boolean => /^(?:blocking_)?(?:pre|post)_/.test(key);
-  // A reference is replaced inside the new quotes, and a quote in its value would end them.
+  // The command is put in single quotes, so it must not contain one. Skip commands with a quote, or
+  // with a `{reference}` that could expand to one.
   const isPlain = (raw: string): boolean => !/'|\{(?!(?:svc)?name\}|nodename\})/.test(raw);
   return entries
     .filter((entry) => isCommand(entry.key) && shellOperator(entry) !== null && isPlain(entry.raw))
@@ -35,7 +40,9 @@ function shellCommands({name, entries}: IniSection): readonly Rewrite[] {
     }));
 }
 
-/** Only version 3 accepts a container without an image. */
+/**
+ * Gives OpenSVC 3's default image to each container that has none. Older versions need an image.
+ */
 function defaultImages(file: IniView): readonly Rewrite[] {
   const hasImage = ({entries}: IniSection): boolean =>
     entries.some(({key}) => key === 'image' || key === 'run_image');
@@ -48,6 +55,6 @@ function defaultImages(file: IniView): readonly Rewrite[] {
     .map(({name}) => ({
       path: {section: name, key: 'image', scope: null},
       value: pauseImage,
-      why: `[${name}] named no image, so it gets ${pauseImage}, as in OpenSVC 3`,
+      why: `[${name}] has no image, so it now uses OpenSVC 3's default, ${pauseImage}`,
     }));
 }

@@ -1,6 +1,7 @@
 /**
- * Converts a service of OpenSVC. understudy can read its file. So the file stays as it is, and only
- * settings that understudy would otherwise read differently are written.
+ * Converts an OpenSVC service. understudy can read OpenSVC's service files, so the file is mostly
+ * copied unchanged. A setting is only added or rewritten if understudy would otherwise behave
+ * differently.
  */
 
 import type {Bundle, BundleEntry} from '../../config/bundle.ts';
@@ -44,7 +45,7 @@ export function convertService(source: ServiceSource): {
   const add = (key: string, scope: string | null, value: string, why: string): void =>
     write({path: {section: head, key, scope}, value, why});
   if (file.get(head, 'nodes') === null) {
-    add('nodes', null, ownNode, `its file named no nodes, so it only runs on ${ownNode}`);
+    add('nodes', null, ownNode, `"nodes" was not set, so the service runs only on ${ownNode}`);
   }
   if (source.hadDaemon && file.get(head, 'orchestrate') === null) {
     const why =

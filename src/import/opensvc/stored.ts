@@ -1,4 +1,7 @@
-/** Lists the values that services take from OpenSVC's store. The user copies them into files. */
+/**
+ * Lists the secrets and configuration values that services read from OpenSVC's key-value store. The
+ * user must copy them into files.
+ */
 
 import {unquote} from '../../config/ini.ts';
 import {splitVariables} from '../../config/language/variables.ts';
@@ -17,19 +20,19 @@ export interface StoreUser {
   readonly name: string;
 }
 
-/** `path` is the object in OpenSVC. It begins with `./` in the namespace of the service. */
+/** `path` is the OpenSVC object path. A leading `./` stands for the service's own namespace. */
 type Used = StoredWord & {readonly store: Store; readonly path: string};
 
 const stores: readonly Store[] = ['configs', 'secrets'];
 
 const unknownValues = (service: string): string =>
-  `${service} uses values from the store of OpenSVC, but the import can not tell which ones. ` +
+  `${service} uses OpenSVC secrets or configs, but the import can not tell which ones. ` +
   'Type "ha check" to see which files you must create in secrets/ or configs/';
 
 export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] {
   const notes = new Map<string, ImportNote>();
   const add = (note: ImportNote): void => void notes.set(note.text, note);
-  /** For each folder, the objects of OpenSVC whose keys would be in it. */
+  /** Maps each target folder to the OpenSVC objects whose keys would be stored in that folder. */
   const sources = new Map<string, Set<string>>();
   for (const {text, namespace, service, name} of users) {
     const file = new IniView(text);
@@ -55,7 +58,10 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
   return [...notes.values()];
 }
 
-/** The values that a service of this name uses. Null stands for one that can not be read here. */
+/**
+ * Returns the stored values that the file refers to, given the service's name and namespace. An
+ * entry is null if the reference can not be parsed.
+ */
 function usedBy(file: IniView, service: string, namespace: string): readonly (Used | null)[] {
   const entries = file.sections.flatMap(({name, entries: all}) => (name === 'env' ? [] : all));
   return entries.flatMap(({key, raw}) => {

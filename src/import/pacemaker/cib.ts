@@ -7,7 +7,7 @@ import {attribute, below, withoutReferences, type Element} from './xml.ts';
 
 export interface Values {
   readonly all: ReadonlyMap<string, string>;
-  /** Values for single nodes, from rules such as `#uname eq node1`. */
+  /** Node-specific values, from rules such as `#uname eq node1`. */
   readonly on: readonly {readonly node: string; readonly values: ReadonlyMap<string, string>}[];
 }
 
@@ -86,7 +86,7 @@ export class Cib {
         if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
         const way =
           name === 'standby'
-            ? 'type ha drain'
+            ? 'to put this node in standby, type ha drain'
             : 'ha has no node attributes; choose nodes with the "nodes" key of each service';
         notes.missing(this.placeOf(node), `${attribute(node, 'uname')} ${name}=${value}: ${way}`);
       }

@@ -78,11 +78,11 @@ const ways: Readonly<Record<string, string>> = {
   'stonith-enabled':
     'in ha, the key "class" of each service decides whether a takeover needs fencing or other ' +
     'proof',
-  'stonith-action': 'write the key "action" into [fence#NODE]',
-  'stonith-timeout': 'write the key "timeout" into [fence#NODE]',
-  'stonith-watchdog-timeout': 'write [watchdog]',
+  'stonith-action': 'set "action" in each [fence#NODE] section instead',
+  'stonith-timeout': 'set "timeout" in each [fence#NODE] section instead',
+  'stonith-watchdog-timeout': 'add a [watchdog] section instead',
   'startup-fencing': 'see the key "startup_fencing" of [cluster]',
-  'priority-fencing-delay': 'write the key "delay" into [fence#NODE]',
+  'priority-fencing-delay': 'set "delay" in a [fence#NODE] section instead',
   'maintenance-mode': 'type ha freeze --all',
 };
 

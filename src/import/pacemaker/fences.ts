@@ -55,7 +55,7 @@ export function fencesOf(
     inLevels(cib, node, devices).flatMap((device, at) => {
       if (at >= levelsMax) {
         const why = `a node can have at most ${levelsMax} fence devices`;
-        notes.missing(device, `${device.id} does not fence ${node}: ${why}`);
+        notes.missing(device, `${device.id} was not imported for ${node}: ${why}`);
         return [];
       }
       const name = at === 0 ? `fence#${node}` : `fence#${node}.${at + 1}`;
@@ -118,10 +118,10 @@ const unknownNodeText = ({id}: Primitive): string =>
 
 const togetherText = (devices: readonly string[]): string =>
   `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of them are ` +
-  'off. Write one section with one command and one status that cover all outlets.';
+  'off. Replace them with one section whose "command" and "status" cover all power outlets.';
 
 /**
- * Returns the devices of each level of the node. A level that names no node counts for every node.
+ * Returns the devices of each level of the node. A level without a target applies to every node.
  */
 function levelsOf(cib: Cib, node: string): readonly (readonly string[])[] {
   return below(cib.root, 'fencing-level')
@@ -131,9 +131,8 @@ function levelsOf(cib: Cib, node: string): readonly (readonly string[])[] {
 }
 
 /**
- * Pacemaker uses the devices of a level together: the node is off only if all of them are off.
- * Returns all devices of the level to which this device belongs. Empty if this device alone is
- * enough.
+ * Returns all devices in this device's fencing level, or an empty list if this device alone is
+ * enough. In Pacemaker, a node only counts as fenced if every device in the level succeeds.
  */
 function partnersOf(cib: Cib, node: string, {id}: Primitive): readonly string[] {
   const own = levelsOf(cib, node).filter((devices) => devices.includes(id));
@@ -141,8 +140,8 @@ function partnersOf(cib: Cib, node: string, {id}: Primitive): readonly string[] 
 }
 
 /**
- * Returns the devices of a node in the order of its levels. If levels name the node, Pacemaker uses
- * no other device for it.
+ * Returns a node's fence devices, sorted by fencing level. If the node has fencing levels,
+ * Pacemaker uses only the devices in those levels.
  */
 function inLevels(cib: Cib, node: string, devices: readonly Primitive[]): readonly Primitive[] {
   const levels = levelsOf(cib, node).flat();
@@ -185,12 +184,12 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
   const plugs: readonly Key[] = isShared && !hasPlug ? [['plug', hosts.get(node)!]] : [];
   const comment = `${id} of Pacemaker`;
   const isHidden = given.some(([name, value]) => name.startsWith('pass') && /^\*+$/.test(value));
-  const remarks = isHidden ? ['crm and pcs hide passwords. Write password or password_file.'] : [];
+  const remarks = isHidden ? ['crm or pcs hid the password. Set password or password_file.'] : [];
   if (type.startsWith('fence_')) {
     return {keys: [['agent', type], ...known, ...plugs], comment, remarks};
   }
   const incomplete =
-    `${id} of Pacemaker uses ${type}, a plugin that is not supported. Set agent to a program ` +
+    `Pacemaker's device ${id} uses the unsupported plugin ${type}. Set "agent" to a program ` +
     'from the package fence-agents.';
   const keys = given.filter(([name]) => !/pass/i.test(name));
   return {keys: [['agent', 'fence_...'], ...keys, ...plugs], incomplete};

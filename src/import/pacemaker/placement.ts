@@ -69,7 +69,7 @@ function pairsInSets(cib: Cib, element: Element, score: number): readonly Pair[]
     const [first, second] =
       name === 'rsc_order'
         ? [before.members, set.members]
-        : // The first member of a chain depends on the last member of the next one.
+        : // The first member of a sequential set depends on the last member of the next set.
           [
             set.isChain ? set.members.slice(-1) : set.members,
             before.isChain ? before.members.slice(0, 1) : before.members,
@@ -227,7 +227,7 @@ export class Placement {
           const isTimed = below(rule, 'date_expression').length > 0;
           const way = isTimed
             ? 'ha has no time-based rules; run "ha switch" from a systemd timer instead'
-            : 'see the key "constraints"';
+            : 'not imported; to exclude nodes, use the "constraints" key of the service';
           const text = `a rule for ${named.filter((id) => id !== '').join(', ')}: ${way}`;
           this.#notes.missing(this.#cib.placeOf(rule), text);
         }

@@ -24,7 +24,7 @@ export interface HostSide {
 
 export interface GuestSide {
   readonly self: () => Introduction;
-  /** How long the operator of the other node may take to answer. */
+  /** How long to wait for the operator of the other node to answer, in ms. */
   readonly patienceMs: number;
   /** Writes the files under hidden names. Throws an error if this fails. */
   stage(files: readonly JoinFile[]): Promise<StagedFiles>;

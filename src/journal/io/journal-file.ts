@@ -92,14 +92,14 @@ export class JournalFile {
     return this.#options.directory;
   }
 
-  /** The number of the last confirmed record. 0 if there is none. */
+  /** The sequence number of the last confirmed record. 0 if there is none. */
   get lastSeq(): number {
     return this.#point.seq;
   }
 
   /**
-   * Calls the listener with each group of records when they are on disk. Returns a function that
-   * removes the listener.
+   * Calls the listener with each batch of records once the batch is on disk. Returns a function
+   * that removes the listener.
    */
   onAppend(listener: (records: readonly JournalRecord[]) => void): () => void {
     this.#listeners.add(listener);

@@ -20,7 +20,7 @@ import {storageError} from './storage-error.ts';
 export const tailRecordsMax = limits.running.events.most;
 
 export interface TailQuery {
-  /** Only records with a higher number than this. 0 for all records. */
+  /** Only records with a higher sequence number than this. 0 for all records. */
   readonly sinceSeq: number;
   /** Only records that concern this service. Null for all. */
   readonly service: string | null;
@@ -59,8 +59,8 @@ export async function readJournal(directory: string, query: TailQuery): Promise<
 }
 
 /**
- * Returns the files of a journal directory, or only the given file. A single file, such as a copy,
- * can have any name.
+ * If `path` is a directory, returns the journal files in it. If `path` is a file, such as a copy of
+ * a journal file, returns just that file, whatever its name.
  */
 async function partsAt(path: string): Promise<readonly JournalPart[]> {
   const isFile = (await stat(path)).isFile();
