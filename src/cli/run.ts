@@ -45,8 +45,8 @@ async function commandAt(args: readonly string[]): Promise<number> {
 }
 
 /**
- * Both OpenHA and ha have a command `hb`. Returns true if OpenHA's is meant, which is recognized by
- * an option `-s`, `-a` or `-r`.
+ * Both OpenHA and ha have a command `hb`. Returns true if the user means OpenHA's, that is, if the
+ * option `-s`, `-a` or `-r` is given.
  */
 function isOpenhaHb(name: string, args: readonly string[]): boolean {
   return name === 'hb' && args.some((word) => /^-[sar]/.test(word));

@@ -1,4 +1,4 @@
-/** Findings about agents, systemd units, DRBD and hast.conf. They are a part of `configCodes`. */
+/** Findings about agents, systemd units, DRBD and hast.conf. They are part of `configCodes`. */
 
 import type {CodeEntry} from './code-entry.ts';
 

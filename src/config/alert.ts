@@ -168,20 +168,20 @@ function mailOf(values: Values, report: Report): MailWay | null {
   const strange = to.find((word) => !isAddress(word));
   if (to.length === 0 || strange !== undefined) {
     const found = quote(strange ?? '');
-    const message = `the key "mail" expected addresses such as ops@example.com, found ${found}`;
+    const message = `the key "mail" must list addresses such as ops@example.com, found ${found}`;
     report('HA_CONF_BAD_VALUE', values.placeOf('mail'), message);
     return null;
   }
   const from = values.get('from');
   if (from !== null && !isAddress(from)) {
     const found = `found ${quote(from)}`;
-    const message = `the key "from" expected an address such as ha@example.com, ${found}`;
+    const message = `the key "from" must be an address such as ha@example.com, ${found}`;
     report('HA_CONF_BAD_VALUE', values.placeOf('from'), message);
     return null;
   }
   const smtp = values.get('smtp');
   if (smtp === null || isServer(smtp)) return {kind: 'mail', to, from, smtp};
-  const message = 'the key "smtp" expected an smtp or smtps URL without a password or path';
+  const message = 'the key "smtp" must be an smtp or smtps URL without a password or path';
   const hint =
     'Write smtp://USER@HOST:PORT or smtps://USER@HOST, and the password in password_file.';
   report('HA_CONF_BAD_VALUE', values.placeOf('smtp'), message, hint);
@@ -214,7 +214,7 @@ function webhookOf(values: Values, report: Report): WebhookWay | null {
   if (webhook === null && file === null) return null;
   const form = values.get('form') ?? 'json';
   if (webhook !== null && !isHook(webhook)) {
-    const message = 'the key "webhook" expected an http or https URL';
+    const message = 'the key "webhook" must be an http or https URL';
     report('HA_CONF_BAD_VALUE', values.placeOf('webhook'), message, 'Write https://HOST/PATH.');
     return null;
   }

@@ -1,7 +1,7 @@
 /**
- * `[arbitrator#1]` of cluster.conf: an etcd cluster outside of this cluster. Each node renews a
- * lease there, which permits it to run its services. All nodes must use the same etcd, so there is
- * only one such section.
+ * `[arbitrator#1]` of cluster.conf: an external etcd cluster. Each node renews a lease there, which
+ * permits it to run its services. All nodes must use the same etcd, so there is only one such
+ * section.
  */
 
 import {nodeName, type NodeName} from '../kernel/ids.ts';

@@ -20,7 +20,7 @@ function arrayCertificate({access}: ArrayConfig): readonly string[] {
   return access.method === 'proxy' && access.caFile !== null ? [access.caFile] : [];
 }
 
-/** The files for the array that are checked on this host. */
+/** Returns the array's credential and certificate files, which are checked on this host. */
 export function arrayFiles(array: ArrayConfig): readonly string[] {
   return [...arraySecret(array), ...arrayCertificate(array)];
 }

@@ -1,7 +1,7 @@
 /**
  * Reads `[array#NAME]` of cluster.conf, which says how the nodes access a storage array. Resources
- * refer to the array by NAME. NAME must also match the name by which other arrays know this one as
- * a replication target.
+ * refer to the array by NAME. NAME must also be this array's replication target name on the other
+ * arrays.
  */
 
 import {quote, type Report} from './findings.ts';
@@ -190,7 +190,7 @@ function hostKeyOf(name: string, values: ArraySection, report: Report): string |
   if (text === null) {
     if (values.has('hostkey')) return null;
     const message =
-      '"hostkey" is missing: ha sends no command to the array until it knows its SSH host key';
+      '"hostkey" is missing: ha sends no command to the array until its SSH host key is configured';
     report('HA_CONF_ARRAY_HOST_KEY', values.place, message, `Type "ha array check ${name}".`);
     return null;
   }

@@ -14,7 +14,7 @@ export interface BundleEntry {
   readonly kind: 'file' | 'folder' | 'link';
   /** Permission bits, without setuid and setgid. */
   readonly mode: number;
-  /** Time of the last change by the clock of the sending node, ms since 1970. */
+  /** The modification time on the sending node, in ms since 1970. */
   readonly changedMs: number;
   /** The bytes of a file in base64, the target of a link, or '' for a folder. */
   readonly content: string;
@@ -31,8 +31,8 @@ export interface Bundle {
  */
 export const bundleBytesMax = limits.files.copiedBytes.most;
 /**
- * The maximum number of files, links and folders in a bundle. It leaves room for twice as many
- * entries as a service may have launcher scripts.
+ * The maximum number of files, links and folders in a bundle. It is twice the limit for a service's
+ * launcher scripts.
  */
 export const bundleEntriesMax = limits.files.copiedFiles.most;
 /** Limit for the depth of folders below `NAME.d`. */
@@ -41,9 +41,7 @@ const pathCharsMax = 512;
 const targetCharsMax = 1_024;
 export const modeMax = 0o777;
 
-/**
- * True for files that are never copied: backups of editors, core dumps and our own temporary files.
- */
+/** True for files that are never copied: editor backups, core dumps and our own temporary files. */
 export function isLeftOut(name: string): boolean {
   return name.startsWith('.') || name.endsWith('~') || name.endsWith('.core') || name === 'core';
 }

@@ -155,13 +155,13 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
     const slotPlace = disk.places.get(node) ?? place;
     if (slot % blocks !== 0) {
       const message = `${node}'s slot must begin at a multiple of ${blocks} blocks, not at ${slot}`;
-      const hint = `Write ${Math.ceil(slot / blocks) * blocks}: ${why}.`;
+      const hint = `Use block ${Math.ceil(slot / blocks) * blocks}, because ${why}.`;
       report('HA_CONF_SLOT_UNALIGNED', slotPlace, message, hint);
     }
     const endBytes = (slot + slotBlocks) * blockBytes;
     if (endBytes <= device.bytes) continue;
     const message = `${node}'s slot ends at byte ${endBytes}; the device ends at ${device.bytes}`;
-    const hint = `The slot does not fit into ${path}: write a lower slot, or use a larger device.`;
+    const hint = `Configure a lower start block for the slot on ${path}, or use a larger device.`;
     report('HA_CONF_SLOT_BEYOND_END', slotPlace, message, hint);
   }
 }
@@ -226,7 +226,7 @@ function checkSupervised(
 ): void {
   if (type !== 'app.simple' || disabled || platform === 'linux') return;
   const message = `${rid}: type = simple works only on Linux, because it needs /proc`;
-  const hint = 'Write [rc#N] with the name of an rc.d script, or use daemon(8) in "start".';
+  const hint = 'Use an [rc#N] section with an rc.d script, or use daemon(8) in "start".';
   report('HA_CONF_PROGRAM_MISSING', place, message, hint);
 }
 

@@ -67,7 +67,7 @@ function checkCopies(links: readonly LinkDraft[], report: Report): void {
         `${config.id} and ${group.config.id} both use port ${port}, ` +
         `possibly on the same address`;
       const hint =
-        `Write another port for ${config.id}, or write "iface" in both if they use different ` +
+        `Give ${config.id} another port, or set "iface" in both sections if they use different ` +
         'interfaces.';
       report('HA_CONF_DUPLICATE_ENDPOINT', places.get(node) ?? config.place, message, hint);
       break;
@@ -76,8 +76,9 @@ function checkCopies(links: readonly LinkDraft[], report: Report): void {
 }
 
 /**
- * True if the multicast end `group` and the unicast end `own` of one node may bind the same address
- * and port. If `group` has no configured address, the same interface counts as the same address.
+ * True if a node's multicast endpoint (`group`) and its unicast endpoint (`own`) may bind the same
+ * address and port. If `group` has no configured address, the same interface counts as the same
+ * address.
  */
 function mayMeet(group: LinkEnd | undefined, own: LinkEnd): boolean {
   if (group === undefined || (group.iface === null && group.address === null)) return false;

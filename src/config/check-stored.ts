@@ -1,15 +1,18 @@
-/** Checks the files with the values for `secrets_environment` and `configs_environment`. */
+/** Checks the files that hold the values for `secrets_environment` and `configs_environment`. */
 
 import {fillCommand, objectPath, storedPath, type StoredValue} from '../kernel/stored-values.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import {storedOf, type ResourceConfig} from './resources/table.ts';
 
-/** Values with the same key have the same fault. */
+/** Returns the key under which the result of checking a value's file is stored. */
 export const storedKey = (value: StoredValue): string =>
   `${value.reader} ${storedPath(value)}${value.naming === undefined ? '' : ` ${value.naming}`}`;
 
-/** Reports each file once. These are warnings, so that the daemon can still stop the service. */
+/**
+ * Reports missing or unusable files, each one once. These are only warnings, so that the daemon can
+ * still stop the service.
+ */
 export function checkStored(
   resources: readonly ResourceConfig[],
   {stored, writers}: HostFacts,
@@ -21,13 +24,13 @@ export function checkStored(
       const {rid, place} = resource;
       const path = storedPath(value);
       const fault = stored?.get(storedKey(value));
-      // If another user can change the file, an error already says so.
+      // Skip a file that another user can change: it is already reported as an error.
       if (fault === undefined || told.has(path) || writers?.has(judgedPath(value)) === true)
         continue;
       told.add(path);
       if (fault.isMissing) {
         const command = fillCommand(value, value.path ?? objectPath(value));
-        const hint = `Write the value into the file. On a node of OpenSVC, type: ${command}`;
+        const hint = `Write the value into the file. On an OpenSVC node, type: ${command}`;
         report(
           'HA_CONF_VALUE_MISSING',
           place,
@@ -39,6 +42,9 @@ export function checkStored(
   }
 }
 
-/** The file, or the folder if a pattern selects the files. */
+/**
+ * The path whose permissions are checked: the value's file, or its folder if a pattern selects
+ * several files.
+ */
 export const judgedPath = (value: StoredValue): string =>
   value.name === null ? value.folder : storedPath(value);

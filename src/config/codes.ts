@@ -60,7 +60,7 @@ const fileCodes = {
     'Correct the name or remove the key.',
   ),
   HA_CONF_NOT_SCOPABLE: warning(
-    'This key must be the same on all nodes. The value for one node has no effect.',
+    'This key must be the same on all nodes. A per-node value is ignored.',
     'Write the key without "@".',
   ),
   HA_CONF_NOT_USED: note('This version does not use the key or section.', 'No action is needed.'),
@@ -80,7 +80,7 @@ const fileCodes = {
     'Correct the name, or write the value itself.',
   ),
   HA_CONF_CIRCULAR: error(
-    'A value refers to itself, directly or through others.',
+    'A value refers to itself, directly or through other values.',
     'Write one of these values without a reference.',
   ),
   HA_CONF_EXPRESSION: error(
@@ -97,10 +97,10 @@ const fileCodes = {
   ),
   HA_CONF_ONLY_TASKS: warning(
     'A service has tasks, but nothing to start. Its tasks run on one node at a time.',
-    'If one node is right, add [fs#1] with type = flag. If not, write one service for each node.',
+    'If that is intended, add [fs#1] with type = flag. Otherwise define one service per node.',
   ),
   HA_CONF_IDLE_SECTION: warning(
-    'A section lacks a key, so it starts nothing or copies nothing. OpenSVC accepts it too.',
+    'A section starts or copies nothing, because a key is missing. As in OpenSVC, this is allowed.',
     'Add the key, or remove the section.',
   ),
   HA_CONF_IN_SHELL: note(
@@ -108,8 +108,8 @@ const fileCodes = {
     'No action is needed. "ha check" does not look at the programs in such a command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
-    'A value that OpenSVC accepts can not be used as it is written, so another one is used.',
-    'Write the value that you want.',
+    'ha can not use this OpenSVC setting as written, and uses a substitute value.',
+    'Set the intended value explicitly.',
   ),
   HA_CONF_COMMENT: warning(
     'A command is cut off at " ;", which begins a comment, or its lines are joined into one.',
@@ -118,9 +118,9 @@ const fileCodes = {
   ),
   HA_CONF_RELATIVE_PATH: error(
     'A path is not absolute.',
-    'Write the whole path, from the first slash.',
+    'Write the full path, beginning with "/".',
   ),
-  HA_CONF_TOO_MANY: error('A limit is exceeded.', 'Use fewer.'),
+  HA_CONF_TOO_MANY: error('A limit is exceeded.', 'Reduce the number of entries.'),
   HA_CONF_NO_SUCH_KEY: error(
     'The key or the service file does not exist.',
     'Look at the file with "ha config print SVC".',
@@ -206,7 +206,7 @@ const mediaCodes = {
     'No action is needed. Each node sends and receives on the interface in its own line.',
   ),
   HA_CONF_DUPLICATE_ENDPOINT: error(
-    'Two heartbeats use the same port of the same group or address.',
+    'Two heartbeats use the same port and the same address or multicast group.',
     'Give one of the heartbeats another group or port.',
   ),
   HA_CONF_SHARED_ENDPOINT: warning(
@@ -222,12 +222,12 @@ const mediaCodes = {
     'Move one of the slots.',
   ),
   HA_CONF_SLOT_UNALIGNED: error(
-    'A disk slot is not aligned to the logical block of its device.',
-    'Use a slot and a slot size that are multiples of the logical block.',
+    'A disk slot is not aligned to the logical block size of its device.',
+    'Make the start and the size of the slot multiples of the logical block size.',
   ),
   HA_CONF_SLOT_BEYOND_END: error(
     'A disk slot ends beyond the end of its device.',
-    'Use a lower slot or a larger device.',
+    'Configure a lower start block for the slot, or use a larger device.',
   ),
   HA_CONF_DEVICE_MISSING: warning(
     'This host can not open the device of a disk heartbeat. The heartbeat stays down.',
@@ -272,7 +272,7 @@ const serviceCodes = {
     'Correct the name. If the service has a file NAME.conf, move the settings into that file.',
   ),
   HA_CONF_OTHER_NODE: warning(
-    'A resource is valid on this node, but has an error with the values of another node.',
+    'A resource is valid on this node, but not with the settings that apply to another node.',
     'Correct the file before you copy it: that node would refuse its whole configuration.',
   ),
   HA_CONF_NO_RESOURCE: error(
@@ -296,7 +296,7 @@ const serviceCodes = {
     'Keep one of the resources.',
   ),
   HA_CONF_REQUIRES: error(
-    'The condition for the start of a resource can never be true.',
+    'The start condition of a resource can never be met.',
     'Correct the name of the resource, or the start order.',
   ),
   HA_CONF_IPDEV_MISSING: warning(
@@ -306,7 +306,7 @@ const serviceCodes = {
   HA_CONF_ENGINE: note(
     'A container does not say whether podman or docker runs it. Each node uses podman if it ' +
       'is installed, else docker.',
-    'Write type = podman or type = docker, so that all nodes use the same.',
+    'Write type = podman or type = docker, so that all nodes use the same engine.',
   ),
   HA_CONF_CONTAINER_NAME: error(
     'Two containers of a service have the same name.',
@@ -358,7 +358,7 @@ const serviceCodes = {
   ),
   HA_CONF_PROGRAM_MISSING: warning(
     'A resource needs a program that is missing on this host, or that other users can change.',
-    'Install the package of the program; docs/resources.md names the programs of each type.',
+    'Install the program. docs/resources.md lists the programs that each resource type needs.',
   ),
   HA_CONF_SCRIPT_NOT_EXECUTABLE: warning(
     'A script is not executable.',
@@ -408,11 +408,11 @@ const fenceCodes = {
       '[disk#N] of the service.',
   ),
   HA_CONF_FENCE_TIMEOUT: warning(
-    'A fence agent may need longer than its timeout. Then the attempt fails.',
+    'The timeout may be too short for the fence agent, so fencing may fail.',
     'Write a longer timeout, or remove the key "timeout".',
   ),
   HA_CONF_FENCE_PROGRAM: warning(
-    'This host can not run a fence agent or command. This level of fencing fails.',
+    'This host can not run a fence agent or command, so this fence level will fail.',
     'Install the package fence-agents, or correct the path.',
   ),
   HA_CONF_FENCE_PARAMETER: warning(
@@ -420,7 +420,7 @@ const fenceCodes = {
     'Correct the name; to list the parameters, call the agent with "-o metadata".',
   ),
   HA_CONF_FENCE_PASSWORD_MISSING: warning(
-    'This host does not have the password file. This level of fencing fails.',
+    'This host does not have the password file, so this fence level will fail.',
     'Write the password into this file, as its only line, with mode 0600.',
   ),
   HA_CONF_FENCE_SECRET_READABLE: error(

@@ -11,23 +11,23 @@ import {instead} from './language/generations.ts';
 import type {LauncherFolder} from './launcher-folder.ts';
 
 const otherModes = ['esx', 'hpvm', 'jail', 'kvm', 'ldom', 'ovm', 'srp', 'vz', 'xen', 'zone'];
-/** With these tags an address is neither set nor checked. Its triggers still run. */
+/** The tags that make ha neither configure nor check an address. Its triggers still run. */
 const leftAlone = 'noaction nostatus';
 
 const isDefaults = ({name}: IniSection): boolean => name.toUpperCase() === 'DEFAULT';
 const isOf = (family: string, {name}: IniSection): boolean => familyOfSection(name) === family;
 const wordOf = ({raw}: IniEntry): string => unquote(raw).toLowerCase();
 
-/** The entry `mode`, unless the file has a section for its container. */
+/** Returns the entry `mode`. Undefined if there is none, or if the file has a container section. */
 function modeOf({sections}: IniDocument): IniEntry | undefined {
   if (sections.some((section) => isOf('container', section))) return undefined;
   return sections.find(isDefaults)?.entries.find(({key}) => key === 'mode');
 }
 
 /**
- * Writes out what `mode = lxc` means: a container named by `vm_name`, which sets the addresses
- * itself. A service with applications is left as it is, and refused by `lacksContainer`: OpenSVC
- * would run them in the container, and they would run on the host here.
+ * Converts `mode = lxc` to a container section. The container is named by `vm_name`, and configures
+ * its own addresses. A service with applications is not converted, because ha would run them on the
+ * host, whereas OpenSVC runs them in the container. `lacksContainer` refuses such a service.
  */
 export function withModeContainer(
   document: IniDocument,
@@ -61,8 +61,13 @@ function leftToContainer(section: IniSection, report: Report): IniSection {
   const {file, line, name} = section;
   const message =
     `with mode = lxc the container sets the address of [${name}]; ` +
-    'ha neither checks it nor looks for it on other hosts before a start';
-  report('HA_CONF_VALUE_REPLACED', section, message, 'Make sure that the container sets it.');
+    'ha does not monitor this address, and does not check whether another host uses it';
+  report(
+    'HA_CONF_VALUE_REPLACED',
+    section,
+    message,
+    'Make sure that the container sets the address.',
+  );
   const entries = section.entries.map((entry) =>
     entry.key === 'tags' ? {...entry, raw: `${unquote(entry.raw)} ${leftAlone}`.trim()} : entry,
   );
@@ -79,7 +84,7 @@ export function lacksContainer(document: IniDocument, report: Report): boolean {
   const word = wordOf(mode);
   if (otherModes.includes(word)) {
     const own = instead['container']![word]!;
-    const hint = `Remove "mode", and each [ip#N] that the guest sets. ${own}`;
+    const hint = `Remove "mode". Remove each [ip#N] whose address the guest sets itself. ${own}`;
     report('HA_CONF_RESOURCE_UNSUPPORTED', mode, `mode = ${word} is not supported`, hint);
     return true;
   }

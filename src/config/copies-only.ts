@@ -16,7 +16,7 @@ const ownFlag = 'fs#i0';
 const isOf = (family: string, {kind}: KnownSection): boolean =>
   kind.sections.some(({section}) => section === family);
 
-/** Adds the flag if all resources are copies, tasks, or applications with `check` alone. */
+/** Adds the flag if the service has only sync resources, tasks or check-only applications. */
 export function withOwnFlag(
   sorted: SortedSections,
   hasLaunchers: boolean,
@@ -43,11 +43,11 @@ export function withOwnFlag(
 }
 
 /**
- * True if the service has copies and the added flag. By default only an operator starts such a
- * service, because the start decides which node overwrites the data of the others.
+ * True if the service has sync resources and the added flag. By default only an operator starts
+ * such a service, because the start decides which node overwrites the data of the others.
  */
 export function startsByOrder({resources}: SortedSections): boolean {
   const flag = resources.find(({section}) => section.name === ownFlag)?.section;
-  // A section that the user named fs#i0 has always had this effect too.
+  // For backward compatibility, this is also true if the user wrote a section named fs#i0.
   return flag !== undefined && (flag.line > 0 || resources.some((one) => isOf('sync', one)));
 }

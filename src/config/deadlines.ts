@@ -9,10 +9,9 @@
  */
 export const actionMsDefault = 300_000;
 /**
- * The default time that a resource gets to come up after its start command has succeeded, or to go
- * down after its stop command, ms. If it takes longer, the action has failed. This is needed
- * because many start scripts exit before their program listens, and some programs linger after a
- * stop.
+ * How many ms a resource gets by default to come up after a successful start command, or to go down
+ * after its stop command. If it takes longer, the action has failed. This is needed because many
+ * start scripts exit before their program listens, and some programs linger after a stop.
  */
 export const settleMsDefault = 60_000;
 /**
@@ -21,13 +20,11 @@ export const settleMsDefault = 60_000;
  */
 export const probeMsDefault = 10_000;
 export const monitorMsDefault = 10_000;
-/**
- * How often a failed resource is restarted on the same node by default, before the service moves.
- */
+/** The default number of local restarts of a failed resource before the service moves. */
 export const restartsDefault = 1;
 /**
- * The default time after which a resource's restart counter is reset, ms. 0: it is reset at the
- * next start of the service.
+ * By default, a resource's restart counter is reset after this many ms. 0 means that it is reset at
+ * the next start of the service.
  */
 export const failureMemoryMsDefault = 0;
 /**

@@ -50,16 +50,16 @@ export const decidingKinds = {
     code: 'HA_CONF_FILE_WRITABLE',
   },
   stored: {
-    files: 'values of variables in `secrets/` and `configs/`',
+    files: 'files in `secrets/` and `configs/` that hold environment variables',
     code: 'HA_CONF_FILE_WRITABLE',
   },
   foreign: {
-    files: '`cf` of a container of LXC, `conf` of HAST',
+    files: 'the configuration files of LXC containers (`cf`) and of HAST (`conf`)',
     code: 'HA_CONF_FILE_WRITABLE',
   },
   // Write access to these files is only a warning. On a host that also runs etcd they often belong
   // to the etcd user, who could stop the arbiter anyway.
-  arbiter: {files: 'those of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
+  arbiter: {files: 'credentials of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 
 type KindName = keyof typeof decidingKinds;
@@ -75,8 +75,8 @@ export const otherFiles = {
   },
   proxy: {
     files:
-      '`array-proxy.ini`, and the certificate and key that it names; the account that ' +
-      '`user` names may own the certificate and the key',
+      '`array-proxy.ini`, its certificate and its key. ' +
+      'The certificate and the key may belong to the account in `user`',
     code: null,
   },
   tokens: {files: '`web-tokens`', code: null},

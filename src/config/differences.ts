@@ -23,7 +23,7 @@ export type FileTable = Readonly<Record<string, FileEntries>>;
 export const differencesMax = 12;
 /** Longer values are shortened to this many characters in the output. */
 const valueCharsShown = 60;
-/** Number of entries that are compared in one file. */
+/** The maximum number of entries that are compared per file. */
 export const entriesMax = 4_096;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The timing and the slot size of a disk heartbeat. The defaults are those of sanlock: with a
- * timeout D for one disk access, the lease is renewed every 2D and lasts 8D.
+ * The timing and the slot size of a disk heartbeat. The defaults are those of sanlock: the lease is
+ * renewed every 2 I/O timeouts, and lasts 8 I/O timeouts.
  */
 
 import type {DiskId, NodeName} from '../kernel/ids.ts';

@@ -1,7 +1,7 @@
 /**
  * Sets or removes one key of a configuration file, for `ha config set` and `unset`. All other lines
- * keep every byte. The changed line keeps its indentation and comment. The new text is read again
- * to check that only this key has changed.
+ * stay exactly as they are. The changed line keeps its indentation and comment. The new text is
+ * read again to check that only this key has changed.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';

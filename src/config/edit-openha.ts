@@ -1,6 +1,6 @@
 /**
  * Edits the files of OpenHA for `service -a`, `service -r`, `hb -a` and `hb -r`. One line is added
- * or removed. All other lines keep every byte.
+ * or removed. All other lines stay exactly as they are.
  */
 
 import {servicesMax} from '../kernel/limits.ts';

@@ -12,7 +12,7 @@ type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;
 const levelsOf = (fences: readonly FenceConfig[], node: NodeName): readonly FenceConfig[] =>
   fences.filter((fence) => fence.node === node);
 
-/** The longest time that fencing `node` can take, including all levels and retries, ms. */
+/** The longest time in ms that fencing `node` can take, including all levels and retries. */
 export function fenceMsMax({fences}: Fenced, node: NodeName): number {
   return levelsOf(fences, node).reduce(
     (sumMs, {timeoutMs, retries}) => sumMs + timeoutMs * (retries + 1),
@@ -29,9 +29,9 @@ export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
 }
 
 /**
- * The longest time from a lost connection until `node` has finished its first attempt to fence a
- * peer, ms. It is the sum of `skewMs`, because `node` may notice the loss late, and the longest
- * timeout among the peers' first fence levels. Timing rule I11 (docs/safety.md) recommends a fence
+ * The longest time in ms from a lost connection until `node` has finished its first attempt to
+ * fence a peer. This is the longest timeout among the peers' first fence levels, plus `skewMs`
+ * because `node` may notice the loss late. Timing rule I11 (docs/safety.md) recommends a fence
  * delay at least this long.
  */
 export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
@@ -55,7 +55,7 @@ export function powerDeviceOf(
 }
 
 /**
- * The fence delay of `node`, ms: how long a peer waits before fencing it. The delay gives `node` a
+ * The fence delay of `node`: how many ms a peer waits before fencing it. The delay gives `node` a
  * head start if both want to fence each other and `node` runs more services.
  */
 export function biasMs(config: Fenced, node: NodeName): number {
@@ -63,10 +63,10 @@ export function biasMs(config: Fenced, node: NodeName): number {
 }
 
 /**
- * Returns the shortest and the longest time that the node `own` waits before it fences `node`, ms.
- * To keep two nodes from fencing each other, the one that runs fewer services waits for the other's
- * fence delay. If each believes that it runs fewer, both wait. To break that tie, the one listed
- * later in `nodes` also adds its own fence delay.
+ * Returns the shortest and the longest time in ms that the node `own` waits before it fences
+ * `node`. To keep two nodes from fencing each other, the one that runs fewer services waits for the
+ * other's fence delay. If each believes that it runs fewer, both wait. To break that tie, the one
+ * listed later in `nodes` also adds its own fence delay.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,

@@ -188,7 +188,7 @@ function agentOf(
   if (agent === null) return null;
   if (!/^fence_\w+$/.test(agent) && !isPath(agent)) {
     const found = `found ${quote(agent)}`;
-    const message = `the key "agent" expected a name such as fence_ipmilan or a path, ${found}`;
+    const message = `the key "agent" must be a path or a name such as fence_ipmilan, ${found}`;
     const hint =
       'Write the name of an agent from the fence-agents package, or the path of your own agent.';
     report('HA_CONF_BAD_VALUE', values.placeOf('agent'), message, hint);
@@ -208,7 +208,7 @@ function commandOf(
     const known = Object.keys(fenceKeys).join(', ');
     const rule = 'only a section with "agent" takes extra parameters';
     const message = `unknown key ${quote(extra.key)}: ${rule}`;
-    report('HA_CONF_UNKNOWN_KEY', extra, message, `The keys here are: ${known}.`);
+    report('HA_CONF_UNKNOWN_KEY', extra, message, `Valid keys in this section: ${known}.`);
   }
   const off = values.get('command');
   const status = values.get('status');

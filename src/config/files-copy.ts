@@ -1,6 +1,7 @@
 /**
  * `[sync#i0]` says when the configuration files of a service are copied automatically to its other
- * nodes, and which commands run. `ha sync` copies these files even without this section.
+ * nodes, and which commands run before and after a transfer. `ha sync` copies these files even
+ * without this section.
  */
 
 import type {Schedule} from '../kernel/schedule/types.ts';

@@ -78,8 +78,8 @@ function typeOf(section: IniSection, report: Report): HbType | null {
     // Look for a misspelt `type` here. The usual check for unknown keys would find it, but that
     // check is skipped for a section without a type.
     const slip = section.entries.find((entry) => nearest(entry.key, ['type']) !== null);
-    const found = slip === undefined ? 'none' : quote(slip.key);
-    const message = `[${section.name}] expected the key "type", found ${found}`;
+    const found = slip === undefined ? '' : `; ${quote(slip.key)} may be a misspelling`;
+    const message = `[${section.name}] lacks the key "type"${found}`;
     const hint = 'Write type = multicast, unicast or disk.';
     report('HA_CONF_MISSING_KEY', slip ?? section, message, hint);
   }

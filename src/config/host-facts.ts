@@ -49,8 +49,8 @@ export interface HostFacts {
    */
   readonly writers?: ReadonlyMap<string, ForeignWriter>;
   /**
-   * Maps each device to the size of its logical blocks and its total size in bytes. Null if it can
-   * not be opened.
+   * Maps each device to its logical block size and total size in bytes, or to null if the device
+   * can not be opened.
    */
   readonly devices: ReadonlyMap<
     string,
@@ -79,8 +79,8 @@ export interface HostFacts {
     };
   };
   /**
-   * Maps the path of each credential for the arbiter to its mode bits. Null if it can not be read.
-   * Absent if this was not checked.
+   * Maps the path of each arbiter credential file to its mode bits, or to null if the file can not
+   * be read. Absent if this was not checked.
    */
   readonly credentials?: ReadonlyMap<string, {readonly mode: number} | null>;
   /** Interfaces of this host; null: not known. */

@@ -80,8 +80,8 @@ export interface TimedConfig {
 }
 
 /**
- * How long a node must wait before it takes over from a node without a watchdog, ms. This is the
- * lease time plus a safety margin, extended for the clock error of both nodes (timing rule I5).
+ * How many ms to wait before a takeover from a node without a watchdog. This is the lease time plus
+ * a safety margin, extended for the clock error of both nodes (timing rule I5).
  */
 export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
   const rightMs = leaseMs * (1 + clockErrorRatio) + waitMarginMs;
@@ -89,7 +89,7 @@ export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
 }
 
 /**
- * How long to wait before a takeover from a node that has a watchdog, ms (timing rule I5). The wait
+ * How many ms to wait before a takeover from a node that has a watchdog (timing rule I5). The wait
  * covers the lease plus two watchdog timeouts: the failed node may keep feeding its watchdog for
  * one timeout after its lease has expired, and is reset one timeout after the last feed.
  */
@@ -101,21 +101,21 @@ export function watchedWaitMs(
   return leaseWaitMs(leaseMs + 2 * watchdogMs, clockErrorRatio);
 }
 
-/** How often the watchdog is fed per timeout. So one feed may be lost, and one may be late. */
+/** How many times the watchdog is fed per timeout. This allows for one lost and one late feed. */
 export const feedsPerTimeout = 4;
 
 /**
- * The longest daemon stall that is sure not to trigger the watchdog, ms (timing rule I6). It must
- * be less than the timeout minus the interval between two feeds.
+ * The longest daemon stall in ms that can not trigger the watchdog (timing rule I6). It must be
+ * less than the timeout minus the interval between two feeds.
  */
 export function feedSlackMs(watchdogMs: number): number {
   return Math.floor((watchdogMs * 2) / 3);
 }
 
 /**
- * The shortest allowed dead time of a disk heartbeat, ms (timing rule I2). It allows two renewal
- * intervals and one write for the sender. The receiver needs another interval and one read, because
- * it polls the disk once per interval.
+ * The minimum dead time of a disk heartbeat in ms (timing rule I2). It allows two renewal intervals
+ * and one write for the sender. The receiver needs another interval and one read, because it polls
+ * the disk once per interval.
  */
 export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: number}): number {
   return 3 * disk.renewMs + 2 * disk.ioMs;
@@ -143,7 +143,7 @@ export function markEveryMs(ttlMs: number): number {
 }
 
 /**
- * How long a node treats its etcd lease as valid after it has sent a renewal, ms. This is slightly
+ * For how many ms after sending a renewal a node treats its etcd lease as valid. This is slightly
  * less than the TTL, to allow for clock error.
  */
 export function heldMs(ttlMs: number, clockErrorRatio: number): number {
@@ -151,7 +151,7 @@ export function heldMs(ttlMs: number, clockErrorRatio: number): number {
 }
 
 /**
- * How long before its lease expires a node must begin to stop a service, ms. This is the longest
+ * A node must begin to stop a service this many ms before its lease expires. This is the longest
  * time that the stop may take, but at most half of the shortest lease.
  */
 export function stopReserveMs(
@@ -178,7 +178,7 @@ export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number
 }
 
 /**
- * How long before its peers' last acknowledgements expire a node must begin to stop a service, ms.
+ * A node must begin to stop a service this many ms before its peers' last acknowledgements expire.
  * Once they have expired, the peers may take over (see `promiseMs`). The result is the time that
  * the stop needs, but at most a fifth of `promisedMs`.
  */
@@ -197,7 +197,7 @@ export interface OwnersNumbers {
 }
 
 /**
- * How long to wait before a takeover from the node `owner`, ms (timing rule I5). Normally this is
+ * How many ms to wait before a takeover from the node `owner` (timing rule I5). Normally this is
  * the configured time. It is longer if that node has announced a longer lease or watchdog timeout.
  */
 export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): number {
@@ -207,8 +207,8 @@ export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): num
 }
 
 /**
- * How long the services of the node `owner` may keep running after the node has lost the right to
- * run them, ms. After this time, the node has stopped them or its watchdog has reset it.
+ * For how many ms the node `owner` may still run its services after losing the right to do so.
+ * After this time, the node has stopped them or its watchdog has reset it.
  */
 export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {
   const {leaseMs, watchdogMs, clockErrorRatio} = owner;

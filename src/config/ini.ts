@@ -167,7 +167,7 @@ function continueQuoted(state: ReaderState, content: string, report: Report): vo
 }
 
 function reportOpen(entry: IniEntry, report: Report): void {
-  const message = `${entry.key} expected a closing backquote, found none`;
+  const message = `the value of ${entry.key} has no closing backquote`;
   report(
     'HA_CONF_SYNTAX',
     entry,
@@ -187,8 +187,8 @@ function continueEntry(state: ReaderState, content: string, report: Report): voi
 }
 
 /**
- * Removes the comment, which begins with `#` or `;` after a blank. In a quoted word these
- * characters begin no comment.
+ * Removes the comment, which begins with `#` or `;` after a blank. Inside quotes, these characters
+ * do not begin a comment.
  */
 export function stripComment(text: string): string {
   let end = 0;

@@ -7,7 +7,7 @@ export interface InitialChoice {
   /** The names of the nodes, in order of preference. `isName` must accept them. */
   readonly nodes: readonly string[];
   /**
-   * The interfaces that each get a heartbeat. If there are none, a single heartbeat uses the
+   * The interfaces to use, one heartbeat on each. If there are none, a single heartbeat uses the
    * interface that the routing table selects.
    */
   readonly interfaces?: readonly string[];

@@ -43,7 +43,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^(?:configs|secrets)_environment$/,
     '',
-    'Write the key in the section of an application, a task, or a container of docker or podman.',
+    'Write the key in the section of an application, a task, or a docker or podman container.',
   ],
   [/^encap$/, '', 'Write the key in the section of each resource that runs inside the container.'],
   [
@@ -57,7 +57,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
     'the device is always named /dev/md/SERVICE.disk.N',
     'To mount the device of [disk#1], write dev = {disk#1.exposed_devs[0]} in the section [fs#N].',
   ],
-  [/^promote_rw$/, '', 'Let the array or a script of [app#N] make the disks writable.'],
+  [/^promote_rw$/, '', 'Make the disks writable on the array, or with a script in [app#N].'],
 ];
 
 export interface Advice {

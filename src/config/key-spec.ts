@@ -103,7 +103,7 @@ interface CommandKey extends KeyBase {
    * True if the program must be given by absolute path, because the wrong one could cause damage.
    */
   readonly pathOnly?: true;
-  /** True if commands that are joined, as in `A && B`, run in a shell. */
+  /** True if a compound command such as `A && B` is allowed. It runs in a shell. */
   readonly joins?: true;
 }
 /** Absolute paths, separated by blanks. */
@@ -191,7 +191,7 @@ export interface Condition {
   readonly states: readonly RequiredState[];
 }
 
-/** The type of a value after it was checked, for each type of key. */
+/** Maps a key's type to the TypeScript type of its parsed value. */
 export type KeyValue<Spec extends KeySpec> = Spec extends {
   readonly type: 'duration' | 'integer' | 'period';
 }

@@ -65,7 +65,7 @@ export const diskKeys = {
     type: 'integer',
     min: 1,
     max: slotBlocksMax,
-    fallback: 'distance of the slots, at most 64',
+    fallback: 'distance between the slots, at most 64',
   },
   io: {type: 'duration', minMs: 50, maxMs: minuteMs, fallback: '1s, fast 250ms'},
   renew: {type: 'duration', minMs: 50, maxMs: 5 * minuteMs, fallback: '2 x io'},

@@ -1,7 +1,7 @@
 /**
  * Lists the OpenSVC service keys that this version recognises but does not implement. Most of them
  * cause a note. Descriptive keys such as `comment` are accepted silently. A key causes an error if
- * the service would behave differently without it.
+ * ignoring it would change the service's behaviour.
  */
 
 import {leftKey, unsupportedKey} from './language/left-key.ts';

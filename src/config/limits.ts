@@ -29,8 +29,8 @@ export const fenceLevelsMax = limits.cluster.fenceLevels.most;
 /** The maximum number of words in a command line. */
 export const wordsMax = limits.files.words.most;
 /**
- * The maximum number of errors that are reported, and likewise of warnings and of notes. If there
- * are more, a final message says how many were left out.
+ * The maximum number of reported findings per severity. If there are more, a final message says how
+ * many were left out.
  */
 export const findingsMax = limits.files.findings.most;
 /**

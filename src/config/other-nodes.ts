@@ -1,7 +1,7 @@
 /**
- * Warns of errors that only other nodes find in a service file, because a key has another value
- * there. Without this the operator would learn of them when that node refuses its configuration,
- * and a node of the disaster site may do so unnoticed.
+ * Warns of errors in a service file that occur only with another node's per-node values. Otherwise
+ * the operator would not learn of them until that node refuses its configuration. At a disaster
+ * site, that could go unnoticed.
  */
 
 import {configCodes} from './codes.ts';
@@ -9,14 +9,14 @@ import type {Report} from './findings.ts';
 import type {Place} from './place.ts';
 
 export interface OtherNodes {
-  /** Use this to read the file for the own node, before all others. It passes every finding on. */
+  /** Reports the findings for this node unchanged. Read the file for this node first. */
   readonly own: Report;
-  /** Use this to read the file for another node. It passes on only errors, as warnings. */
+  /** Reports another node's errors as warnings, and drops its other findings. */
   readonly on: (node: string) => Report;
 }
 
 export function watchOtherNodes(report: Report): OtherNodes {
-  /** Errors that were reported already. One node is enough to show each of them. */
+  /** The errors reported so far. An error that occurs on several nodes is reported only once. */
   const told = new Set<string>();
   const keyOf = (code: string, {file, line}: Place): string => `${code} ${file}:${line}`;
   return {
@@ -28,7 +28,12 @@ export function watchOtherNodes(report: Report): OtherNodes {
       const {severity, remedy} = configCodes[code];
       if (severity !== 'error' || told.has(keyOf(code, place))) return;
       told.add(keyOf(code, place));
-      report('HA_CONF_OTHER_NODE', place, `${node} refuses this file: ${message}`, hint ?? remedy);
+      report(
+        'HA_CONF_OTHER_NODE',
+        place,
+        `${node} would refuse this file: ${message}`,
+        hint ?? remedy,
+      );
     },
   };
 }

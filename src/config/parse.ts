@@ -85,7 +85,7 @@ export interface NamedPaths {
   readonly units: readonly string[];
   /** Files that belong to other programs. The checks need the contents of these files. */
   readonly texts: readonly string[];
-  /** Files from which variables get their values. */
+  /** Files from which resources read environment variables. */
   readonly stored: readonly StoredValue[];
   /** Names of the resources in drbd.conf that the services use. */
   readonly drbd: readonly string[];

@@ -1,11 +1,17 @@
-/** The image of a container that only holds a network for other containers. */
+/**
+ * Sets the default image of a "pause" container, which only holds a network namespace for other
+ * containers.
+ */
 
 import type {Report} from './findings.ts';
 import {unquote, type IniDocument, type IniSection} from './ini.ts';
 
 export const pauseImage = 'ghcr.io/opensvc/pause';
 
-/** Any other key suggests that the container should run a program, or that `image` is misspelt. */
+/**
+ * The keys that a pause container may have. Any other key suggests that the container should run a
+ * program, or that `image` is misspelt.
+ */
 const plainKeys = ['type', 'name', 'hostname', 'netns', 'rm', 'comment'];
 
 /** Gives the default image of OpenSVC 3 to each container that has no image and nothing to run. */
@@ -16,7 +22,7 @@ export function withPauseImages(document: IniDocument, report: Report): IniDocum
     if (!isEmptyContainer(section)) return section;
     const {file, line, name, entries} = section;
     const message = `[${name}] names no image, so it runs ${pauseImage}, which does nothing`;
-    const hint = `Write the image that it should run. To keep this one: image = ${pauseImage}`;
+    const hint = `Set the key "image". To keep the default, write image = ${pauseImage}`;
     report('HA_CONF_VALUE_REPLACED', section, message, hint);
     const image = {file, line, key: 'image', scope: null, raw: pauseImage};
     return {...section, entries: [...entries, image]};

@@ -1,6 +1,7 @@
 /**
- * The settings that decide on which node a service starts, and with which other services. The keys
- * in [DEFAULT] have the names of OpenSVC. Their values must be the same on all nodes.
+ * The settings that decide on which node a service starts, and which other services it depends on
+ * or avoids. The keys in [DEFAULT] have the names of OpenSVC. Their values must be the same on all
+ * nodes.
  */
 
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
@@ -72,8 +73,8 @@ export function isByOrder({policy, parents: _parents, ...beside}: Placement): bo
 }
 
 /**
- * True if the load of the nodes decides where one of the services starts. The nodes exchange their
- * load only in this case.
+ * True if at least one service is placed by node load. The nodes exchange their load only in this
+ * case.
  */
 export function isPlacedByLoad(services: readonly {readonly placement: Placement}[]): boolean {
   return services.some(({placement: {policy}}) => policy === 'load avg' || policy === 'score');

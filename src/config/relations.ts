@@ -1,5 +1,6 @@
 /**
- * The relations between services. The names in the files are checked when all services are known.
+ * The relations between services. References to other services are checked after all service files
+ * have been read.
  */
 
 import {digestText} from '../kernel/hash.ts';

@@ -1,4 +1,4 @@
-/** Prints the output of commands as JSON or as text, with colour if it is wanted. */
+/** Prints the output of commands as JSON or as text, optionally in colour. */
 
 import {toText, wantsColour} from '../../status/lines.ts';
 import type {Line} from '../../status/lines.ts';

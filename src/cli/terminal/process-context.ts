@@ -1,7 +1,6 @@
 /**
- * What a command may use of its process: arguments, environment, terminal and clock. Each command
- * gets this as a parameter, so that tests can replace it. No command reads the environment
- * directly.
+ * The process context of a command: arguments, environment, terminal and clock. Each command gets
+ * this as a parameter, so that tests can replace it. No command reads the environment directly.
  */
 
 import type {ViewMemory} from './seen-view.ts';
@@ -25,7 +24,7 @@ export interface World {
   readonly platform: string;
   readonly stdout: Output;
   readonly stderr: Output;
-  /** True if the input is a terminal, so that questions are possible. */
+  /** True if the input is a terminal, so that the user can be prompted. */
   readonly canAsk: boolean;
   /** Asks the user a question. Returns the typed line, or null at the end of the input. */
   ask(question: string): Promise<string | null>;

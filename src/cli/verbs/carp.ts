@@ -19,7 +19,10 @@ import {misuse} from '../command-line/usage.ts';
 
 /** How often received packets are read, ms. The kernel buffers them between two reads. */
 const lookMs = 200;
-/** How often `ifconfig` is run, ms. This is less often, because each run starts a process. */
+/**
+ * The interval between `ifconfig` runs, in ms. It is longer than `lookMs`, because each run starts
+ * a process.
+ */
 const askMs = 1_000;
 const ifconfigMs = 5_000;
 
@@ -27,7 +30,7 @@ interface Watch {
   /** Returns a line for each change, or an error message if the watch can not continue. */
   readonly look: (nowMs: number) => Promise<readonly string[] | string>;
   readonly pauseMs: number;
-  /** The summary at the end, and whether something was wrong. */
+  /** Returns the final summary, and whether a fault was seen. */
   readonly end: () => {readonly lines: readonly string[]; readonly hasFault: boolean};
 }
 

@@ -130,7 +130,7 @@ export async function stop(invocation: Invocation): Promise<number> {
     const later = nodes.map((node) => `ha freeze ${service.name} --node ${node}`);
     return (
       `The service could not be frozen on ${nodes.join(', ')}, so it may start there when ` +
-      `the daemon there is back. As soon as that daemon is back, type: ${later.join('; ')}`
+      `the daemon comes back. As soon as it does, type: ${later.join('; ')}`
     );
   });
 }

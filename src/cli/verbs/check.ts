@@ -1,6 +1,6 @@
 /**
- * `ha check` shows errors in the configuration, and how well it protects the services against
- * faults.
+ * `ha check` shows the errors in the configuration. It also shows how well the configuration
+ * protects the services against faults.
  */
 
 import type {Inequality} from '../../config/inequalities.ts';
@@ -104,8 +104,8 @@ function differenceLines(
 }
 
 /**
- * Warns if the arbiter does not answer. The grade that `ha check` gives the configuration assumes a
- * working arbiter, so it is too good in that case.
+ * Warns if the arbiter does not answer. The grade from `ha check` assumes a working arbiter, so it
+ * would be misleading without this warning.
  */
 function arbiterLines(id: string | undefined, view: DaemonView | null): readonly Line[] {
   if (id === undefined || view?.arbiter?.state !== 'failed') return [];

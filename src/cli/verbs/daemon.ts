@@ -14,7 +14,7 @@ import {printJson} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /**
- * The default for `--keep`, ms: how long the daemon may stay stopped before the other nodes raise
+ * The default for `--keep` in ms: how long the daemon may stay stopped before the other nodes raise
  * an alarm. It is long enough for an upgrade, and short enough to catch a forgotten restart.
  */
 const keepMsDefault = 600_000;
@@ -57,7 +57,7 @@ async function stop(invocation: Invocation): Promise<number> {
   const keepMs = typeof keep === 'string' && keep !== '' ? parseDuration(keep) : keepMsDefault;
   if (keepMs === null || keepMs === 0 || keepMs > keepMsMax) {
     const most = formatDuration(keepMsMax);
-    const expected = `a time above 0 and at most ${most}`;
+    const expected = `a duration above 0 and at most ${most}`;
     return misuse(world, command, `--keep expected ${expected}, found "${String(keep)}"`);
   }
   const node = nodeFlag(invocation);

@@ -23,7 +23,7 @@ interface Wish {
   readonly service: ServiceName | null;
   readonly limit: number;
   readonly follow: boolean;
-  /** Selects the records to show. Null for all records. */
+  /** A filter for the records to show, or null to show all. */
   readonly wanted: ((record: EventRecord) => boolean) | null;
 }
 

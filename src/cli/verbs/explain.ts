@@ -1,6 +1,6 @@
 /**
- * `ha explain SVC` shows the reasons for the state of a service on each of its nodes that answers.
- * Only the daemon of a node knows why this node acts or waits.
+ * `ha explain SVC` shows why a service is in its current state. It asks each of the service's
+ * nodes, because only a node's own daemon knows why it acts or waits.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';

@@ -1,6 +1,6 @@
 /**
  * `ha import KIND [DIR]` converts the configuration of another cluster manager. It lists what will
- * work differently, and the findings of `ha check` about the result.
+ * work differently, and what `ha check` finds in the converted files.
  */
 
 import {mkdtemp, rm, stat} from 'node:fs/promises';

@@ -43,7 +43,7 @@ export async function init(invocation: Invocation): Promise<number> {
   }
 }
 
-/** Returns the message about an error of the file system, and the exit code. */
+/** Returns the error message and the exit code for a file system error. */
 export function initFailure(conf: string, error: unknown): {text: string; exit: number} {
   const code = error instanceof Error && 'code' in error ? error.code : null;
   const why = printable(error instanceof Error ? error.message : String(error));
@@ -54,7 +54,7 @@ export function initFailure(conf: string, error: unknown): {text: string; exit: 
 }
 
 /**
- * Returns the settings from the options, and at a terminal asks for the missing ones. Returns an
+ * Returns the settings given as options. On a terminal, prompts for the missing ones. Returns an
  * error message for an invalid option, and null if the user gives up.
  */
 async function choose(invocation: Invocation): Promise<InitialChoice | string | null> {

@@ -183,7 +183,7 @@ async function tellDaemon(invocation: Invocation): Promise<void> {
   world.stderr.write(`${next}\n`);
 }
 
-/** Prints the text, and writes it to the log of the system. */
+/** Prints the text, and writes it to the system log. */
 async function note({world}: Invocation, text: string): Promise<void> {
   const line = printable(text);
   world.stderr.write(`${line}\n`);

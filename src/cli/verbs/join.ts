@@ -21,8 +21,8 @@ import {ownVersion} from './version.ts';
 /** How long to wait for the operator of the other node: ten minutes. */
 const patienceMs = 600_000;
 /**
- * Warn if the clocks of the two machines differ by more than this, ms. Such a difference makes logs
- * hard to compare, and can make certificates invalid.
+ * Warn if the clocks of the two machines differ by more than this many ms. Such a difference makes
+ * logs hard to compare, and can make certificates invalid.
  */
 const clockMsMax = 5_000;
 const configFiles = ['cluster.conf', 'secret.key', 'nodes', 'monitor', 'services'];
@@ -122,7 +122,7 @@ async function fetch(invocation: Invocation, line: Line): Promise<number> {
   const {host} = accepted;
   for (const name of names) world.stdout.write(`${printable(`${conf}/${name}`)}: made\n`);
   world.stdout.write(warnings(self(), host));
-  world.stdout.write(`This machine now belongs to the cluster of ${printable(host.node)}.\n`);
+  world.stdout.write(`This machine has joined ${printable(host.node)}'s cluster.\n`);
   world.stdout.write(`Next: ha check, then ${enableDaemon(world.platform)}\n`);
   return exitCodes.done;
 }

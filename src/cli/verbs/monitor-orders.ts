@@ -58,7 +58,7 @@ export async function giveOrder(invocation: Invocation, key: string): Promise<vo
   const name = (await world.ask(`${subject} to ${verb} (Enter: back): `))?.trim() ?? '';
   if (name === '') return;
   if (!isName(name)) {
-    world.stderr.write(`ha: no ${subject} has the name "${name}"\n`);
+    world.stderr.write(`ha: there is no ${subject} named "${name}"\n`);
   } else {
     const told = withReason ? await askReason(invocation) : {};
     // `--all` and `--node` select what `ha monitor` shows. They must not be passed on to the

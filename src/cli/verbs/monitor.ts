@@ -20,8 +20,8 @@ import {misuse} from '../command-line/usage.ts';
 import {giveOrder, isOrderKey, keyHelp} from './monitor-orders.ts';
 
 /**
- * The time between two redraws of the screen, ms. The shown ages change once per second. An event
- * redraws the screen at once.
+ * The interval between screen redraws, in ms. The ages on the screen change once per second. An
+ * event redraws the screen at once.
  */
 const redrawMs = 1_000;
 

@@ -78,8 +78,8 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
 }
 
 /**
- * Copies the data of the node that runs the service to the other nodes of the service. Data that
- * only the other nodes have is deleted.
+ * Copies the service's data from the active node to its other nodes. Data that exists only on those
+ * nodes is deleted.
  */
 export async function failback(invocation: Invocation, name: string): Promise<number> {
   const seen = await look(invocation, name);
@@ -97,7 +97,7 @@ export async function failback(invocation: Invocation, name: string): Promise<nu
   const refused = await confirm(invocation, {
     flag: 'yes',
     warning:
-      `This overwrites the other nodes with the data of ${owner}. Data ` +
+      `This overwrites the replicas on the other nodes with ${owner}'s data. Data ` +
       'that only those nodes have will be deleted: see the list above.',
   });
   if (refused !== null) return refused;

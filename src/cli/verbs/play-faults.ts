@@ -20,7 +20,7 @@ import {usableConfig} from '../config/usable-config.ts';
  * the default settings.
  */
 const lookOnMs = 180_000;
-/** The longest time of the whole simulation. */
+/** The maximum duration of a simulation. */
 const playMsMax = 86_400_000;
 
 export async function playFaults(invocation: Invocation): Promise<number> {

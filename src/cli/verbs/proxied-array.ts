@@ -1,6 +1,6 @@
 /**
  * `ha array check` for an array behind a proxy. It sends the queries that the services of this node
- * would send, so that a missing rule of the proxy is found.
+ * would send, which reveals any rule that is missing in the proxy's configuration.
  */
 
 import {groupIn} from '../../arrays/find-group.ts';

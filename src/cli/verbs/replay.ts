@@ -46,7 +46,7 @@ export async function replay(invocation: Invocation): Promise<number> {
   if (fault === 'EACCES') return denied(invocation, path);
   if (fault !== null) {
     world.stderr.write(`ha: there is no journal at ${path}\n`);
-    world.stderr.write('Write, for example: ha replay /var/lib/ha/journal\n');
+    world.stderr.write('Give the journal directory, for example: ha replay /var/lib/ha/journal\n');
     return exitCodes.noSuch;
   }
   const chain = await verifyJournal(path);

@@ -32,7 +32,7 @@ export async function schedule(invocation: Invocation): Promise<number> {
   }
   if (invocation.flags['json'] === true) printJson(invocation.world, tasks.map(jsonOf));
   else if (tasks.length === 0) {
-    printLines(invocation.world, [['No task is configured: write [task#1] into a SERVICE.conf.']]);
+    printLines(invocation.world, [['No task is configured: add [task#1] to a SERVICE.conf.']]);
   } else printLines(invocation.world, [...taskTable(view, tasks), ...failures(tasks)]);
   return stale === null ? exitCodes.done : exitCodes.unreachable;
 }

@@ -1,5 +1,5 @@
 /**
- * `ha simulate` runs clusters in memory with random faults. Each seed gives another run. After
+ * `ha simulate` runs clusters in memory with random faults. Each seed gives a different run. After
  * every step it checks the rules of docs/simulator.md. If a run breaks a rule, it searches for the
  * shortest list of faults that still breaks this rule, and prints the list as a scenario. No real
  * cluster is touched.

@@ -23,15 +23,14 @@ export async function version(invocation: Invocation): Promise<number> {
   const {world, paths, flags} = invocation;
   const answer = await askPart(invocation, {node: null, about: null});
   const daemon = answer.ok ? (viewOf(answer.value)?.version ?? null) : null;
-  // The message for the case that we got no version from the daemon: either the daemon's own
-  // refusal, or the reason why it could not be reached.
+  // If the daemon returned no version, say why: it refused the request, or could not be reached.
   const why = answer.ok
     ? printable(answer.value.text)
     : unreachable({paths, world, error: answer.error}).text;
   if (flags['json'] === true) {
     printJson(world, {client: ownVersion(), daemon, ...(daemon === null ? {why} : {})});
   } else {
-    const second = daemon === null ? `version of the daemon not known: ${why}` : `daemon ${daemon}`;
+    const second = daemon === null ? `daemon version unknown: ${why}` : `daemon ${daemon}`;
     world.stdout.write(`${versionText()}${second}\n`);
   }
   return exitCodes.done;

@@ -27,7 +27,7 @@ export function webBy(program: Program): Verb {
     if (operands[0] === 'token') return (await import('./web-token.ts')).webToken(invocation);
     if (operands[0] === 'openapi') return printOpenapi(world);
     if (operands[0] !== undefined && operands[0] !== 'certificate') {
-      const expected = 'expected token, certificate, openapi or nothing';
+      const expected = 'expected token, certificate, openapi or no argument';
       return misuse(world, command, `${expected}, found "${operands[0]}"`);
     }
     const loaded = await usableConfig(invocation);

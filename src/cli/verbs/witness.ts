@@ -1,5 +1,5 @@
 /**
- * `ha witness` sets up a third machine that gives clusters a majority, and connects clusters to it.
+ * `ha witness` sets up a third machine as a tie-breaker for clusters, and connects clusters to it.
  */
 
 import type {Invocation, Verb} from '../command-line/invocation.ts';

@@ -47,7 +47,7 @@ export function missingPrograms(): string | null {
 }
 
 export interface Settling {
-  /** The clusters whose password must be set again in etcd. */
+  /** The clusters whose etcd password must be updated. */
   readonly changed: readonly string[];
   /**
    * What to do with HAProxy, which accepts the clusters' connections:

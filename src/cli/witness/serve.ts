@@ -1,4 +1,4 @@
-/** The actions of `ha witness` on the witness itself. */
+/** The `ha witness` actions that run on the witness machine. */
 
 import {randomBytes} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
@@ -42,7 +42,7 @@ async function known(invocation: Invocation): Promise<WitnessRecord | number> {
   if (record === null) {
     const why =
       'this machine is not a witness. To set one up, ' +
-      'type on the machine that you chose for it: ha witness create';
+      'type this on the machine that should become the witness: ha witness create';
     return fail(invocation, why, exitCodes.configuration);
   }
   return record.ok ? record.value : fail(invocation, record.error, exitCodes.configuration);
@@ -162,7 +162,9 @@ async function grant(invocation: Invocation, record: WitnessRecord, name: string
   const identity = clusterIdentity(authority, member.pass, Date.now());
   const {password} = member;
   const code = codeOf({name, address, password, authority: authority.cert, identity});
-  world.stderr.write(`Type on each node of ${name}: ha witness use\nIt asks for this code:\n`);
+  world.stderr.write(
+    `Type on each node of ${name}: ha witness use\nWhen prompted, enter this code:\n`,
+  );
   world.stdout.write(`${code}\n`);
   return exitCodes.done;
 }
@@ -183,7 +185,11 @@ export async function renew(invocation: Invocation): Promise<number> {
 }
 
 const noSuch = (invocation: Invocation, name: string): number =>
-  fail(invocation, `this witness has no cluster "${name}". Type: ha witness`, exitCodes.noSuch);
+  fail(
+    invocation,
+    `this witness has no cluster "${name}". To list its clusters, type: ha witness`,
+    exitCodes.noSuch,
+  );
 
 export async function remove(invocation: Invocation): Promise<number> {
   const {world, flags, operands} = invocation;

@@ -1,6 +1,6 @@
 /**
  * Parses hast.conf(5). It accepts what hastd accepts (parse.y), and reports the line of an error.
- * If a setting appears twice in one place, the last one applies.
+ * If a setting appears twice in the same section, the last one applies.
  */
 
 import {quote} from '../findings.ts';
@@ -193,7 +193,7 @@ function unknown(token: Token, depth: Depth): Mistake {
   const known = Object.keys(keywords).filter((key) => keywords[key]!.depths.includes(depth));
   const near = token.kind === 'word' ? nearest(token.text, known) : null;
   const hint =
-    near === null ? `Valid keys at this place: ${known.join(' ')}.` : `Did you mean "${near}"?`;
+    near === null ? `Valid keys in this section: ${known.join(' ')}.` : `Did you mean "${near}"?`;
   return mistake(token, `expected a key of hast.conf, found ${said(token)}`, hint);
 }
 

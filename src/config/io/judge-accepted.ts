@@ -1,7 +1,7 @@
 /**
  * Validates the daemon's saved copy of the last configuration that it accepted. The files in the
  * configuration directory are not read, so their permissions do not matter here.
- * - Scripts, programs and passwords are not checked, because they are checked before each use.
+ * - Scripts, programs and passwords are skipped, because they are checked before each use.
  * - Devices are checked, because a heartbeat slot beyond the end of its device would overwrite
  *   other data.
  */

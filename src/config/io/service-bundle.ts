@@ -17,7 +17,7 @@ import {fileBytesMax} from '../limits.ts';
 import {err, ok, type HaError, type Result} from '../../kernel/result.ts';
 import {isMissing, readBounded, reasonOf, within} from './bounded.ts';
 
-/** Time limit, so that a hanging file system does not block a copy, ms. */
+/** The read timeout in ms, so that a hung file system does not block a transfer. */
 const readMs = 10_000;
 
 /** Returns the files of a service. Null if the service has neither `NAME.conf` nor `NAME.env`. */

@@ -1,4 +1,4 @@
-/** Finds the files with values of variables that a start would refuse. */
+/** Checks the files from which resources read environment variables. */
 
 import {readStoredFiles} from '../../drivers/host/stored-files.ts';
 import type {StoredValue} from '../../kernel/stored-values.ts';
@@ -6,7 +6,7 @@ import {storedKey} from '../check-stored.ts';
 import type {StoredFact} from '../host-facts.ts';
 import {mapBounded, within} from './bounded.ts';
 
-/** The values themselves are not kept. */
+/** Returns the problems that would make a start fail. The files' contents are not kept. */
 export async function storedFacts(
   values: readonly StoredValue[],
   {deadlineMs, parallelMax}: {readonly deadlineMs: number; readonly parallelMax: number},
@@ -17,7 +17,7 @@ export async function storedFacts(
     const read = await within(deadlineMs, readStoredFiles(value));
     if (read === undefined || read.ok) return;
     const {kind, text} = read.error;
-    // Only root may read a secret, so this is not a fault for any other user.
+    // Only root may read a secret, so "permission denied" is not reported as a fault.
     if (kind !== 'forbidden') facts.set(key, {isMissing: kind === 'missing', text});
   });
   return facts;

@@ -7,9 +7,8 @@ import type {ForeignWriter} from '../../kernel/foreign-writer.ts';
 import {mapBounded, within} from './bounded.ts';
 
 /**
- * Returns those of the files that another user can change. A file whose file system hangs is
- * skipped. That is safe, because the daemon can not read the file either, and it checks a script
- * again each time before running it.
+ * Returns the files that another user can change. A file on a hung file system is skipped. That is
+ * safe: the daemon can not read that file either, and scripts are checked again before each run.
  */
 export async function writerFacts(
   paths: readonly string[],

@@ -87,7 +87,8 @@ function withNewKeys(
   const stays = ({key, scope}: IniEntry): boolean => {
     const {unless = [], unlessInherited, here} = known?.get(key) ?? {};
     const own = section.entries.filter((other) => unless.includes(other.key));
-    // In [DEFAULT] only the canonical key counts, not its aliases: `name` there is not an address.
+    // Only the canonical key is inherited from [DEFAULT], not its aliases. For example, `name` in
+    // [DEFAULT] does not mean `ipname`.
     const inherited =
       unlessInherited === true ? defaults.filter((other) => other.key === here) : [];
     return (
@@ -102,7 +103,7 @@ function withNewKeys(
     const earlier = first.get(name);
     if (earlier === undefined) first.set(name, {...entry, key});
     else {
-      const found = `in line ${earlier.line}, and here as ${quote(entry.key)}`;
+      const found = `in line ${earlier.line}, and in this line as ${quote(entry.key)}`;
       report('HA_CONF_DUPLICATE_KEY', entry, `"${key}" is set twice: ${found}`);
     }
   }
@@ -110,9 +111,9 @@ function withNewKeys(
 }
 
 /**
- * Decides whether an alias with the scope `scope` conflicts with its canonical key with the scope
- * `other`. True if both may apply to the same node; the canonical key must then win. An alias
- * without a scope conflicts only with a key without a scope, because a scoped key wins anyway.
+ * True if an alias and its canonical key may apply to the same node; the canonical key must then
+ * win. `scope` is the alias's scope, and `other` is the canonical key's. An alias without a scope
+ * conflicts only with a key without a scope, because a scoped key wins anyway.
  */
 function mayOverride(other: string | null, scope: string | null): boolean {
   if (scope === null) return other === null;

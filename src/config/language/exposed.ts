@@ -29,7 +29,7 @@ interface Disk {
   readonly get: (key: string) => string | null;
   /**
    * True if the driver that will use the path can look up the real device itself. The path may then
-   * be an image file or stand for a DRBD resource.
+   * name an image file or a DRBD resource instead of a device.
    */
   readonly isSought: boolean;
 }

@@ -55,12 +55,9 @@ export interface OtherName {
   readonly word: string;
   readonly here: string;
   readonly generations: Generations;
-  /**
-   * The word is not replaced if one of these keys already sets the value, for the nodes to which
-   * the word applies.
-   */
+  /** `word` is not renamed to `here` if one of these keys is already set for the same nodes. */
   readonly unless?: readonly string[];
-  /** True if the key `here` also counts if it is in [DEFAULT]. */
+  /** True if `word` is not renamed when [DEFAULT] sets the key `here`. */
   readonly unlessInherited?: true;
 }
 
@@ -69,8 +66,8 @@ const named = (family: string, word: string, here: string, generations: Generati
 };
 
 /**
- * A name that version 0.1 of this program ignored. If a section had both `word` and `here`, version
- * 0.1 used the value of `here`. This version must do the same.
+ * Defines an alias that ha 0.1 ignored. If a section had both `word` and `here`, version 0.1 used
+ * the value of `here`. This version must do the same.
  */
 const added = (...row: Parameters<typeof named>): OtherName => {
   const name = named(...row);
@@ -78,8 +75,9 @@ const added = (...row: Parameters<typeof named>): OtherName => {
 };
 
 /**
- * The same for a key that version 0.1 also took from [DEFAULT]. This does not apply to `max_delay`,
- * because version 3 has `sync_max_delay` in [DEFAULT], and `max_delay` in a section overrides it.
+ * Like `added`, but `here` also wins if it is inherited from [DEFAULT], as in ha 0.1. This is not
+ * used for `max_delay`: in OpenSVC 3, a section's `max_delay` overrides `sync_max_delay` in
+ * [DEFAULT].
  */
 const addedLast = (...row: Parameters<typeof named>): OtherName => ({
   ...added(...row),
@@ -129,12 +127,12 @@ export const leftSections: Readonly<Record<string, string>> = {
   relay: 'Write [arbitrator#1] for a third vote.',
   stonith: 'Write [fence#NODE].',
   switch: 'No action is needed.',
-  syslog: 'No action is needed: the log goes to the journal of systemd.',
+  syslog: 'No action is needed: the log goes to the systemd journal.',
 };
 
 const byScript = 'Write [app#N] with commands that start, stop and check this resource.';
 const byCloud =
-  'Write [app#N] with commands of the cloud that start, stop and check this resource.';
+  "Write [app#N] with your cloud provider's commands to start, stop and check this resource.";
 const byTask =
   'Write a [task#N] with the command and schedule; on_error runs a command after a failure.';
 
@@ -169,7 +167,7 @@ export const instead: Readonly<Record<string, Readonly<Record<string, string>>>>
     amazon: byCloud,
     crossbow: 'Write type = host.',
     gce: byCloud,
-    route: 'Write the route as post_start of the address: ip route replace ...',
+    route: 'Add the route in the [ip#N] section: post_start = ip route replace ...',
     zone: 'Write type = host.',
   },
   sync: {
@@ -198,8 +196,8 @@ export const storedForms: readonly {readonly form: string; readonly generations:
 ];
 
 /**
- * Keys that are known but have no effect here. The service runs correctly without them, so a note
- * reports them.
+ * Keys that are known but have no effect here. The service runs correctly without them, so they
+ * only cause a note.
  */
 export interface LeftKeys {
   readonly family: string;
@@ -219,18 +217,18 @@ const records = {
   hint: 'Add the name of the address to the name server yourself.',
 } as const;
 const engine = {
-  why: 'ha uses the docker or podman of the node, and starts no separate one for a service',
-  hint: 'Make sure that the docker or podman of each node has the images, or can pull them.',
+  why: "ha uses the node's docker or podman, and does not start a separate engine for a service",
+  hint: 'Make sure that each node has the images, or can pull them.',
 } as const;
 const limits = {
-  why: 'the load of a node neither starts nor stops a service',
+  why: "ha does not start or stop services because of a node's load",
   hint: 'No action is needed.',
 } as const;
 
 const installed = {
   generations: [2, 3],
   why: "files from the store of OpenSVC's agent are not installed",
-  hint: 'Copy the files and folders to this place on each node, before the service starts.',
+  hint: 'Install these files and folders on each node yourself, before the service starts.',
 } as const;
 const backups = {
   generations: [3],
@@ -250,7 +248,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'cluster',
     keys: ['envs', 'vip'],
     generations: all,
-    why: 'the key only concerns the agent of OpenSVC',
+    why: 'only the OpenSVC agent uses this key',
     hint: 'No action is needed.',
   },
   {
@@ -285,7 +283,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['pre_monitor_action'],
     generations: [2, 3],
     why: 'no command can run before a monitor action',
-    hint: 'Write the command as pre_stop of the service, if it belongs to a stop.',
+    hint: 'If the command should run before a stop, set it as pre_stop of the service.',
   },
   {
     family: 'disk',
@@ -353,7 +351,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['network', 'provisioner'],
     generations: all,
     why: 'the address must be written in the file, because ha does not assign addresses',
-    hint: 'If ipname has no address or name yet, write one.',
+    hint: 'Set "ipname" to an address or host name, if it is not set yet.',
   },
   {
     family: 'container',
@@ -381,7 +379,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'task',
     keys: ['confirmation', 'log', 'snooze'],
     generations: [2, 3],
-    why: 'a run needs no confirmation, and its output goes to the log',
+    why: 'a task runs without confirmation, and its output goes to the log',
     hint: 'No action is needed.',
   },
   {
@@ -417,13 +415,13 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['uxgrant'],
     generations: [3],
     why: "the container gets no access to OpenSVC's agent",
-    hint: 'If its programs do not use the agent, no action is needed.',
+    hint: 'No action is needed unless programs in the container use the agent.',
   },
 ];
 
 /**
- * Keys of OpenSVC that this program does not support. Without such a key, the service does not
- * behave as its file says. So a warning reports the key. `hint` says what to write instead.
+ * Keys of OpenSVC that this program does not support. Ignoring such a key changes the service's
+ * behaviour, so it causes a warning. `hint` says what to write instead.
  */
 export const unsupportedKeys: readonly LeftKeys[] = [
   {
@@ -480,6 +478,6 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     keys: ['rootless_group', 'rootless_user'],
     generations: [3],
     why: 'ha always starts containers as root',
-    hint: 'Write [app#N] with "user", and with commands of podman for start, stop and check.',
+    hint: 'Write [app#N] with the key "user", and with podman commands for start, stop and check.',
   },
 ];

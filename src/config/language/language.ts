@@ -86,7 +86,10 @@ export class Language {
     return this.#evaluate(entry, where, []);
   }
 
-  /** The entries whose whole value becomes part of `entry`, also through other references. */
+  /**
+   * Returns the entries whose whole value `entry` includes through references, directly or
+   * indirectly.
+   */
   sourcesOf(entry: IniEntry, where: Where): readonly IniEntry[] {
     const links = new Map([[entry, where.section]]);
     for (const [one, section] of links) {
@@ -146,7 +149,7 @@ export class Language {
       if (!piece.ok) return piece;
       text += piece.value;
       if (text.length <= valueCharsMax) continue;
-      const message = `${at.entry.key} expected at most ${valueCharsMax} characters, found more`;
+      const message = `${at.entry.key} expands to more than ${valueCharsMax} characters`;
       return failure(at.entry, 'HA_CONF_VALUE_TOO_LONG', message);
     }
     return ok(text);
@@ -270,7 +273,8 @@ export class Language {
     const scopes = this.scopesOn(where.node);
     for (const section of places) {
       const entries = this.#sections.get(section)?.entries ?? [];
-      // A key keeps its old name if the section also has the new one.
+      // Try the name as written first: an alias is not renamed if the section also has the
+      // canonical key.
       const has = entries.some((one) => one.key === key);
       const canonical = has ? key : this.#options.keyOf(section, key);
       const entry = inForce(
@@ -286,7 +290,7 @@ export class Language {
     const message = `${entry.key}: can not resolve the reference {${target}}`;
     if (target === 'nodemgr') {
       const hint =
-        'This is the program of OpenSVC, and ha has other arguments. Write the command with ha, ' +
+        'nodemgr is an OpenSVC program, and ha takes different arguments. Use an ha command, ' +
         'such as /usr/bin/ha status.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }

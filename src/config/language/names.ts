@@ -9,7 +9,7 @@ export interface Surroundings {
   readonly service: string;
   readonly cluster: string;
   readonly clusterNodes: readonly string[];
-  /** The values of those `clusterWords` keys that are set in `[cluster]` of cluster.conf. */
+  /** The values that `[cluster]` of cluster.conf sets for the keys in `clusterWords`. */
   readonly clusterValues: Readonly<Record<string, string>>;
   /** Configuration directory. */
   readonly directory: string;
@@ -60,8 +60,9 @@ export const knownNames: readonly string[] = [
 const agentFolder = '/var/lib/opensvc';
 
 /**
- * Calls ha under the name `svcmgr`. A path would need a link, and might lead to the program of
- * OpenSVC, which would start and stop resources without the daemon.
+ * The command that runs ha as `svcmgr`. A path to `svcmgr` is not used, because it would need a
+ * symbolic link. It might also point to OpenSVC's own program, which would start and stop resources
+ * behind the daemon's back.
  */
 const asSvcmgr = '/usr/bin/env HA_PROGRAM=svcmgr ha';
 

@@ -1,6 +1,6 @@
 /**
- * OpenSVC 1.x has keys that list the nodes of a setting: `disable_on = node2`. They are converted
- * to the setting with a scope: `disable@node2 = true`.
+ * OpenSVC 1.x has keys that list the nodes to which a setting applies: `disable_on = node2`. They
+ * are converted to the setting with a scope: `disable@node2 = true`.
  */
 
 import type {IniDocument, IniEntry, IniSection} from '../ini.ts';

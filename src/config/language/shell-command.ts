@@ -1,4 +1,4 @@
-/** Recognises the commands of applications and tasks that OpenSVC 2 and 3 both give to a shell. */
+/** Recognises the application and task commands that both OpenSVC 2 and 3 run in a shell. */
 
 import {quote, type Report} from '../findings.ts';
 import type {IniEntry} from '../ini.ts';
@@ -6,9 +6,9 @@ import type {IniEntry} from '../ini.ts';
 const quotedOrEscaped = /\\.|'[^']*'|"(?:[^"\\]|\\.)*"/g;
 
 /**
- * Returns the first operator between two commands, if the line means the same in both versions.
- * Null if it does not, or if there is no such operator. Version 2 only sees `&&`, `||` and `|`
- * between blanks, and `;` at the end of a word.
+ * Returns the first shell operator that joins two commands. Null if there is none, or if OpenSVC 2
+ * and 3 would interpret the line differently. Version 2 only recognises `&&`, `||` and `|` between
+ * blanks, and `;` at the end of a word.
  */
 export function shellOperator({raw, cut, isContinued}: IniEntry): string | null {
   // Some versions run the text after " ;", and others drop it. For a shell, the end of a line also
@@ -21,9 +21,10 @@ export function shellOperator({raw, cut, isContinued}: IniEntry): string | null 
 }
 
 /**
- * Reports what a command loses in the values that it refers to (`sources`): the text after " ;",
- * or a line end that a shell would see. Returns false if the command is refused. That is only so if
- * it needs a shell of ours: version 0.1 accepted all other commands, so they get a warning.
+ * Checks the values that a command refers to (`sources`). Reports a value that is cut off at " ;",
+ * or that loses a line break which matters to a shell. If ha would run the command in a shell, this
+ * is an error and the result is false. Other commands only get a warning, because ha 0.1 accepted
+ * them.
  */
 export function checkSources(
   command: IniEntry,
@@ -45,7 +46,7 @@ export function checkSources(
     } else {
       const message = `${start}, but ${quote(source.cut)} counts as a comment and would not run`;
       const hint =
-        'If it is a command, put both into a script. If it is a comment, begin it with #.';
+        'If it is a command, put both commands into a script. If it is a comment, begin it with #.';
       report(code, source, message, hint);
     }
   }

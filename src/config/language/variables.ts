@@ -1,6 +1,7 @@
 /**
- * The words of the key `environment`. Besides `NAME=VALUE`, OpenSVC 3 has references to its store:
- * `NAME from ./sec/OBJECT key KEY`, which may be followed by `source URI`.
+ * Parses the key `environment`. Besides `NAME=VALUE`, OpenSVC 3 allows references to its store of
+ * secrets and configuration values: `NAME from ./sec/OBJECT key KEY`, which may be followed by
+ * `source URI`.
  */
 
 import {isVariableName, readStoredWord} from '../../kernel/stored-values.ts';
@@ -20,7 +21,10 @@ export interface Variables {
   readonly references: readonly StoreReference[];
 }
 
-/** Returns the number of a word, from 1, if a reference with another form begins there. */
+/**
+ * Splits the words into plain variables and store references. If a reference is malformed, returns
+ * the position of its first word instead, counted from 1.
+ */
 export function splitVariables(words: readonly string[]): Variables | number {
   const plain: string[] = [];
   const references: StoreReference[] = [];
@@ -45,14 +49,18 @@ function referenceOf(words: readonly string[]): StoreReference | null {
     /^(?:(\.|[a-z\d][\w-]*)\/)?(sec|cfg)\/([^/=]+)$/.exec(path) ?? [];
   const hasSource = sourceWord === 'source';
   if (object === undefined || keyWord !== 'key' || (hasSource && source === undefined)) return null;
-  // There are no namespaces here. Objects of the same name in two of them must not share a folder.
+  // ha has no namespaces. Put the namespace into the folder name, so that objects with the same
+  // name in different namespaces do not share a folder.
   const folder = ['.', 'root'].includes(namespace) ? object : `${namespace}-${object}`;
   const word = wordOf(name, `${folder}/${key}`);
   const store = kind === 'sec' ? 'secrets' : 'configs';
   return word === null ? null : {...word, store, path, hasSource};
 }
 
-/** A `*` in the name stands for the key. Only such a name can have a pattern of keys. */
+/**
+ * Parses a variable's name and the location of its value. A `*` in the name is replaced by the
+ * store key. The key may be a wildcard pattern only if the name contains `*`.
+ */
 function wordOf(name: string, place: string): StoredWord | null {
   if (!isVariableName(name.replaceAll('*', 'x'))) return null;
   if (name.includes('*') && /[*?]/.test(place)) {

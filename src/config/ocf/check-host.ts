@@ -69,7 +69,7 @@ function tellParameter(resource: OcfResource, fault: ParameterFault, report: Rep
     }
     case 'value': {
       const found = quote(resource.parameters.get(fault.name) ?? '');
-      const message = `${rid} ${fault.name} expected ${fault.expected}, found ${found}`;
+      const message = `${rid}: ${fault.name} must be ${fault.expected}, found ${found}`;
       report('HA_CONF_OCF_VALUE', place, message);
       return;
     }

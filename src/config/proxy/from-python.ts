@@ -73,7 +73,7 @@ function arrayLines(values: Values, file: string, faults: string[]): readonly st
       const head = [`[array#${name}]`, 'type = hp3par', 'method = cli'];
       return [...head, `cli = ${cli}`, `pwf = ${path}`, ''];
     }
-    faults.push(`${file}: pwf expected "ARRAY": "FILE"`);
+    faults.push(`${file}: each entry of pwf must have the form "ARRAY": "FILE"`);
     return [];
   });
 }
@@ -98,7 +98,9 @@ function rulesIn(values: Values, file: string, faults: string[]): readonly Proxy
       const [service, uuid, array] = key as readonly [string, string, string];
       return [{service, uuid, array, commands}];
     }
-    faults.push(`${file}: creds expected (SERVICE, UUID, ARRAY): [COMMANDS]`);
+    faults.push(
+      `${file}: each entry of creds must have the form (SERVICE, UUID, ARRAY): [COMMANDS]`,
+    );
     return [];
   });
   // If a key appears twice, the last one wins, as in Python.

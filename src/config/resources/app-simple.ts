@@ -52,7 +52,7 @@ export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
     const {start, stop, check, startOrder, stopOrder} = commands;
     if (start === null) {
       const isRefused = values.has('start') && values.get('start') === null;
-      const message = `[${values.name}] expected start = /path/program, found none`;
+      const message = `[${values.name}] needs start = /path/program, because it has type = simple`;
       if (!isRefused) options.report('HA_CONF_NO_START', values.place, message);
       return null;
     }

@@ -89,8 +89,8 @@ const appParts: KindParts<AppResource, typeof appKeys> = {
 export const appKind = defineKind(appParts);
 
 /**
- * An application with `check` alone. No stop could bring it down, so its state is shown, but does
- * not count for the state of the service.
+ * An application that has only a `check` command. ha can not stop it, so its state is shown but
+ * does not affect the service's state.
  */
 export const checkOnlyKind = defineKind<AppResource, typeof appKeys>({
   ...appParts,
@@ -160,8 +160,8 @@ export function readCommands(
 
 /**
  * Creates the implicit resource that runs the launchers in `SERVICE.d`. It is used if the service
- * file has no `[app#N]`, except with `type = simple`. OpenSVC 1.5 also treats such a folder as an
- * `app` resource.
+ * file has no `[app#N]`, or only ones with `type = simple`. OpenSVC 1.5 also treats such a folder
+ * as an `app` resource.
  */
 export function impliedLaunchers(file: string, options: ReadOptions): AppDraft {
   const resource: AppResource = {
@@ -185,7 +185,7 @@ function launcherDraft(
   if (options.folder === null) {
     const name = `[${values.name}]`;
     const folder = `or the folder ${options.folderPath}`;
-    const message = `${name} expected the key "script" or "start", ${folder}`;
+    const message = `${name} needs the key "script" or "start", ${folder}`;
     options.report('HA_CONF_NO_START', values.place, message);
     return null;
   }
@@ -208,7 +208,7 @@ function scriptPath(
   if (script !== null) return script.startsWith('/') ? script : `${options.folderPath}/${script}`;
   if (!verbs.some((verb) => verb.kind === 'script')) return '';
   if (!values.has('script')) {
-    const message = `[${values.name}] expected the key "script", found none`;
+    const message = `[${values.name}] lacks the key "script"`;
     options.report('HA_CONF_MISSING_KEY', values.place, message, 'Write script = /path.');
   }
   return null;
@@ -243,7 +243,12 @@ export function readRetcodes(
     );
   }
   const message = `retcodes expected CODE:STATE, separated by blanks, found ${quote(text)}`;
-  report('HA_CONF_BAD_VALUE', values.placeOf('retcodes'), message, 'Write 0:up 1:down.');
+  report(
+    'HA_CONF_BAD_VALUE',
+    values.placeOf('retcodes'),
+    message,
+    'For example, write retcodes = 0:up 1:down.',
+  );
   return undefined;
 }
 
@@ -271,18 +276,20 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
   return true;
 }
 
-/** Reports an application with `check` alone. Returns false if it has `monitor = yes`. */
+/**
+ * Reports an application that has only a `check` command. Returns false if it has `monitor = yes`.
+ */
 function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOptions): boolean {
   const what = `[${values.name}] has only "check"`;
   const add = 'Add start = COMMAND and stop = COMMAND';
   if (resource.monitor) {
-    const message = `${what}, so it can not have monitor = yes: no stop could bring it down`;
+    const message = `${what}, so ha can not stop it, and monitor = yes is not allowed`;
     const hint = `${add}, or move the check to the resource that starts the program.`;
     report('HA_CONF_NO_START', values.place, message, hint);
     return false;
   }
   const message = `${what}: ha shows its state, but takes no action if the check fails`;
-  report('HA_CONF_IDLE_SECTION', values.place, message, `${add}, if ha should run a program.`);
+  report('HA_CONF_IDLE_SECTION', values.place, message, `${add} if you want ha to run a program.`);
   return true;
 }
 
