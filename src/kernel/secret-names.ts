@@ -39,8 +39,8 @@ export function isHiddenName(name: string): boolean {
 export const isPath = (value: string): boolean => value.startsWith('/');
 
 /**
- * Masks the secrets in a text with the placeholder `instead`. It finds values as in
- * `PGPASSWORD=...` or `--token ...`, and passwords in URLs.
+ * Masks the secrets in a text with the placeholder `instead`. It recognizes assignments
+ * (`PGPASSWORD=...`), options (`--token ...`) and passwords in URLs.
  */
 export function hideSecretWords(text: string, instead: string): string {
   const hide = (word: string, name: string, between: string, value: string): string =>
@@ -49,8 +49,8 @@ export function hideSecretWords(text: string, instead: string): string {
   // expression that finds these pairs limits the length of the name, to keep the search fast.
   const hideWhole = (word: string, quote: string, name: string): string =>
     isHiddenName(name) ? `${quote}${name}=${instead}${quote}` : word;
-  // Matches NAME=VALUE. An unquoted value may contain commas and semicolons, but ends at one that
-  // is followed by another `NAME=`.
+  // Matches NAME=VALUE. A comma or semicolon ends an unquoted value only if another `NAME=`
+  // follows.
   const pair =
     /(?<![\w.-])([\w.-]+)(=)("[^"]*"|'[^']*'|[^\s"',;]+(?:[,;](?![\w.-]+=)[^\s"',;]*)*)/g;
   return text

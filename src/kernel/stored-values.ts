@@ -1,6 +1,7 @@
 /**
- * Variables whose values OpenSVC keeps in its store. Here each value is a file on each node:
- * `secrets/OBJECT/KEY` or `configs/OBJECT/KEY` in the configuration directory.
+ * Environment variables that get their values from secrets and config objects. OpenSVC keeps these
+ * values in its key-value store. ha keeps each value in a file on every node: `secrets/OBJECT/KEY`
+ * or `configs/OBJECT/KEY` in the configuration directory.
  */
 
 import {shellWord} from './shell-word.ts';
@@ -9,25 +10,37 @@ export type Store = 'configs' | 'secrets';
 
 /** One word of `secrets_environment` or `configs_environment`, or a reference in `environment`. */
 export interface StoredWord {
-  /** The name of the variable. Null if `key` is a pattern, and each key names its variable. */
+  /**
+   * The variable's name. Null if `key` is a pattern; each matching key then gives its name to one
+   * variable.
+   */
   readonly name: string | null;
   readonly object: string;
   readonly key: string;
-  /** Only with a pattern: the name of each variable, in which `*` stands for the key. */
+  /**
+   * A template for the variable names, used if `key` is a pattern. `*` in the template is replaced
+   * by the matching key.
+   */
   readonly naming?: string;
 }
 
 export interface StoredValue extends StoredWord {
   readonly store: Store;
-  /** Absolute path of the folder of the object. */
+  /** The absolute path of the directory that holds the object's files. */
   readonly folder: string;
-  /** The object in OpenSVC, if the service names it with its namespace. */
+  /** The object's OpenSVC path. Only set if the service file gives the object's namespace. */
   readonly path?: string;
-  /** `engine`: the variable passes through the environment of docker or podman. */
+  /**
+   * Who receives the variable: the program itself, or a container `engine` (docker or podman),
+   * which passes it on to the container.
+   */
   readonly reader: 'program' | 'engine';
 }
 
-/** Containers also use names with dots, such as `discovery.type`. */
+/**
+ * True for a valid variable name. Dots are allowed, because containers use names such as
+ * `discovery.type`.
+ */
 export const isVariableName = (name: string): boolean => /^[A-Za-z_][\w.-]*$/.test(name);
 const isFileName = (name: string): boolean => /^\w[\w.@+-]*$/.test(name);
 
@@ -46,11 +59,14 @@ export function readStoredWord(word: string): StoredWord | null {
 export const variableOf = ({name, naming = '*'}: StoredWord, key: string): string =>
   name ?? naming.split('*').join(key);
 
-/** True if the key fits a pattern with `*` and `?`. The time does not grow exponentially. */
+/**
+ * True if the key matches a pattern with `*` and `?`. The match avoids exponential backtracking.
+ */
 export function fitsPattern(key: string, pattern: string): boolean {
   const [first = '', ...others] = pattern.replaceAll('.', '\\.').replaceAll('?', '.').split('*');
   const last = others.pop();
-  // A lookahead is never tried again, so each part is only taken at its first place.
+  // The regex engine never backtracks into a lookahead, so each part of the pattern matches only at
+  // its first occurrence.
   const middle = others.map((part, at) => `(?=(?<p${at}>.*?${part}))\\k<p${at}>`).join('');
   return new RegExp(`^${first}${middle}${last === undefined ? '' : `.*${last}`}$`).test(key);
 }
@@ -64,8 +80,9 @@ export const reservedNames = /^(?:LD_|HA_|OPENSVC_|PATH$|IFS$|BASH_ENV$|ENV$)/;
 /** Variables for the C library and for lxc-attach(1), which runs as root on the host. */
 const ofWrappers = /^(?:LXC_|GCONV_PATH$|GLIBC_TUNABLES$)/;
 /**
- * Variables that docker and podman read themselves. With another server or storage, a container
- * would start where no probe and no stop finds it. `DOCKER_INFLUXDB_` belongs to an image.
+ * Variables that configure docker and podman themselves. They could select another server or
+ * storage, and ha could then neither probe nor stop the container. `DOCKER_INFLUXDB_*` is allowed,
+ * because these variables are meant for the InfluxDB image.
  */
 const ofEngines = [
   /^(?:DOCKER_(?!INFLUXDB_)|_?PODMAN_|_?CONTAINERS?_|BUILDAH_|CNI_|NETAVARK_|_?LIBCRUN_|_OCI_)/,
@@ -75,16 +92,19 @@ const ofEngines = [
   /^(?:https?|all|no)_proxy$/i,
 ];
 
-/** Why a stored value may not set this variable, as part of a sentence. Null if it may. */
+/** Returns an error message if a stored value must not set this variable, otherwise null. */
 export function nameFault(name: string, reader: StoredValue['reader']): string | null {
   if (reservedNames.test(name) || ofWrappers.test(name)) return `the variable ${name} is reserved`;
   const isRead = reader === 'engine' && ofEngines.some((pattern) => pattern.test(name));
   return isRead
-    ? `the variable ${name} would also change docker or podman itself, not only the container`
+    ? `the variable ${name} would affect docker or podman itself, not only the container`
     : null;
 }
 
-/** The command that copies a value from OpenSVC's store. `source` is the object there. */
+/**
+ * Returns the shell command that copies a value from OpenSVC's store into its file. `source` is the
+ * object's name in OpenSVC.
+ */
 export function fillCommand(
   {store, folder, name, key}: Omit<StoredValue, 'reader'>,
   source: string,

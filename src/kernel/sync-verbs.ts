@@ -1,6 +1,6 @@
 /**
- * The subcommands of `ha sync`, as in OpenSVC. Each one applies to the `sync#` resources that
- * support it, and skips the others.
+ * The subcommands of `ha sync`, as in OpenSVC. A subcommand skips any `sync#` resource that does
+ * not support it.
  */
 
 export const syncVerbs = [

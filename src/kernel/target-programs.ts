@@ -1,7 +1,7 @@
 /**
  * The supported iSCSI target implementations for each operating system. Each entry has the name
- * used in service files, and a program to look for to detect whether the implementation is
- * installed. ha uses the first implementation that is installed.
+ * used in service files, and the name of a program. If that program exists, the implementation
+ * counts as installed. ha uses the first installed implementation.
  */
 
 const known = {

@@ -29,7 +29,8 @@ export class VirtualClock {
   }
 
   /**
-   * Runs `run` once at `dueMs`, or now if that time has passed. Returns a function that cancels it.
+   * Runs `run` once at `dueMs`, or now if that time has passed. Returns a function that cancels the
+   * timer.
    */
   at(dueMs: number, run: () => void): () => void {
     const timer: Timer = {

@@ -32,7 +32,7 @@ export type ProbeState = 'up' | 'down' | 'unknown';
  */
 export type ResourceState = ProbeState | 'n/a';
 
-/** Why something happened, for the journal and its readers. */
+/** The reason for an event, as recorded in the journal. */
 export interface Cause {
   readonly reason: ReasonCode;
   /** One sentence with details, such as names and times. */

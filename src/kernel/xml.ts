@@ -15,8 +15,8 @@ export interface XmlElement {
 }
 
 /**
- * Size limits for a document. They leave ample room: the largest metadata of any agent in Debian
- * has 13 kB, 300 elements and four levels.
+ * Size limits for a document. They leave ample room: the largest agent metadata in Debian is 13 kB
+ * long, with 300 elements nested four levels deep.
  */
 const charsMax = 262_144;
 const elementsMax = 4_096;
@@ -132,8 +132,8 @@ function attributesOf(text: string): ReadonlyMap<string, string> | string {
   const found = new Map<string, string>();
   for (const [, name = '', double, single] of text.matchAll(attribute)) {
     const value = withoutEntities(double ?? single ?? '');
-    if (value === null) return `${name} contains an unknown entity`;
-    if (found.has(name)) return `has ${name} twice`;
+    if (value === null) return `has an unknown entity in the attribute ${name}`;
+    if (found.has(name)) return `has the attribute ${name} twice`;
     if (found.size >= attributesMax) return `has more than ${attributesMax} attributes`;
     found.set(name, value);
   }
@@ -149,8 +149,8 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the text with its entities decoded. Null if it has an unknown entity, or an `&` that is
- * not part of one.
+ * Decodes the XML entities in a text. Returns null if the text has an unknown entity or an
+ * unescaped `&`.
  */
 function withoutEntities(text: string): string | null {
   if (!text.includes('&')) return text;

@@ -20,7 +20,7 @@ export type Action =
   | {readonly verb: 'boot' | 'crash' | 'pause' | 'resume'; readonly node: string}
   /** Ends or starts only the daemon. The services of the node continue to run. */
   | {readonly verb: 'kill-daemon' | 'start-daemon'; readonly node: string}
-  /** One direction of a link fails or works again. `*` means all links or nodes. */
+  /** Cuts or repairs one direction of a link. `*` means all links or nodes. */
   | {
       readonly verb: 'cut' | 'heal';
       readonly link: string;
@@ -58,7 +58,7 @@ export type Action =
   | {readonly verb: 'clients'; readonly node: string; readonly mode: ClientsMode}
   /** `suspend`: the whole machine pauses, including its watchdog. `wake`: the machine continues. */
   | {readonly verb: 'suspend' | 'wake'; readonly node: string}
-  /** From now on, the clock of the node is too fast by `ppm` millionths. */
+  /** From now on, the node's clock runs fast by `ppm` parts per million. */
   | {readonly verb: 'clock'; readonly node: string; readonly ppm: number}
   /** The wall clock of the node jumps by `stepMs`. */
   | {readonly verb: 'date'; readonly node: string; readonly stepMs: number}
@@ -66,7 +66,7 @@ export type Action =
   | {readonly verb: 'load'; readonly node: string; readonly average: number}
   /**
    * `state-tear` damages the state directory of a node. `state-back` replaces the directory by an
-   * older copy. Both do nothing while the daemon of the node runs.
+   * older copy. Neither action has any effect while the node's daemon is running.
    */
   | {readonly verb: 'state-tear'; readonly node: string}
   | {readonly verb: 'state-back'; readonly node: string; readonly ageMs: number}
@@ -90,7 +90,7 @@ export type Action =
       readonly service: string;
       readonly mode: ProbeMode;
     }
-  /** `die`: the resources of the service fail. `appear`: somebody starts them without a daemon. */
+  /** `die`: the resources of the service fail. `appear`: somebody starts the resources by hand. */
   | {readonly verb: 'die' | 'appear'; readonly node: string; readonly service: string}
   | {readonly verb: 'inject'; readonly kind: ForgeryKind; readonly node: string}
   | {readonly verb: 'skew'; readonly node: string; readonly kind: SkewKind}

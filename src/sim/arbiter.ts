@@ -27,8 +27,8 @@ export const arbiterModes = ['ok', 'slow', 'lossy', 'hang'] as const;
 export type ArbiterMode = (typeof arbiterModes)[number];
 
 /**
- * The longest delay between the expiry of a lease and its removal, ms. etcd checks for expired
- * leases only periodically.
+ * An expired lease is removed within this many ms. etcd checks for expired leases only
+ * periodically.
  */
 const expiryMsMax = 1_000;
 /** The normal time from a request to its answer, ms. */
@@ -79,7 +79,7 @@ export class SimEtcd {
 
   /**
    * Sends a request to etcd. `issuedMs` is the time on the sending node's clock. If the request
-   * times out, the node gets the fault `unreachable`.
+   * times out, the node gets the error `unreachable`.
    */
   ask(
     node: NodeName,

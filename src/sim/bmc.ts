@@ -26,8 +26,8 @@ export type BmcMode = (typeof bmcModes)[number];
 
 export type BmcAction = 'off' | 'on' | 'status';
 /**
- * A response of the fence device. `done` means that it has switched the power as requested, and
- * `refused` that it has not. `on` and `off` are the responses to a `status` request.
+ * A response of the fence device. `done` and `refused` are the responses to a request to switch the
+ * power. `on` and `off` are the responses to a `status` request.
  */
 export type BmcAnswer = 'done' | 'refused' | 'on' | 'off';
 
@@ -44,9 +44,9 @@ export interface BmcPorts {
   hasLink(from: NodeName): boolean;
 }
 
-/** The normal time from a node to the device, or back, ms. */
+/** The normal one-way latency between a node and the device, in ms. */
 const travelMs = 20;
-/** The longest time until a request reaches a slow device, ms. */
+/** In mode `slow`, a request takes up to this many ms to reach the device. */
 const slowMsMax = 8_000;
 
 export class SimBmc {
@@ -57,7 +57,10 @@ export class SimBmc {
     this.#ports = ports;
   }
 
-  /** `reply` is called once, or never if there is no answer. */
+  /**
+   * Sends a request to the device. `reply` is called once with the response, or never if the device
+   * does not respond.
+   */
   ask(from: NodeName, action: BmcAction, reply: (answer: BmcAnswer) => void): void {
     const {chance} = this.#ports;
     const wayMs = this.mode === 'slow' ? chance.between(travelMs, slowMsMax) : travelMs;

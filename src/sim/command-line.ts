@@ -14,8 +14,8 @@ const freeze: FreezeInfo = {
 const keepMs = 3_600_000;
 
 /**
- * Reads `switch web --to node2`, `freeze --node`, `shutdown --keep` and others. Null if the text is
- * no command.
+ * Reads `switch web --to node2`, `freeze --node`, `shutdown --keep` and others. Returns null if the
+ * text is not a valid command.
  */
 export function parseCommand(text: string): Command | null {
   const [verb = '', ...rest] = text.trim().split(/\s+/);

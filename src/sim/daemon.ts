@@ -16,7 +16,7 @@ import {Roughness} from './rough.ts';
 import {SimShell, type ShellProcess} from './shell.ts';
 import {beginSenses} from './senses.ts';
 
-/** The date when the simulated machines boot. It is only used for dates that people see. */
+/** The date on which the simulated machines boot. It is only used to display dates. */
 export const wallOffsetMs = 1_767_225_600_000;
 const roundingMs = 1e-6;
 /** The longest delay of a timer on a busy machine, ms. */
@@ -96,7 +96,7 @@ export class Daemon implements ShellProcess {
     return this.#dead;
   }
 
-  /** Length of the queues in this process. */
+  /** The lengths of the daemon's queues. */
   get queueSizes(): {readonly batches: number; readonly plans: number} {
     return {batches: this.#executor.waitingCount, plans: this.#shell.runner.planCount};
   }
@@ -128,7 +128,10 @@ export class Daemon implements ShellProcess {
     });
   }
 
-  /** Returns false if the packet is lost, because the queue is full or the daemon has ended. */
+  /**
+   * Delivers a packet to the daemon. Returns false if the packet is dropped because the queue is
+   * full or the daemon has exited.
+   */
   receive(link: LinkId, bytes: Uint8Array, from: string): boolean {
     if (this.#dead) return false;
     if (this.#paused) {
@@ -173,7 +176,7 @@ export class Daemon implements ShellProcess {
     this.#paused = true;
   }
 
-  /** Runs the late timers first, and then the waiting inputs in their order. */
+  /** Resumes the paused daemon: runs the overdue timers, and then processes the queued inputs. */
   resume(): void {
     this.#paused = false;
     this.#packetsWaiting = 0;

@@ -13,12 +13,12 @@ export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
 export type PathMode = (typeof pathModes)[number];
 
 const recordBytes = 512;
-/** The number of old copies of the whole disk that are kept. */
+/** The number of disk snapshots that are kept for `rollBack`. */
 const imagesMax = 32;
 
 /**
- * The content of one node's slot on the disk. `writtenMs` is the time at which the slot's heartbeat
- * was written, or null after a partial write of the heartbeat or a rollback of the disk.
+ * The content of one node's slot on the disk. `writtenMs` says when the slot's heartbeat was
+ * written. It is null if the heartbeat is incomplete, or if the disk was rolled back.
  */
 export interface SlotImage {
   readonly bytes: Uint8Array;
@@ -71,7 +71,7 @@ export class SharedDisk {
     this.#path(node).tearsNext = true;
   }
 
-  /** Replaces the whole disk by its content from `ageMs` ago, or by the oldest copy. */
+  /** Rolls the whole disk back by `ageMs`, or to the oldest snapshot if none is that old. */
   rollBack(ageMs: number): void {
     const dueMs = this.#clock.nowMs() - ageMs;
     const image = this.#images.findLast((one) => one.atMs <= dueMs) ?? this.#images[0];

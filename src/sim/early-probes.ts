@@ -9,7 +9,7 @@ import type {Life} from './life.ts';
 import {drive, wait} from './work.ts';
 import type {Work} from './work.ts';
 
-/** The result may be used for this long after the probe has begun, ms. */
+/** A result stays valid for this many ms after its probe began. */
 const freshMs = 500;
 /** Maximum number of early probes at the same time. */
 const aheadMax = 4;
@@ -49,7 +49,8 @@ export class SimEarlyProbes {
   }
 
   /**
-   * Returns the early probe of a start, and forgets it. Null if there is none, or if it is too old.
+   * Removes and returns the early probe for a start. Null if there is no such probe, or if the
+   * probe is too old.
    */
   take(plan: PlanId): Ahead | null {
     const one = this.#ahead.get(plan);

@@ -29,9 +29,9 @@ interface Batch {
   readonly done: () => void;
 }
 
-/** The pause before the next attempt to write, ms. */
+/** The delay before a failed write is retried, in ms. */
 const retryMs = 2_000;
-/** If a write does not end within this time, it counts as failed, ms. */
+/** The timeout for a write, in ms. */
 const commitMsMax = 5_000;
 const keptInOrder: ReadonlySet<Effect['type']> = new Set(['run-plan', 'reply', 'progress', 'exit']);
 
@@ -55,7 +55,7 @@ export class SimExecutor {
     return this.#waiting.length;
   }
 
-  /** `done` is called when the last decision was carried out or dropped. */
+  /** Queues a batch of decisions. `done` is called once all of them are executed or dropped. */
   submit(effects: readonly Effect[], done: () => void): void {
     const left = this.#passDirectly(effects);
     if (left.length === 0) {

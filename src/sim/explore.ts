@@ -14,7 +14,7 @@ export interface RunOptions {
   readonly limits?: PaceLimits;
 }
 
-/** The first broken rule of a run, or null. The run ends when a rule is broken. */
+/** Runs a simulation until a rule is violated. Returns the violation, or null if there was none. */
 export function runSchedule(schedule: Schedule, options: RunOptions = {}): Violation | null {
   let checks: Checks | null = null;
   const world: World = new World({
@@ -42,8 +42,8 @@ export function runSchedule(schedule: Schedule, options: RunOptions = {}): Viola
 }
 
 /**
- * Converts an error of the program to a broken rule: X1 for an endless loop, X2 for a failed
- * assertion. The simulation can not continue after this.
+ * Runs `work`, and reports an exception as a rule violation: X1 for an endless loop, X2 for a
+ * failed assertion. The simulation can not continue after an exception.
  */
 export function guarded(world: World, work: () => void): Violation | null {
   try {

@@ -56,7 +56,7 @@ const flap: FaultKind = (draw) => {
 
 /**
  * F11, F40: the state directory of a node is damaged or replaced by an older copy. In half of the
- * cases, the date of the node is also a year behind.
+ * cases, the node's date is also set back by a year.
  */
 const state: FaultKind = (draw) => {
   const {chance, atMs} = draw;
@@ -100,8 +100,8 @@ const version: FaultKind = (draw) => {
 };
 
 /**
- * A node loses the disk reservation of a running service, to another node or by an operator's
- * mistake.
+ * A node loses the disk reservation of a running service, as if another node had taken it or an
+ * operator had cleared it by mistake.
  */
 const reservation: FaultKind = (draw) => {
   const {name: service, probe} = serviceOf(draw);

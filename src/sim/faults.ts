@@ -1,6 +1,6 @@
 /**
- * The faults and operator commands for random runs. Each function returns its actions, including
- * those that end the fault.
+ * The faults and operator commands for random runs. Each function returns the actions that cause a
+ * fault and those that repair it.
  */
 
 import type {Chance} from '../kernel/chance.ts';
@@ -401,7 +401,7 @@ const duel: FaultKind = (draw) => {
   ];
 };
 
-/** Only used if the nodes can fence each other. */
+/** The faults for clusters in which the nodes can fence each other. */
 export const fenceFaultKinds: readonly FaultKind[] = [bmc, pingLost, duel];
 
 export const faultKinds: readonly FaultKind[] = [

@@ -27,7 +27,7 @@ export interface FencerPorts {
   readonly give: (input: Input) => void;
 }
 
-/** The time until an agent has started and logged in, ms. */
+/** How many ms an agent needs to start and log in to the device. */
 const loginMs = 60;
 
 export class SimFencer {
@@ -40,7 +40,7 @@ export class SimFencer {
 
   /**
    * Starts fencing `node`. A fence device is trusted only if it has reported the node as "on"
-   * before. Pass `known` = true if the node's first device has done so before this daemon started.
+   * before. `known` is true if the node's first device reported "on" before this daemon started.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     const {life} = this.#ports;
@@ -110,7 +110,7 @@ export class SimFencer {
     }
   }
 
-  /** Returns the answer of the fence device. Null if there is none in time. */
+  /** Sends a request to the fence device. Returns its response, or null on a timeout. */
   *#ask(fence: FenceConfig, action: BmcAction, untilMs: number): Work<BmcAnswer | null> {
     const {life, node} = this.#ports;
     yield* this.#rest(loginMs);

@@ -1,8 +1,8 @@
 /**
  * After a restart, a simulated daemon kills the scripts that the previous daemon left running. As
- * in the real daemon, probes, starts and stops wait until the first kill attempt has finished. The
- * attempt is repeated if a script survives, because it is stuck in the kernel or its pid was never
- * recorded.
+ * in the real daemon, probes, starts and stops wait until the first kill attempt has finished. A
+ * script can survive if it is stuck in the kernel or its pid was never recorded. The attempt is
+ * then repeated.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -22,7 +22,7 @@ export interface LeftoverPorts {
   readonly give: (input: Input) => void;
 }
 
-/** How long to wait for a process to exit after SIGTERM, including a small margin, ms. */
+/** How many ms to wait for a process to exit after SIGTERM. This includes a small margin. */
 const dyingMs = 50;
 const againMs = 5_000;
 

@@ -36,7 +36,7 @@ export class Machine {
   dateOffMs = 0;
   /** True if the ping target answers this machine. */
   hasPing = true;
-  /** True if the interface for clients has carrier. */
+  /** True if the client-facing network interface has a carrier. */
   hasClients = true;
   load = nodeLoad({average: 0, memoryFree: 1, swapFree: 1});
   readonly watchdog: SimWatchdog;

@@ -1,7 +1,7 @@
 /**
  * The links between the simulated machines. Each direction of each link can be cut, and can lose,
- * delay, reorder and duplicate packets. Some packets are recorded, so that an attacker can send
- * them again.
+ * delay, reorder and duplicate packets. Some packets are recorded, so that a simulated attacker can
+ * replay them.
  */
 
 import type {Chance} from '../kernel/chance.ts';
@@ -39,7 +39,7 @@ const lanDelayMs = 0.2;
 export class Network {
   readonly #clock: VirtualClock;
   readonly #deliver: (packet: Packet) => void;
-  /** A cache of the routes for each link and sender, because they are needed for every packet. */
+  /** The routes for each link and sender. They are cached, because every packet needs them. */
   readonly #routes = new Map<LinkId, Map<NodeName, readonly Route[]>>();
   readonly #recorded: Packet[] = [];
   #recordAt = 0;

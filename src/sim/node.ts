@@ -45,7 +45,7 @@ export interface NodePorts {
   readonly noise: boolean;
   /** True if a daemon that starts now provokes rare events (see rough.ts). */
   readonly isRough: () => boolean;
-  /** A function, because the observers are created after the nodes. */
+  /** Returns the observer. This is a function because the observers are created after the nodes. */
   readonly observer: () => Required<Observer>;
   readonly bmc: (node: NodeName) => SimBmc;
   readonly onReply: (node: NodeName, id: number, answer: Answer) => void;
@@ -60,7 +60,7 @@ export class SimNode {
   readonly machine: Machine;
   /** The fence device of the node. Null if no node can fence it. */
   readonly bmc: SimBmc | null;
-  /** The version of the heartbeats that the node sends. */
+  /** The software version that the node imitates in its heartbeats. */
   version: Version = 'same';
   readonly #ports: NodePorts;
   /** The links whose cable is unplugged at this node. */

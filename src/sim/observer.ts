@@ -42,7 +42,7 @@ export interface ScriptCall {
 
 export type DaemonEvent = 'up' | 'down' | 'paused' | 'resumed' | 'power-off' | 'power-on';
 
-/** Every function is optional. */
+/** Receives the events of a simulation. Every handler is optional. */
 export interface Observer {
   onTurn?(turn: Turn): void;
   /** Like `onTurn`, but skips the turns in which the engine decided nothing (about half of all). */
@@ -58,8 +58,8 @@ export interface Observer {
   onDaemon?(node: NodeName, event: DaemonEvent, atMs: number): void;
   onStorage?(node: NodeName, failed: boolean, atMs: number): void;
   /**
-   * `onFenceBegin` is called before the fence agent of `node` runs, and `onFenceEnd` after it has
-   * ended. `over` is the node that the agent switches off.
+   * `onFenceBegin` is called before `node` runs a fence agent, and `onFenceEnd` after the agent has
+   * exited. `over` is the node that the agent switches off.
    */
   onFenceBegin?(node: NodeName, over: NodeName, attempt: number, atMs: number): void;
   onFenceEnd?(node: NodeName, over: NodeName, report: FenceReport, atMs: number): void;

@@ -1,4 +1,4 @@
-/** Combines several observers, and calls them in their order. */
+/** Combines several observers, and calls them one after the other. */
 
 import type {Observer} from './observer.ts';
 

@@ -40,8 +40,8 @@ export function asVersion(bytes: Uint8Array, version: Version, auth: Authenticat
 
 /**
  * Rewrites an incoming heartbeat so that the receiver behaves like the previous version. After a
- * freeze, the current engine asks its peers to probe the service and waits for their replies, while
- * the previous version did not wait. So fake replies are inserted, which end the wait at once.
+ * freeze, the current version asks its peers to probe the service and waits for their replies. The
+ * previous version did not wait. To imitate that, this function inserts fake replies.
  */
 export function asRead(
   bytes: Uint8Array,

@@ -52,7 +52,7 @@ export class Runaway extends Error {
 
 export class Pace {
   readonly #limits: PaceLimits;
-  /** The last turns. Old ones are overwritten. */
+  /** A ring buffer of the most recent engine turns. */
   readonly #recent: {readonly node: NodeName; readonly input: Input}[] = [];
   #recentAt = 0;
   #instantMs = -1;
@@ -65,9 +65,9 @@ export class Pace {
     this.#limits = limits;
   }
 
-  /** Call this when a timer runs. `waiting` is the number of timers that still wait. */
+  /** Call this when a timer runs. `waiting` is the number of pending timers. */
   timer(atMs: number, waiting: number): void {
-    if (waiting > this.#limits.timers) this.#end('timers', atMs, `${waiting} timers wait`);
+    if (waiting > this.#limits.timers) this.#end('timers', atMs, `${waiting} timers are pending`);
     this.#step(atMs);
   }
 
@@ -108,7 +108,7 @@ export class Pace {
     }
     const most = [...counts].toSorted(([, left], [, right]) => right - left).slice(0, namedMax);
     const inputs = most.map(([text, count]) => `${count} x ${text}`).join(', ');
-    const again = inputs === '' ? 'no engine had a turn' : `the last turns: ${inputs}`;
+    const again = inputs === '' ? 'no engine had a turn' : `recent inputs: ${inputs}`;
     throw new Runaway(kind, atMs, `${what}; ${again}`);
   }
 }

@@ -24,7 +24,7 @@ const nodeVerbs = [
 const diskModes = [...pathModes, 'tear'] as const;
 const storageModes = ['ok', 'full', 'slow'] as const;
 
-/** The action, or null if the line is no action. */
+/** Parses one line of a scenario. Returns null if the line is not a valid action. */
 export function parseAction(line: string): Action | null {
   const [verb = '', first = '', second = '', third = '', fourth = ''] = line.trim().split(/\s+/);
   const nodeVerb = nodeVerbs.find((one) => one === verb);

@@ -20,7 +20,7 @@ import type {RunnerPorts} from './runner-ports.ts';
 import {Signal, callScript, outcomeOf, type Ending} from './script-call.ts';
 import {wait, type Work} from './work.ts';
 
-/** The shortest and the longest pause between two probes while a program starts or stops, ms. */
+/** The minimum and maximum probe interval, in ms, while a program is starting or stopping. */
 const lookMsMin = 10;
 const lookMsMax = 1_000;
 
@@ -119,8 +119,9 @@ export class PlanRun {
   }
 
   /**
-   * Returns the state of a resource before its start. An earlier probe result is reused if there is
-   * one, unless it says "up": the resource may have stopped since then, so it is probed again.
+   * Returns the state of a resource before its start. An earlier probe result is reused unless it
+   * says "up". In that case the resource is probed again, because it may have stopped in the
+   * meantime.
    */
   *#lookBefore(step: PlanStep, index: number): Work<ProbeOutcome> {
     const ahead = index === 0 ? this.#job.seenAhead() : null;

@@ -19,8 +19,8 @@ import {World} from './world.ts';
 
 export interface ServiceOutcome extends Tallied {
   /**
-   * Why the service runs on none of its nodes at the end: one text for each node, as `NODE:
-   * REASON`. Empty if the service runs.
+   * Why the service is down at the end of the simulation. There is one `NODE: REASON` entry per
+   * node. Empty if the service runs.
    */
   readonly why: readonly string[];
 }
@@ -50,18 +50,18 @@ export interface Standing {
 }
 
 /**
- * The length of the start-up phase, after which the faults begin, ms. By then, all nodes hear each
+ * The length of the start-up phase, in ms. The faults begin after it. By then, all nodes hear each
  * other, hold their leases, and run their services.
  */
 const settleMs = 60_000;
 /**
- * The time at which services are moved to the nodes in `Standing.owners`, ms. By then, every
+ * The time, in ms, at which services are moved to the nodes in `Standing.owners`. By then, every
  * service runs on its preferred node.
  */
 const placeMs = 45_000;
 /**
- * The time at which the commands in `Standing.orders` are given, ms. By then, the services run on
- * the nodes in `Standing.owners`.
+ * The time, in ms, at which the commands in `Standing.orders` are given. By then, the services run
+ * on the nodes in `Standing.owners`.
  */
 const ordersMs = 52_000;
 
@@ -79,7 +79,7 @@ function whatRuns(config: ClusterConfig): ClusterConfig {
 
 export function rehearse(options: {
   readonly config: ClusterConfig;
-  /** The actions. Their times count from the moment when everything runs. */
+  /** The faults to inject. Their times are relative to the end of the start-up phase. */
   readonly faults: readonly TimedAction[];
   readonly runMs: number;
   /** Default: every service runs on its preferred node. */
@@ -161,9 +161,9 @@ function withReasons(world: World, tallied: Tallied): ServiceOutcome {
 
 function whyDown(world: World, node: NodeName, name: ServiceName): string {
   const daemon = world.daemon(node);
-  if (!world.machine(node).powered) return `${node}: it is off`;
+  if (!world.machine(node).powered) return `${node}: the node is powered off`;
   if (daemon === null) return `${node}: no daemon runs`;
-  if (daemon.paused) return `${node}: it is paused`;
+  if (daemon.paused) return `${node}: the daemon is paused`;
   const service = daemon.engine.byName.get(name);
   const {waiting, cause, state = 'UNKNOWN'} = service ?? {};
   return `${node}: ${state}, ${(waiting ?? cause)?.detail ?? 'nothing is known'}`;

@@ -51,10 +51,10 @@ export interface ScriptProcess {
 /** The resource changes its state when this fraction of the script's run time has passed. */
 const effectShare = 0.7;
 const slowFactor = 8;
-/** How long a script takes to exit after it was killed, ms. */
+/** A killed script takes this many ms to exit. */
 const dyingMs = 20;
 const refuseMs = 5;
-/** How long the daemon takes to save the pid of a script that it has started, ms. */
+/** After starting a script, the daemon takes this many ms to save the script's pid. */
 const enteringMs = 2;
 /**
  * The directory in which the daemon records its running scripts. It must be the state directory,
@@ -144,7 +144,7 @@ export class Resource {
     return process;
   }
 
-  /** The time at which somebody has started the resource by hand. Null if nobody has. */
+  /** When the resource was started by hand. Null if it was not started by hand. */
   get foreignSinceMs(): number | null {
     return this.#foreignSinceMs;
   }
@@ -172,10 +172,7 @@ export class Resource {
     return this.#entered.some((one) => this.#processes.has(one.process));
   }
 
-  /**
-   * True if a script is still running after the daemon that started it has exited, and a restarted
-   * daemon is unable to kill the script.
-   */
+  /** True if a previous daemon has left a script running that the next daemon can not kill. */
   get lingers(): boolean {
     return this.#entered.some((one) => this.#isBeyondReach(one));
   }

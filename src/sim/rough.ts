@@ -23,7 +23,7 @@ const latePercent = 10;
 const lateMsMax = 1_500;
 const refusedPercent = 3;
 const lostPercent = 3;
-/** Maximum number of packets that wait while the process is paused. Further packets are lost. */
+/** Maximum number of packets that are queued while the daemon is paused. The rest are dropped. */
 const packetsMax = {smooth: 200, rough: 3};
 
 export class Roughness {

@@ -21,8 +21,8 @@ export interface RunnerPorts {
   readonly lingering: Set<Resource>;
   /** Starts and stops that the previous daemon has left running. */
   readonly leftovers: Pick<SimLeftovers, 'has' | 'settled'>;
-  /** Blocks starts while the daemon checks the situation after a pause. */
+  /** Blocks starts after a pause, until the daemon has read all queued packets. */
   readonly gate: StartGate;
-  /** Called when one of our scripts is run. */
+  /** Called when the daemon runs a start or stop script. */
   onAction(plan: ActionPlan, action: 'start' | 'stop', rid: ResourceId): void;
 }

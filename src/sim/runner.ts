@@ -109,8 +109,8 @@ export class SimRunner {
   }
 
   /**
-   * Cancels the queued starts of a service that is to be stopped. Otherwise they would run after
-   * the stop and start the service again.
+   * Cancels a service's queued starts when a stop is requested. Otherwise they would run after the
+   * stop, and the service would come back up.
    */
   #overtake(name: ServiceName): void {
     const isOvertaken = ({plan}: Job): boolean => plan.kind === 'start' && plan.service === name;

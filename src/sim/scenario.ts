@@ -34,7 +34,7 @@ interface Scenario {
   readonly lines: readonly Line[];
 }
 
-/** The longest time of one `run`. A longer one is probably a typing error. */
+/** The maximum duration in a `run` line. A longer duration is probably a typo. */
 const runMsMax = 86_400_000;
 
 /** Parses a scenario. On failure, returns one error message per invalid line. */

@@ -1,6 +1,6 @@
 /**
- * The description of a cluster, and actions with their times. The same schedule always gives the
- * same run.
+ * A schedule defines a simulation run: a cluster and a list of timed actions. The same schedule
+ * always gives the same run.
  */
 
 import type {Action} from './actions.ts';

@@ -25,7 +25,7 @@ export class Signal {
   }
 }
 
-/** How a script has ended. `unended`: it hangs in the kernel. */
+/** The outcome of a script call. `unended` means that the script is stuck in the kernel. */
 export type Ending = Exit | 'timed-out' | 'aborted' | 'unended';
 
 export interface ScriptCall {
@@ -82,7 +82,7 @@ export function outcomeOf(action: string, ending: Ending, durationMs: number): S
     case 'aborted':
       return {kind: 'unknown', detail: `${action}: cancelled`, durationMs};
     case 'timed-out':
-      return {kind: 'unknown', detail: `${action}: killed at its deadline`, durationMs};
+      return {kind: 'unknown', detail: `${action}: timed out and was killed`, durationMs};
     case 'unended':
       return {
         kind: 'unknown',

@@ -1,5 +1,5 @@
 /**
- * What a simulated daemon checks regularly: its ping targets, the interfaces for clients, and the
+ * What a simulated daemon checks regularly: its ping targets, its client-facing interfaces, and the
  * load of its machine.
  */
 
@@ -37,7 +37,7 @@ function ping(ports: SensesPorts, config: PingConfig): void {
   ports.life.later(config.intervalMs, () => ping(ports, config));
 }
 
-/** Checks the interface for clients regularly. Only changes are reported, as in the real daemon. */
+/** Polls the client-facing interface. Only changes are reported, as in the real daemon. */
 function lookAtClients(ports: SensesPorts, told: boolean | null): void {
   const {hasClients} = ports.machine;
   const fault = hasClients ? null : 'no carrier on eth1';

@@ -11,12 +11,12 @@ import type {SharedDisk} from './disk.ts';
 import {frameOrder} from './frame-order.ts';
 import type {Life} from './life.ts';
 
-/** A heartbeat that was read from a disk for the first time. */
+/** A heartbeat on a shared disk that this daemon has not seen before. */
 export interface SlotNews {
   readonly from: NodeName;
   readonly sentMs: number;
   readonly order: number;
-  /** False if the heartbeat may be old, because this slot is read for the first time. */
+  /** False on the first read of a slot, because the heartbeat in it may be stale. */
   readonly isNews: boolean;
 }
 
@@ -146,8 +146,7 @@ export class Servant {
   }
 
   /**
-   * Reports the result of a disk access, unless a result was already reported. That is the case if
-   * `#watch` has reported the access as timed out.
+   * Reports the result of a disk access, even if `#watch` has already reported a timeout for it.
    */
   #tell(round: Round, action: Action, fault: string | null): void {
     if (!round.actions.includes(action)) return;

@@ -58,8 +58,8 @@ export interface ServiceShape {
    */
   readonly failureMemoryMs: number | null;
   /**
-   * The longest pause between two tries, if `failure_memory` is not configured. Absent for the
-   * default.
+   * The maximum delay between start retries. It applies only if `failure_memory` is not configured.
+   * If absent, the default is used.
    */
   readonly retryDelayMaxMs?: number;
   /**
@@ -148,8 +148,8 @@ export const defaultShape: ClusterShape = {
 const place: Place = {file: 'simulated', line: 0};
 const probeLimitMs = 5_000;
 /**
- * How long a started resource may need until its probe reports "up", ms. This must be shorter than
- * the time limit of a start.
+ * After its start, a resource has this many ms until its probe must report "up". This must be
+ * shorter than the start timeout.
  */
 const settleLimitMs = 5_000;
 /** Time limit of one attempt to fence a node, ms. */
@@ -164,7 +164,7 @@ const profiles = {
 /** `node1`, `node2` ... */
 export const nodeNamed = (number: number): NodeName => nodeName(`node${number}`);
 
-/** The name that is used for the signatures in every simulated cluster. */
+/** The name of every simulated cluster. It is used in heartbeat signatures. */
 export const simClusterName = 'sim';
 
 /**

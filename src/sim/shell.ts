@@ -120,7 +120,7 @@ export class SimShell {
     }
   }
 
-  /** Sends a question to etcd. If the daemon is paused when the answer comes, the answer waits. */
+  /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
   #askEtcd(id: number, question: ArbiterQuestion): void {
     const {etcd, machine} = this.#ports;
     etcd?.ask(machine.node, {id, question, issuedMs: this.#process.nowMs()}, (answer) => {
@@ -129,8 +129,8 @@ export class SimShell {
   }
 
   /**
-   * Arms, feeds or releases the watchdog. A feed request is ignored if its deadline (`untilMs`) has
-   * passed since the engine issued it. The real daemon does the same.
+   * Arms, feeds or releases the watchdog. As in the real daemon, a feed request is ignored once its
+   * deadline (`untilMs`) has passed.
    */
   #tendWatchdog(
     effect: OutwardEffect & {type: 'arm-watchdog' | 'feed-watchdog' | 'release-watchdog'},
@@ -173,7 +173,7 @@ export class SimShell {
         else this.#refuse(effect.plan);
         return;
       case 'reply': {
-        const error = {code: 'HA_STORAGE_IO', message: 'the state directory refuses the write'};
+        const error = {code: 'HA_STORAGE_IO', message: 'can not write to the state directory'};
         this.#ports.onReply(effect.id, unrecordedAnswer(effect, error));
         return;
       }

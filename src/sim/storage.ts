@@ -69,7 +69,7 @@ export class StateDirectory {
     return this.mode === 'slow' ? this.#chance.between(200, 900) : this.#chance.between(1, 6);
   }
 
-  /** Returns false if the write fails. Then nothing of it is saved. */
+  /** Saves the changes atomically. Returns false if the write fails. */
   commit(effects: readonly DurableEffect[]): boolean {
     if (this.mode === 'full') return false;
     this.#keepImage();

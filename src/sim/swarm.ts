@@ -18,11 +18,11 @@ import type {ClusterShape, ServiceShape} from './shape.ts';
 /** Ten simulated minutes: eight with faults, and two without. */
 const endMs = 600_000;
 const quietFromMs = 480_000;
-/** The longest time for a daemon's shutdown, including the stop of its services, ms. */
+/** A daemon takes at most this many ms to stop its services and shut down. */
 const leaveMs = 30_000;
 const momentsMax = 6;
 const faultsMax = 24;
-/** Faults are injected in bursts. All faults of one burst begin within this time, ms. */
+/** Faults are injected in bursts. All faults of one burst begin within this many ms. */
 const momentMs = 20_000;
 
 export interface SwarmOptions {
@@ -30,11 +30,9 @@ export interface SwarmOptions {
   readonly nodes: number | null;
   /** How many independent sets of faults are combined in one run. Default: 1. */
   readonly density?: number;
-  /** True if every cluster has an etcd. Otherwise one in five has one. */
+  /** True to give every cluster an etcd arbiter. By default, 20% of the clusters have one. */
   readonly etcd?: boolean;
-  /**
-   * True if the nodes of every cluster can fence each other. Otherwise one in four clusters can.
-   */
+  /** True to configure fencing in every cluster. By default, 25% of the clusters have fencing. */
   readonly fence?: boolean;
 }
 

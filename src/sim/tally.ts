@@ -10,7 +10,10 @@ export interface Tallied {
   /** The nodes that ran the service at the first fault (`before`) and at the end (`after`). */
   readonly before: readonly NodeName[];
   readonly after: readonly NodeName[];
-  /** Total time that the service was down (`downMs`) and ran on several nodes (`twiceMs`). */
+  /**
+   * `downMs` is the service's total downtime. `twiceMs` is the total time for which it ran on
+   * several nodes.
+   */
   readonly downMs: number;
   readonly twiceMs: number;
 }

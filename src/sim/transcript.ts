@@ -1,4 +1,6 @@
-/** The output of a scenario: changes of state with their reasons, verdicts and answers. */
+/**
+ * The output of a scenario: state changes with their reasons, verdicts, and responses to commands.
+ */
 
 import type {Effect, RecordEntry} from '../engine/state/types.ts';
 import type {NodeName} from '../kernel/ids.ts';

@@ -1,8 +1,8 @@
 /**
  * The watchdog of a simulated machine: a timer that resets the machine unless it is fed. The timer
- * keeps running while the daemon is paused, but not while the whole machine is suspended. Two kinds
- * of weak watchdog are simulated too: one without "magic close", which is disarmed when the daemon
- * exits, and one that only raises an alarm instead of resetting.
+ * keeps running while the daemon is paused, but not while the whole machine is suspended. Two weak
+ * kinds are simulated too. One lacks "magic close", so it is disarmed when the daemon exits. The
+ * other only raises an alarm instead of resetting the machine.
  */
 
 import {gradeWatchdog} from '../arbitration/watchdog.ts';

@@ -114,7 +114,7 @@ export class World {
     return this.#node(node).machine;
   }
 
-  /** The version of the heartbeats that the node sends. */
+  /** Returns the software version that the node imitates in its heartbeats. */
   version(node: NodeName): Version {
     return this.#node(node).version;
   }
@@ -124,7 +124,7 @@ export class World {
     return this.#node(node).daemon;
   }
 
-  /** The fence device of a node that has one. */
+  /** Returns the node's fence device. Throws if the node has none. */
   bmc(node: NodeName): SimBmc {
     const {bmc} = this.#node(node);
     assert(bmc !== null, `${node} has no power switch`);

@@ -40,7 +40,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.nodeFrozen !== null) {
     items.push({
       ...base('NODE_FROZEN', view.node, 'warning'),
-      title: `node ${view.node} is frozen: it starts and stops no services`,
+      title: `node ${view.node} is frozen: it neither starts nor stops services`,
       sentences: [freezeSentence(view.nodeFrozen)],
       commands: [`ha unfreeze --node ${view.node}`],
     });
@@ -49,7 +49,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (unproven !== null) {
     items.push({
       ...base('UNPROTECTED', '', 'warning'),
-      title: `${unproven} be taken over automatically if the node that runs it failed now`,
+      title: `${unproven} be taken over automatically after a node failure`,
       sentences: [
         'The other nodes would have no proof that the failed node is off, so an operator ' +
           'would have to confirm the takeover.',
@@ -61,8 +61,8 @@ function clusterItems(view: DaemonView): readonly Item[] {
     items.push({
       ...base('JOINING', view.node, 'note'),
       title:
-        `${view.node} has just started, and waits for heartbeats from the other nodes before ` +
-        'it acts',
+        `${view.node} has just started, and takes no action while it waits for heartbeats ` +
+        'from the other nodes',
       sentences: [],
       commands: [],
     });
@@ -96,9 +96,9 @@ function base(
 }
 
 /**
- * For a peer that has sent no heartbeat since this daemon started, returns a sentence that explains
- * the consequence: services of class `exclusive` or `data` are not started. Returns nothing if
- * there are no such services, or if the peer is proven dead.
+ * Explains that services of class `exclusive` or `data` are not started, because a peer has sent no
+ * heartbeat since this daemon started. Returns nothing if there are no such services, or if the
+ * peer is proven dead.
  */
 function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
   const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));
@@ -168,7 +168,7 @@ function fenceItem(node: NodeView): readonly Item[] {
       title: `${node.name} is alive, but its fence device does not report it as on`,
       sentences: [
         'The device may be connected to the wrong machine. Until this is corrected, fencing ' +
-          'with this device does not allow a takeover.',
+          'with this device does not count as proof for a takeover.',
       ],
       commands: ['ha check'],
     },
@@ -180,7 +180,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (node.frozen && !node.local && view.clusterFrozen === null) {
     items.push({
       ...base('NODE_FROZEN', node.name, 'warning'),
-      title: `node ${node.name} is frozen: it starts and stops no services`,
+      title: `node ${node.name} is frozen: it neither starts nor stops services`,
       sentences: [],
       commands: [`ha unfreeze --node ${node.name}`],
     });

@@ -77,7 +77,7 @@ function droppedItem({name, dropped, instances}: ServiceView): readonly Item[] {
       title: `${name} is no longer configured, but is still ${own.state} on ${own.node}`,
       ageMs: null,
       sentences: [
-        'The daemon monitors it until it is stopped, but no node takes it over.',
+        'The daemon monitors the service until it stops, but no other node would take it over.',
         'Stop the service, or restore its configuration file and reload the daemon:',
       ],
       commands: [`ha stop ${name}`, 'ha daemon reload'],
@@ -110,9 +110,9 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
           ...causeSentence((passes ? known?.waiting : known?.cause) ?? null),
           ...follows,
           ...(isStop
-            ? ['It may still run there, so no other node starts it until this is resolved.']
+            ? [`${name} may still run there, so no other node starts it until this is resolved.`]
             : runs && follows.length === 0
-              ? [`No failover to ${where} until this failure is cleared or expires.`]
+              ? [`${name} can not fail over to ${where} until the failure is cleared or expires.`]
               : []),
         ],
         commands: [
@@ -171,7 +171,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
     const sentences =
       skewed === undefined
         ? []
-        : ['No node starts it until the configurations of the nodes agree.'];
+        : [`No node starts ${service.name} until the nodes' configurations match.`];
     const start = skewed === undefined ? `ha start ${service.name}` : 'ha check';
     const commands = [`ha explain ${service.name}`, start];
     return [{...common, title, ageMs: null, sentences, commands}];
@@ -197,8 +197,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 
 /**
  * Finds the peer that keeps this node from starting a service, so that messages can name it.
- * `waiting` is the reason for the wait. The first choice is a peer about which this node has a
- * verdict with the same reason code. The fallback is the first silent or dead node, or null.
+ * `waiting` says why the start is blocked. Prefers a peer whose verdict has the same reason code as
+ * `waiting`. Otherwise returns the first silent or dead node, or null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -284,8 +284,8 @@ function frozenItem(service: ServiceView): readonly Item[] {
 }
 
 /**
- * Reports a service of which only some resources are up. Skipped if there is an alarm for the
- * service, because the alarm is more informative.
+ * Reports a service that is only partly up. Skipped if there is an alarm for the service, because
+ * the alarm is more informative.
  */
 function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const own = service.instances.find((instance) => instance.local !== null);
@@ -351,7 +351,7 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
   ];
 }
 
-/** Reports a running service with an impaired resource, for example a disk or a path to one. */
+/** Reports a running service with an impaired resource, such as a faulty disk or disk path. */
 function impairedItem(service: ServiceView): readonly Item[] {
   const own = service.instances.find((instance) => instance.local !== null);
   const probed = own?.local?.probe?.resources ?? [];

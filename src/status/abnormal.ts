@@ -12,10 +12,7 @@ import {blank} from './lines.ts';
 import type {Line} from './lines.ts';
 import {isChosen} from './whereabouts.ts';
 
-/**
- * Up to this many items of one kind are listed separately. If there are more, they are merged into
- * one item.
- */
+/** If there are more than this many items of one kind, they are merged into a single item. */
 export const itemsPerKindMax = 3;
 
 const order = {critical: 0, warning: 1, note: 2} as const;

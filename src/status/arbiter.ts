@@ -1,5 +1,5 @@
 /**
- * Formats the state of the arbiter and its leases, as this node sees them. The text is null if the
+ * Formats the state of the arbiter and its leases, as this node sees them. Returns null if the
  * cluster has no arbiter.
  */
 
@@ -19,8 +19,8 @@ export function arbiterText({arbiter}: DaemonView): string | null {
   const lease =
     leftMs === null
       ? 'this node holds no lease'
-      : `the lease of this node is valid for ${formatSpan(leftMs)}`;
+      : `this node's lease is valid for ${formatSpan(leftMs)}`;
   const others = nodes.map(({node, lease: word}) => `${node} ${leaseWords[word]}`).join(', ');
   const said = state === 'failed' ? `gives no valid answer (${detail})` : 'answers';
-  return `${said}; ${lease}; in its last answer: ${others}`;
+  return `${said}; ${lease}; the arbiter last reported: ${others}`;
 }

@@ -11,14 +11,14 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
     /^ha confirm-dead (?<node>\S+)/,
     ({node}) =>
       `Only if ${node} has no power. Check its power button, its console or its management port. ` +
-      'If it still runs a service, that service will run twice. ' +
-      'If it has power, start its daemon there instead: systemctl start ha.',
+      `If ${node} still runs a service, that service will run twice. ` +
+      `If ${node} has power, run "systemctl start ha" on it instead.`,
   ],
   [
     /^ha takeover (?<service>\S+) --yes/,
     ({service}) =>
       `Only if ${service} runs on no other node. Check its processes and mounts on the other ` +
-      'nodes. If it still runs on one of them, it will run twice.',
+      `nodes. If ${service} is still running anywhere, it will run twice.`,
   ],
   [
     /^ha clear (?<service>\S+) --confirm-stopped/,

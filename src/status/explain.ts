@@ -31,7 +31,7 @@ import {wrap} from './text.ts';
 import {watchdogText} from './watchdog.ts';
 
 export interface Explanation {
-  /** The view of the node that was asked. */
+  /** The cluster status as seen by the daemon that `ha explain` is connected to. */
   readonly view: DaemonView;
   readonly service: ServiceView;
   readonly stale: Stale | null;
@@ -41,7 +41,7 @@ export interface Explanation {
   readonly silent: ReadonlyMap<string, string>;
 }
 
-/** What proof a takeover needs, for each class of services. */
+/** What proof a takeover needs, for each service class. */
 const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
   none: 'needs no proof (P0): it is enough that the failed node sends no heartbeats',
   address: 'needs P1: working network links on the node that takes over',

@@ -53,7 +53,10 @@ const rules: readonly (readonly [Level, Rule])[] = [
   ['ALARM', criticalAlarm],
   ['JEOPARDY', jeopardy],
   ['CHANGING', changing],
-  ['JOINING', (view) => (view.joining ? 'this node waits for heartbeats from the others' : null)],
+  [
+    'JOINING',
+    (view) => (view.joining ? 'this node is waiting for heartbeats from its peers' : null),
+  ],
   ['FROZEN', frozen],
   ['DEGRADED', (view) => (isDegraded(view) ? serviceWarning(view) : null)],
   ['UNPROTECTED', (view) => (isProtected(view) ? null : '')],
@@ -75,9 +78,9 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
 }
 
 /**
- * Returns the alarms about configuration files that the daemon has rejected. The headline always
- * includes them, even beside a worse fault. Otherwise a rejected file often goes unnoticed until
- * the next start fails.
+ * Returns the alarms about configuration files that the daemon has rejected. The headline includes
+ * them even if there is a worse fault. Otherwise a rejected file often goes unnoticed until the
+ * next start fails.
  */
 function filesFault({alarms}: DaemonView): readonly string[] {
   const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER'];
@@ -132,8 +135,8 @@ function dualActive(view: DaemonView): string | null {
 }
 
 /**
- * True if the service should run, but no node runs it or is about to start it. A service that keeps
- * running unmonitored while its node's daemon is stopped for maintenance does not count as down.
+ * True if the service should run, but no node runs it or is about to start it. A service on a node
+ * in maintenance does not count as down, because it keeps running without the daemon.
  */
 export function isDown(service: ServiceView): boolean {
   if (runningNodes(service).length > 0) return false;
@@ -264,8 +267,8 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 /**
- * The grace period before the status warns that a fence device has never reported its node as "on",
- * ms. It counts from when the node comes up, and usually covers three power status requests.
+ * After a node comes up, its fence device has this many ms to report the node as "on". After that,
+ * the status shows a warning. The time usually covers three power status requests.
  */
 const fenceAskedMs = 300_000;
 
@@ -290,8 +293,8 @@ function isQuietService(service: ServiceView): boolean {
 }
 
 /**
- * True if every service would be taken over if its node failed now. Also true if there is nothing
- * to take over: in a cluster with one node, or without services that move automatically.
+ * True if every service would be taken over if its node failed now. Also true if the cluster has
+ * only one node, or has no services that fail over automatically.
  */
 export function isProtected(view: DaemonView): boolean {
   if (view.nodes.length < 2 || !view.services.some(movesByItself)) return true;

@@ -8,8 +8,8 @@ import {wrap} from './text.ts';
 
 export interface Item {
   /**
-   * The type of problem. Items of the same kind are grouped. An item that replaces an alarm must
-   * have a kind that starts with the alarm's code, such as `DOWN`; the alarm is then hidden.
+   * The type of problem. Items of the same kind are grouped. If the kind starts with an alarm code
+   * such as `DOWN`, the item is shown instead of that alarm.
    */
   readonly kind: string;
   readonly severity: 'critical' | 'warning' | 'note';
@@ -58,7 +58,7 @@ function commandLines(command: string): readonly Line[] {
   return [...first, ['   -> ', command]];
 }
 
-/** Removes from each item the suggested commands that an earlier item has already suggested. */
+/** Removes repeated commands, so that each is suggested only by the first item that has it. */
 export function withoutRepeats(items: readonly Item[]): readonly Item[] {
   const seen = new Set<string>();
   return items.map((item) => {

@@ -24,7 +24,7 @@ const seen = (steps: readonly LagStep[]): readonly number[] =>
 
 const titleOf = ({service, rid, node}: LagTrace): string => `${rid} of ${service} on ${node}`;
 
-/** Returns no lines if nothing is known yet. */
+/** Plots one replica's age for a terminal. Returns no lines if there is no data yet. */
 export function lagPlot(trace: LagTrace, {nowMs, plain}: PlotOptions): readonly Line[] {
   const steps = lagSteps(trace.hours, {nowMs, stepsMax});
   const [first] = steps;
@@ -78,7 +78,7 @@ const width = 760;
 const panelHeight = 150;
 const plot = {left: 70, top: 34, width: 670, height: 86} as const;
 
-/** Draws all traces in one picture that needs no other files. */
+/** Plots the age of all replicas in one self-contained SVG image. */
 export function lagSvg(traces: readonly LagTrace[], nowMs: number): string {
   const panels = traces.map((trace, index) => panel(trace, {nowMs, top: index * panelHeight}));
   const height = Math.max(1, traces.length) * panelHeight;

@@ -22,8 +22,8 @@ const codes: Readonly<Record<Tone, string>> = {
 };
 
 /**
- * Properties of the process that decide whether colour is used. Variables that are not set are
- * undefined.
+ * The process settings that decide whether colour is used. A field is undefined if its environment
+ * variable is not set.
  */
 export interface ColourFacts {
   readonly isTerminal: boolean;

@@ -10,7 +10,8 @@ import {isDown} from './headline.ts';
 import {table} from './table.ts';
 
 /**
- * If there are more services than this, only the abnormal ones are listed. The others are counted.
+ * If there are more services than this, the table lists only those with problems, followed by a
+ * count of the rest.
  */
 export const servicesShownMax = 40;
 
@@ -36,7 +37,7 @@ export const nodeTones: Readonly<Record<NodeState, Tone>> = {
   joining: 'warn',
 };
 
-/** Minimum width of the column of a node: the longest state and the space after it. */
+/** The minimum width of a node's column. It fits the longest state name plus spacing. */
 const nodeColumnMin = 14;
 const nameColumnMax = 26;
 

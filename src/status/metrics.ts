@@ -93,7 +93,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_link_up',
     type: 'gauge',
-    help: '1 if a heartbeat link works in the direction rx or tx; absent if unknown.',
+    help: '1 if a heartbeat link works in the given direction (rx or tx); absent if unknown.',
     samples: ({media}) =>
       media.flatMap((medium) =>
         medium.peers.flatMap((peer) =>
@@ -145,7 +145,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_dataset_age_seconds',
     type: 'gauge',
-    help: 'Age of one dataset of a replica; only the 15 oldest and the newest one are listed.',
+    help: 'Age of one dataset of a replica; lists only the 15 oldest datasets and the newest one.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, datasets = []}) =>

@@ -15,7 +15,7 @@ import {formatDuration} from '../kernel/duration.ts';
 
 /** Information about a cached status view, which is shown when the daemon does not respond. */
 export interface Stale {
-  /** Age of the view, ms, by the wall clock. */
+  /** The view's age in ms, measured with the wall clock. */
   readonly ageMs: number;
   /** The error message that says why the daemon did not answer. */
   readonly why: string;
@@ -111,12 +111,15 @@ export function instantBefore(view: {readonly at: string}, ageMs: number): strin
   return new Date(Number.isFinite(atMs) ? atMs - ageMs : 0).toISOString();
 }
 
-/** A configured duration for people: `5 s`, `200 ms`, `1m30s`. */
+/** Formats a configured duration, for example `5 s`, `200 ms`, `1m30s`. */
 export function formatSpan(spanMs: number): string {
   return formatDuration(spanMs).replace(/^([\d.]+)([a-z]+)$/, '$1 $2');
 }
 
-/** Formats a remaining wait. The time is rounded up, so that the wait is not longer than shown. */
+/**
+ * Formats a remaining wait. The time is rounded up, so that the real wait is never longer than the
+ * one shown.
+ */
 export function formatWait(waitMs: number): string {
   if (waitMs < 10_000) return `${(Math.ceil(Math.max(0, waitMs) / 100) / 10).toFixed(1)} s`;
   if (waitMs < 120_000) return `${Math.ceil(waitMs / 1_000)} s`;
@@ -127,9 +130,7 @@ export function formatWait(waitMs: number): string {
 export interface LinkCount {
   readonly up: number;
   readonly total: number;
-  /**
-   * The number of working links to the live peer with the fewest of them. Null if no peer is alive.
-   */
+  /** The number of working links to the worst-connected live peer. Null if no peer is alive. */
   readonly left: number | null;
 }
 

@@ -80,12 +80,12 @@ function watchdogLines(view: DaemonView): readonly Line[] {
 }
 
 /**
- * Says why the daemon did not answer, and which command helps. All commands that read the status
- * use this.
+ * Returns the notice above a cached status: why the daemon did not answer, and which commands may
+ * help. Every command that shows the status prints this notice.
  */
 export function staleLines(stale: Stale): readonly Line[] {
   return [
-    ...paragraph(`${stale.why} What follows is ${formatAge(stale.ageMs)} old.`, 3, 'bad'),
+    ...paragraph(`${stale.why} The status below is ${formatAge(stale.ageMs)} old.`, 3, 'bad'),
     ...stale.commands.map((command): Line => ['   -> ', command]),
   ];
 }

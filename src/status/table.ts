@@ -17,7 +17,7 @@ export interface TableOptions {
    * shortened.
    */
   readonly elastic?: number | null;
-  /** Columns of the page. Default 80. */
+  /** The page width, in columns. Default 80. */
   readonly width?: number;
 }
 

@@ -80,8 +80,8 @@ function copyLeaves(view: DaemonView, service: ServiceView): readonly Leaf[] {
 }
 
 /**
- * Returns the family of a resource id, such as `fs` for `fs#1`. An id with the suffix `pr`, such as
- * `vg#1pr`, stands for the SCSI reservation of the disks of `vg#1`, and has the family `pr`.
+ * Returns the family of a resource id, such as `fs` for `fs#1`. SCSI reservations have the family
+ * `pr`. Their ids end in `pr`: for example, `vg#1pr` reserves the disks of `vg#1`.
  */
 function familyOf(rid: string): string {
   const name = rid.split('#')[0] ?? '';
@@ -178,8 +178,8 @@ function stateOf(label: ResourceLabel, seen: Seen): Said {
   if (!probe.verifiable) return unverified(probe.detail, seen);
   if (probe.state !== 'up' && isBeforeItsTurn(label, seen)) return {state: 'n/a', logs: []};
   if (probe.state === 'unknown') return {state: 'warn', logs: [probe.detail]};
-  // Work out the expected state, to show details only for an unexpected one. Replication and
-  // standby resources should be up on every node, even where the service is stopped.
+  // Details are shown only if the state is unexpected, so work out the expected state. Replication
+  // and standby resources should be up on every node, even where the service is stopped.
   const isKept = familyOf(label.rid) === 'sync' || label.standby === true;
   const wanted = isKept || seen.running ? 'up' : 'down';
   const held = isHeld(label, seen) ? ['stopped by command, not monitored until it is started'] : [];
@@ -202,9 +202,9 @@ function unverified(detail: string, {local, running}: Seen): Said {
 }
 
 /**
- * True for an `app` resource whose service is stopped, and whose disks or addresses are not all up.
- * An application can not be checked meaningfully without them, so the caller shows any result other
- * than "up" as `n/a`.
+ * True for an `app` resource if the service is stopped and some of the service's disks or addresses
+ * are not up. Probing an application is meaningless without these resources, so the caller shows
+ * any result other than "up" as `n/a`.
  */
 function isBeforeItsTurn(label: ResourceLabel, {local, labels, running}: Seen): boolean {
   if (running || label.standby === true || familyOf(label.rid) !== 'app') return false;

@@ -21,7 +21,7 @@ const treeTones: Readonly<Record<TreeState, Tone>> = {
   'stdby down': 'warn',
 };
 
-/** A log line is broken at this column. */
+/** Log lines are wrapped at this column. */
 const logColumnMax = 78;
 /** The width of the first column, which holds the branch lines of the tree and the resource id. */
 const headWidth = 20;

@@ -16,8 +16,8 @@ function isWatched(service: ServiceView): boolean {
 }
 
 /**
- * Finds the services that no node would take over, because there is no proof or no other node that
- * can run them.
+ * Finds the services that no node would take over, either for lack of proof or because no other
+ * node can run them.
  */
 export function unguarded(view: DaemonView): {
   readonly names: readonly ServiceName[];

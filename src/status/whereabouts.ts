@@ -1,7 +1,8 @@
 /**
  * Finds the nodes on which a service may still be running although no node reports it. To its
- * peers, a node whose daemon has crashed looks the same as one that has lost power, but its
- * services may still run and write data. The status must not report such a service as down.
+ * peers, a node with a crashed daemon looks the same as a node without power. But after a daemon
+ * crash, the services may still run and write data. The status must not report such a service as
+ * down.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -42,7 +43,8 @@ export function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
 }
 
 /**
- * Returns for example `node1 is silent; web may still run there`, or null if there is no such node.
+ * Returns for example `node1 is silent; web may still run there`, or null if no silent node can
+ * still be running the service.
  */
 export function whereaboutsText(view: DaemonView, service: ServiceView): string | null {
   const nodes = mayStillRunOn(view, service);

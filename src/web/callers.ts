@@ -25,7 +25,7 @@ export function strangerFault(
   // Always accept an IP address as the Host, because a DNS rebinding attack needs a host name.
   const isAddress = /^(?:\d+(?:\.\d+){3}|\[[0-9a-f:.]+\])$/.test(name);
   if (!isAddress && name !== 'localhost' && !names.includes(name)) {
-    const remedy = `write names = ${name} into [web] of cluster.conf`;
+    const remedy = `add ${name} to "names" in the [web] section of cluster.conf`;
     return fault(
       421,
       `the host name ${name} is not allowed on this port: use the IP address, or ${remedy}`,

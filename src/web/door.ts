@@ -1,7 +1,4 @@
-/**
- * Rate limits for the HTTP port: limits connections and invalid tokens, per client address and
- * overall.
- */
+/** Limits the connections and invalid tokens on the HTTP port, per client address and overall. */
 
 import {limits} from '../kernel/limit-table.ts';
 import {RateLimit} from '../kernel/rate-limit.ts';
@@ -28,7 +25,7 @@ export class Door {
   readonly #refusals = new RateLimit(() => 0);
   #count = 0;
 
-  /** Counts a new connection. If it is accepted, call `leave` when it ends. */
+  /** Counts a new connection. If the connection is accepted, call `leave` once it closes. */
   enter(address: string, nowMs: number): Verdict {
     const own = this.#connections.get(address) ?? 0;
     if (this.#count >= connectionsMax || own >= perAddressMax) {

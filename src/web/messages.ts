@@ -27,7 +27,7 @@ const question = z.discriminatedUnion('kind', [
     service: name.nullable(),
     /** The node whose journal is read. Null for this node. */
     node: name.nullable(),
-    /** Only records whose number in the journal is higher than `since` are returned. */
+    /** Only records with a sequence number higher than `since` are returned. */
     since: z.int().min(0),
     limit: z.int().min(1).max(limits.running.events.most),
   }),
@@ -88,8 +88,8 @@ export type GateMessage =
 export interface FrontSettings {
   readonly listen: readonly {readonly host: string | null; readonly port: number}[];
   /**
-   * The user to which the HTTP process changes after its start. Null if the process was not started
-   * by root and keeps its user.
+   * The unprivileged user that the HTTP process switches to after startup. Null if the process was
+   * not started by root.
    */
   readonly user: string | null;
   /** The certificate of the port. Null if TLS is not used. */

@@ -1,4 +1,4 @@
-/** Describes the HTTP port for programs. The build writes it to `conf/openapi.json`. */
+/** The OpenAPI description of the HTTP interface. The build writes it to `conf/openapi.json`. */
 
 import {z} from 'zod';
 import {orderBody, verbs, type Order} from './orders.ts';
@@ -54,7 +54,10 @@ const check = (summary: string, parameters: readonly Json[]): Json => ({
   get: {
     summary,
     ...(parameters.length === 0 ? {} : {parameters}),
-    responses: {200: answer('yes; one word', text), 503: answer('no; the reason in a word', text)},
+    responses: {
+      200: answer('Yes. The body is one word', text),
+      503: answer('No. The body gives the reason in one word', text),
+    },
   },
 });
 
@@ -70,7 +73,7 @@ const reading: Json = {
   '/node': check('Whether this node can run services', []),
   '/metrics': get('Metrics for Prometheus', answer('exposition format 0.0.4', text)),
   '/v1/status': get(
-    'The state of the cluster, as ha status --json',
+    'The state of the cluster, as printed by ha status --json',
     answer('the status', content('application/json', refTo(status))),
   ),
   '/v1/events': get(
@@ -82,8 +85,8 @@ const reading: Json = {
     }),
     [
       query('service', 'string', 'Only events of this service'),
-      query('limit', 'integer', 'At most this many'),
-      query('since', 'integer', 'Only events after this number'),
+      query('limit', 'integer', 'Maximum number of events'),
+      query('since', 'integer', 'Only events with a higher sequence number'),
       query(
         'node',
         'string',
@@ -99,7 +102,7 @@ const reading: Json = {
     ),
   ),
   '/v1/services/{name}/explain': get(
-    'Why the service runs or does not run on each node, as ha explain --json',
+    'Why the service runs or does not run on each node, as printed by ha explain --json',
     answer('the status as each node reports it', content('application/json', refTo(explanation))),
     [nameParameter],
   ),

@@ -65,7 +65,7 @@ export const orderBody = z
     for: span(Number.MAX_SAFE_INTEGER).optional(),
     /** How long the request waits for the end of the command. */
     wait: span(waitMsMax).optional(),
-    /** True to only return what the command would do. */
+    /** True for a dry run, which only reports what the command would do. */
     dryRun: z.boolean().optional(),
     /**
      * Confirms a risky command. Without it, the server refuses such a command, and its response
@@ -90,8 +90,8 @@ export interface OrderLine {
   readonly line: readonly string[];
   readonly role: Role;
   /**
-   * True if the request lacks `confirm` although the command supports it. If the command is
-   * refused, the client can then retry with `confirm`.
+   * True if the client can retry a refused command with `confirm`. That is the case if the command
+   * supports `confirm` and the request did not set it.
    */
   readonly mayConfirm: boolean;
 }
@@ -113,7 +113,7 @@ const manyServices = /^all(?:up|down|primary|secondary)?services$/;
 export function lineOf({scope, name, verb: word, body}: Order): OrderLine | string {
   const known = verbs[scope] as Readonly<Record<string, Verb>>;
   const verb = Object.hasOwn(known, word) ? known[word]! : null;
-  if (verb === null) return `expected one of ${Object.keys(known).join(', ')}`;
+  if (verb === null) return `unknown command: expected one of ${Object.keys(known).join(', ')}`;
   for (const field of ['to', 'why', 'for'] as const) {
     if (body[field] !== undefined && !verb.fields.includes(field))
       return `${word} does not accept the field "${field}"`;

@@ -111,7 +111,7 @@ function eventsRoute(query: URLSearchParams, {accept, lastEvent}: Asked): Route 
   const limit = numberIn(query.get('limit'), eventsDefault);
   if (limit === null || limit < 1 || limit > most)
     return bad(`"limit": expected a number from 1 to ${most}`);
-  // When a browser connects again, it sends the number of the last event that it received.
+  // When a browser connects again, it sends the sequence number of the last event that it received.
   const since = numberIn(/^\d+$/.test(lastEvent) ? lastEvent : query.get('since'), 0);
   if (since === null) return bad('"since": expected the number of an event');
   const isStream = accept.includes('text/event-stream');

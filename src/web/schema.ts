@@ -37,7 +37,10 @@ type Json<Value> = Value extends Name
       ? {-readonly [Key in keyof Value]: Json<Value[Key]>}
       : Value;
 
-/** Ties a schema to the type `View`. It compiles only if both allow exactly the same values. */
+/**
+ * Ties a schema to the type `View`. A call compiles only if the schema and the type allow exactly
+ * the same values.
+ */
 function of<View>() {
   return <Schema extends z.ZodType<Json<View>>>(
     schema: Json<View> extends z.output<Schema> ? Schema : never,
@@ -169,7 +172,7 @@ const node = object({
   links: z
     .record(z.string(), link.shape.peers.element.omit({node: true, deadMs: true}))
     .exactOptional(),
-  /** The keys are the ids of the links. */
+  /** The peer's address on each link, keyed by link id. */
   addresses: z.record(z.string(), z.string()).exactOptional(),
 }).meta({id: 'Node'});
 
@@ -340,7 +343,7 @@ export const event = object({
 export const explanation = object({
   service: z.string(),
   verdicts: z.array(anything),
-  /** The keys are the names of the nodes that answer. */
+  /** The status from each node that responded, keyed by node name. */
   nodes: z.record(z.string(), status),
 }).meta({id: 'Explanation'});
 

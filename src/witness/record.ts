@@ -31,7 +31,7 @@ export interface WitnessRecord {
   readonly version: 1;
   /** The name or address to which the clusters connect. */
   readonly address: string;
-  /** The password of the user `root` of etcd. */
+  /** The password of etcd's `root` user. */
   readonly password: string;
   readonly authority: PemPair;
   readonly clusters: readonly Member[];
@@ -43,7 +43,7 @@ export interface WitnessRecord {
 }
 
 export const witnessPort = 7_719;
-/** Maximum number of clusters. The limits of etcd in conf/witness are set for this number. */
+/** Maximum number of clusters. The etcd limits in conf/witness are sized for this many clusters. */
 export const clustersMax = 100;
 /**
  * Maximum number of certificates that a witness issues. This keeps the revocation list below 1 MiB,
@@ -56,7 +56,7 @@ export const manager = 'root';
 
 export const prefixOf = (name: string): string => `/${name}`;
 
-/** Returns null if a cluster can have this name, otherwise what is wrong. */
+/** Validates a cluster name. Returns an error message, or null if the name is valid. */
 export function nameFault(name: string): string | null {
   if (!isName(name)) return `expected a name of letters, digits, ".", "_" and "-", found "${name}"`;
   return name === manager ? `the name "${manager}" is reserved: choose another name` : null;
@@ -85,8 +85,8 @@ export function readRecord(text: string): Result<WitnessRecord, string> {
 }
 
 /**
- * Returns a copy of the record in which the cluster `name` is added or replaced by `member`, or
- * removed if `member` is null. The cluster's previous certificate, if any, is revoked.
+ * Returns a copy of the record with `member` as the entry for the cluster `name`. If `member` is
+ * null, the cluster is removed. The cluster's previous certificate, if any, is revoked.
  */
 export function withMember(
   record: WitnessRecord,

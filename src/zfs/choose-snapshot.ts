@@ -5,7 +5,7 @@ import {plural} from '../kernel/plural.ts';
 import {err, ok, type Result} from '../kernel/result.ts';
 import type {Point} from './types.ts';
 
-/** Maximum number of snapshots listed in the error message if none matches. */
+/** Maximum number of snapshots that an error message lists. */
 const namesMax = 10;
 
 /**
@@ -37,7 +37,7 @@ export function chooseSnapshot(
   const parts = snapshots.filter(({name}) => name.includes(at));
   if (parts.length === 1) return ok(parts[0]!);
   const count = parts.length === 0 ? 'no snapshot' : plural(parts.length, 'snapshot');
-  return err(`${count} with "${at}" in the name: ${there}`);
+  return err(`found ${count} with "${at}" in the name, but exactly one must match; ${there}`);
 }
 
 function timeOf(text: string, nowMs: number): number | null {

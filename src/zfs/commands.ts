@@ -4,11 +4,11 @@ import {finalProperty, markProperty, runProperty} from './copy-names.ts';
 import type {SendStep} from './plan-copy.ts';
 
 export interface Transfer {
-  /** Full names of the dataset and of its copy. */
+  /** The full names of the source dataset (`from`) and of its replica (`to`). */
   readonly from: string;
   readonly to: string;
   readonly step: SendStep;
-  /** The short name of the latest snapshot of the copy. Null if there is none yet. */
+  /** The short name of the replica's latest snapshot. Null if there is none yet. */
   readonly last: string | null;
   /** True if both ends run OpenZFS. */
   readonly modern: boolean;
@@ -19,7 +19,7 @@ export interface Transfer {
   readonly encrypted: boolean;
   /**
    * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null if the receiver runs an
-   * older `ha` that does not allow setting it.
+   * older `ha` that does not allow the sender to set this property.
    */
   readonly mark: string | null;
 }
@@ -49,8 +49,7 @@ const left = ['mountpoint', 'sharenfs', 'sharesmb'];
 /**
  * The `zfs receive` options that make the replica read-only and exclude the source's mount point
  * and shares. With the source's mount point, the next boot would mount the replica over a directory
- * that is in use. The options are harmless for a ZFS volume, which has no such properties: ZFS only
- * prints a warning.
+ * that is in use. A ZFS volume has no such properties; in that case ZFS only prints a warning.
  */
 export const chosenProperties: readonly string[] = [
   '-o',

@@ -25,8 +25,8 @@ export const markProperty = 'ha:copy';
 export const runProperty = 'ha:run';
 /**
  * The ZFS user property that marks a replica as complete. It is set when the service stops. Its
- * value is the epoch (start counter) of the latest run of the service whose data the replica has
- * received in full.
+ * value is an epoch (the service's start counter): the replica has all data up to the end of that
+ * epoch.
  */
 export const finalProperty = 'ha:final';
 
@@ -51,8 +51,9 @@ const moment = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 const ofOpenSvc = /^sync\.\w+\.(?:sent|tosend)$/;
 
 /**
- * True if the snapshot was created by this replication resource, under either ha or OpenSVC. ha
- * never destroys other snapshots, except when `--force` rolls a replica back.
+ * True if this replication resource created the snapshot, whether ha or OpenSVC managed the
+ * resource at the time. Other snapshots are never destroyed, except when `--force` rolls a replica
+ * back.
  */
 export function isOwnSnapshot(copy: CopyName, name: string): boolean {
   const own = `${stem(copy)}.`;

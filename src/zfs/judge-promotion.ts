@@ -8,7 +8,7 @@ import {formatAge} from '../kernel/duration.ts';
 import {formatBytes} from './send-progress.ts';
 
 export interface PromotionFacts {
-  /** The service, and the node that is to start it. */
+  /** The service, and the node on which it would start. */
   readonly service: string;
   readonly node: string;
   readonly dataset: string;
@@ -24,21 +24,22 @@ export interface PromotionFacts {
   /** The time of the latest snapshot of the dataset, ms since 1970. */
   readonly asOfMs: number;
   readonly nowMs: number;
-  /** True if an operator was told which data is lost, and still gave the command to start. */
+  /** True if an operator has accepted the data loss and forced the start. */
   readonly forced: boolean;
   /**
    * True if the configuration allows the loss, and there is proof that the nodes with more data are
    * off.
    */
   readonly allowed: boolean;
-  /** The maximum age of the copy for an automatic start, ms. */
+  /** The service starts automatically only if the replica is at most this many ms old. */
   readonly maxDelayMs: number;
 }
 
 /**
  * True if a dataset has all of the service's data. The epoch counts the starts of the service:
  * `epoch` belongs to the current start, and `lastEpoch` to the newest data in the dataset. A gap
- * between the two means that the service ran elsewhere in between, and that data is missing.
+ * between the two means that the service has run on another node, and the dataset lacks the data
+ * from that run.
  */
 export function isWhole(epoch: number, lastEpoch: number | null): boolean {
   return lastEpoch !== null && (lastEpoch === epoch || lastEpoch + 1 === epoch);
@@ -58,7 +59,9 @@ export function judgePromotion(facts: PromotionFacts): Promotion {
   const late = facts.allowed
     ? ` (the copy is too old for auto_takeover, whose limit is ${formatAge(maxDelayMs)})`
     : '';
-  const whole = `To keep everything: start ${service} where it ran last, then ha switch ${service}`;
+  const whole =
+    `To keep all data, start ${service} on the node where it last ran, ` +
+    `then run: ha switch ${service}`;
   const anyway = `To continue without this data: ha start ${service} --node ${node} --force`;
   return {ok: false, text: `${loss}${late}. ${whole}. ${anyway}`};
 }

@@ -7,8 +7,8 @@
 import {chosenProperties} from './commands.ts';
 
 /**
- * Splits a line that `commandLine` has written into words. Returns null if the line has any other
- * form.
+ * Splits a command line into words. The line must be in the format of `commandLine`. Returns null
+ * if the line has any other form.
  */
 export function parseWords(line: string): readonly string[] | null {
   const words: string[] = [];

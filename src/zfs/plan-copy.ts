@@ -1,8 +1,8 @@
 /**
  * Plans the transfers that update a replica to a given snapshot of the source. Snapshots that both
  * sides have are matched by guid, never by name. Data that exists only on the replica is never
- * overwritten: the plan then has an error, which names the command that an operator can use to
- * resolve the conflict.
+ * overwritten. Instead, the plan contains an error message that tells the operator how to resolve
+ * the conflict.
  */
 
 import {commandLine} from '../kernel/shell-word.ts';
@@ -19,26 +19,26 @@ export type SendStep =
   | {readonly type: 'resume'; readonly token: string};
 
 export interface DatasetPlan {
-  /** The path below the copied dataset. */
+  /** The dataset's path, relative to the root of the replicated tree. */
   readonly path: string;
   readonly steps: readonly SendStep[];
   /** The latest snapshot that both ends have. Null if there is none. */
   readonly common: Point | null;
-  /** Why nothing can be sent, and what to do. Null if there is no fault. */
+  /** An error message with a remedy if the dataset can not be sent, otherwise null. */
   readonly fault: string | null;
 }
 
 export interface CopyEnds {
-  /** Names of the source and of its copy. */
+  /** The names of the source dataset (`src`) and of its replica (`dst`). */
   readonly src: string;
   readonly dst: string;
   readonly source: Tree;
-  /** The copy. Null if it does not exist yet. */
+  /** The replica's datasets. Null if the replica does not exist yet. */
   readonly target: Tree | null;
 }
 
 export interface CopyGoal {
-  /** Short name of the snapshot that the copy is to get. */
+  /** The short name of the snapshot to which the replica is updated. */
   readonly snapshot: string;
   /** True if the snapshots between the last common snapshot and `snapshot` are also sent. */
   readonly intermediary: boolean;
@@ -65,8 +65,8 @@ export function planCopy(ends: CopyEnds, goal: CopyGoal): readonly DatasetPlan[]
 const plain = (path: string): DatasetPlan => ({path, steps: [], common: null, fault: null});
 
 /**
- * Returns the steps for a dataset that has no copy yet. With `intermediary`, the oldest snapshot is
- * sent first, and then all others up to the wanted one.
+ * Returns the steps for a dataset that has no replica yet. With `intermediary`, the oldest snapshot
+ * is sent first, and then all others up to the wanted one.
  */
 function first({points}: Dataset, wanted: Point, {intermediary}: CopyGoal): readonly SendStep[] {
   const oldest = intermediary ? points.find(({kind}) => kind === 'snapshot')! : wanted;
@@ -98,8 +98,8 @@ function planOne(ends: CopyEnds, {source, target, wanted, goal}: Pair): DatasetP
 }
 
 /**
- * Returns the latest snapshot of the copy that the source also has. If the source only has a
- * bookmark of it, returns the bookmark. Null if there is none.
+ * Returns the latest snapshot that the source and the replica have in common, or null. If the
+ * source has only a bookmark of that snapshot, returns the bookmark.
  */
 export function latestCommon(source: Dataset, target: Dataset): Point | null {
   const own = new Map<string, Point>();
@@ -153,10 +153,10 @@ const namesMax = 3;
 
 function ahead({from, to}: Names, common: Point, newer: readonly Point[]): string {
   const names = newer.slice(-namesMax).map(({name}) => `@${name}`);
-  const more = newer.length > namesMax ? `${newer.length - namesMax} more and ` : '';
+  const more = newer.length > namesMax ? ` and ${newer.length - namesMax} more` : '';
   const back = commandLine(['zfs', 'rollback', '-r', `${to}@${common.name}`]);
   return (
-    `${to} has ${more}${names.join(' ')}, which ${from} does not have: a snapshot was ` +
+    `${to} has ${names.join(' ')}${more}, which ${from} does not have: a snapshot was ` +
     'taken on the receiver, or the source was rolled back. To discard everything after ' +
     `the last common snapshot, type on the receiver: "${back}"`
   );

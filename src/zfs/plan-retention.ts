@@ -10,7 +10,7 @@ import type {Point} from './types.ts';
 
 export interface Verdict {
   readonly point: Point;
-  /** Why the snapshot stays. Empty if it is destroyed. */
+  /** The reasons to keep the snapshot. If there are none, the snapshot is destroyed. */
   readonly reasons: readonly string[];
 }
 
@@ -63,7 +63,7 @@ function keptBy(own: readonly Point[], {period, count, all}: KeepRule): readonly
   return newest.flatMap((number) => periods.get(number)!);
 }
 
-/** The number of the period in which the snapshot was made. */
+/** Returns the index of the period (such as the day or week) in which the snapshot was made. */
 function numberOf(createdMs: number, period: Period): number {
   if (period.unit === 'span') return Math.floor((createdMs - mondayMs) / period.ms);
   const date = new Date(createdMs);

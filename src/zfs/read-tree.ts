@@ -54,7 +54,10 @@ export function treeCommand({dataset, recursive, modern}: TreeQuestion): readonl
   return ['zfs', 'get', ...depth, ...form, columns.join(','), dataset];
 }
 
-/** The name of a dataset, snapshot or bookmark, then the values in the order of `all`. */
+/**
+ * The name of a dataset, snapshot or bookmark, followed by its property values in the order of the
+ * list `all`.
+ */
 type Row = string[];
 
 export interface TreeReader {
@@ -136,7 +139,7 @@ const markIn = (name: string): number => {
   return mark === -1 ? name.indexOf('#') : mark;
 };
 
-/** Returns the value. Null if the property does not apply. */
+/** Returns a property's value from a row, or null if the property does not apply. */
 function valueOf(row: Row, column: Column): string | null {
   const value = row[1 + at[column]] ?? '-';
   return value === '-' || value === '' ? null : value;

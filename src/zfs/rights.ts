@@ -29,7 +29,10 @@ export interface Grants {
   readonly below: ReadonlySet<string>;
 }
 
-/** Parses the rights of one user from `zfs allow DATASET`: that dataset first, then its parents. */
+/**
+ * Parses one user's rights from the output of `zfs allow DATASET`. The result lists DATASET first,
+ * then its ancestors.
+ */
 export function readGrants(text: string, user: string): readonly Grants[] {
   const all: {dataset: string; local: Set<string>; below: Set<string>}[] = [];
   let title = '';
@@ -70,7 +73,7 @@ export function rightsFault(
   const wide = onCopy.find((one) => one.dataset !== dataset && one.below.size > 0);
   if (!exists || wide === undefined) return null;
   return (
-    `the account still has rights on all of ${wide.dataset}; ` +
-    'only the first transfer needed them'
+    `the account still has rights on all datasets below ${wide.dataset}, ` +
+    'but needed them only for the first transfer'
   );
 }

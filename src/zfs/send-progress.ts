@@ -1,4 +1,7 @@
-/** Parses what `zfs send -v -P` prints each second, and computes the progress from its estimate. */
+/**
+ * Parses the output of `zfs send -v -P`, and computes the progress from the bytes sent and the
+ * estimated total.
+ */
 
 import {formatAge} from '../kernel/duration.ts';
 import type {Progress} from '../kernel/progress.ts';
@@ -80,7 +83,7 @@ function pace(): (atS: number, bytes: number) => number | null {
   };
 }
 
-/** The error messages: the text without the progress lines. */
+/** Returns only the error messages in the output, by removing the progress lines. */
 export function complaintsOf(text: string): string {
   return text
     .split('\n')

@@ -5,7 +5,7 @@
  */
 
 export type FaultKind =
-  /** The copy has changes or snapshots of its own, so an operator must decide. */
+  /** The replica has changes or snapshots of its own, so an operator must decide. */
   | 'changed'
   | 'strangers'
   /** An interrupted transfer can not be resumed. It is discarded and sent again. */
@@ -71,8 +71,8 @@ const rules: readonly Rule[] = [
     pattern: /inherited key must be loaded|encryption key does not match/,
     kind: 'form',
     remedy:
-      'the copy\'s parent dataset is encrypted on NODE: type "zfs load-key" there, or set ' +
-      'the key "dst" to another dataset',
+      'the replica\'s parent dataset is encrypted on NODE: run "zfs load-key" there, or set ' +
+      '"dst" in the service file to another dataset',
   },
   {
     pattern: /IV set guid mismatch|raw .*(?:non-raw|unencrypted)/i,
@@ -130,28 +130,28 @@ const rules: readonly Rule[] = [
   {
     pattern: /does not exist|no such pool/,
     kind: 'missing',
-    remedy: 'a pool or dataset is missing: look at "zfs list" here and on NODE',
+    remedy: 'a pool or dataset is missing: check with "zfs list" on this node and on NODE',
   },
 ];
 
 export interface TransferWords {
-  /** Full name of the copy. */
+  /** The replica's full dataset name. */
   readonly to: string;
-  /** The node that has the copy. */
+  /** The node that has the replica. */
   readonly node: string;
   /**
-   * The short name of the latest snapshot of the copy. Null if the copy has no snapshot, or if the
+   * The short name of the replica's latest snapshot. Null if the replica has no snapshot, or if the
    * name is not known.
    */
   readonly last: string | null;
-  /** Standard error of both ends. */
+  /** The stderr output of the receiver and of the sender. */
   readonly receiver: string;
   readonly sender: string;
 }
 
 export interface TransferFault {
   readonly kind: FaultKind;
-  /** The message, and what to do. */
+  /** The error message, with a remedy if one is known. */
   readonly text: string;
 }
 

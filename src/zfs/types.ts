@@ -16,13 +16,13 @@ export interface Point {
    */
   readonly guid: string;
   /**
-   * The transaction group in which the pool has created this point. It shows the order in which the
-   * points of one pool were created.
+   * The ZFS transaction group in which the snapshot was created. Within one pool, it sorts
+   * snapshots and bookmarks by age.
    */
   readonly txg: number;
   /** Creation time by the clock of the host that made the snapshot, ms since 1970. */
   readonly createdMs: number;
-  /** Number of holds. A snapshot with a hold cannot be destroyed. */
+  /** Number of holds. A snapshot with a hold can not be destroyed. */
   readonly holdCount: number;
   /**
    * The clones of the snapshot. Like holds, clones prevent it from being destroyed. Null if there
@@ -32,17 +32,20 @@ export interface Point {
 }
 
 export interface Dataset {
-  /** Path below the copied dataset, with the leading slash. Empty for the copied dataset itself. */
+  /**
+   * The path relative to the root of the replicated tree, with a leading slash. Empty for the root
+   * itself.
+   */
   readonly path: string;
   readonly isVolume: boolean;
   readonly readonly: boolean;
   readonly encrypted: boolean;
   /**
-   * The replication resource that this dataset is a replica of, as `SERVICE/RID`. Null if the
-   * dataset is not a replica, or has been promoted to primary.
+   * The replication resource that maintains this replica, as `SERVICE/RID`. Null if the dataset is
+   * not a replica, or has been promoted to primary.
    */
   readonly copyOf: string | null;
-  /** When the dataset was created on its host, ms since 1970. Null if its ZFS does not say. */
+  /** When the dataset was created on its host, ms since 1970. Null if ZFS does not report it. */
   readonly createdMs: number | null;
   /** The token to resume an interrupted transfer. Null if there is none. */
   readonly token: string | null;
@@ -52,7 +55,10 @@ export interface Dataset {
 
 /** The optional ZFS features that a host supports. */
 export interface Abilities {
-  /** OpenZFS: bookmarks, transfers that can be resumed, compressed and raw streams. */
+  /**
+   * True for OpenZFS, which supports bookmarks, resumable transfers, and compressed and raw
+   * streams.
+   */
   readonly modern: boolean;
 }
 

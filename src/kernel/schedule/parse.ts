@@ -32,7 +32,7 @@ export type ScheduleFault = string;
 
 /**
  * Returns the schedule, or an error about the first invalid entry. An empty text, `none` and `@0`
- * mean that there are no runs.
+ * mean "never run".
  */
 export function parseSchedule(text: string): Result<Schedule, ScheduleFault> {
   if (text.length > scheduleCharsMax) {

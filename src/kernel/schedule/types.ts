@@ -1,9 +1,9 @@
 /**
- * A schedule says when a task or copy may run. The syntax is that of OpenSVC. docs/schedules.md
- * explains it, and docs/opensvc-compatibility.md lists the differences.
+ * A schedule says when a task or a replication may run. The syntax is that of OpenSVC.
+ * docs/schedules.md explains it, and docs/opensvc-compatibility.md lists the differences.
  */
 
-/** If `entries` is empty or has only exclusions, there are no runs. */
+/** If `entries` is empty or has only exclusions, the task never runs. */
 export interface Schedule {
   readonly entries: readonly ScheduleEntry[];
 }
@@ -29,11 +29,11 @@ export interface TimeRange {
    */
   readonly beginS: number;
   readonly endS: number;
-  /** The shortest time between two runs. 0 means that there are no runs. */
+  /** The shortest time between two runs. 0 means "never run". */
   readonly intervalMs: number;
   /**
-   * True if the entry has `~`: each node and each task then has its own start time within the
-   * window.
+   * True if the entry has `~`, which staggers the runs: each task on each node gets a different
+   * start time within the window.
    */
   readonly isSpread: boolean;
 }
@@ -51,7 +51,7 @@ export interface DayRule {
   readonly monthDay: number | null;
 }
 
-/** One run of a task. The times are wall times, ms since 1970. */
+/** One run of a task. All times are wall-clock times, in ms since 1970. */
 export interface JobRun {
   readonly begunMs: number;
   /**
@@ -64,7 +64,7 @@ export interface JobRun {
   readonly detail: string;
 }
 
-/** A task, as commands show it. */
+/** The state of a task, as shown by `ha` commands. */
 export interface TaskView {
   readonly service: string;
   readonly rid: string;
@@ -76,9 +76,7 @@ export interface TaskView {
   readonly last: JobRun | null;
   /** When the task runs next on this node, ms since 1970. Null if its service does not run here. */
   readonly nextMs: number | null;
-  /**
-   * The reason why a task that is due is being held back. Absent if nothing holds the task back.
-   */
+  /** Why the task has not started although it is due. Absent if nothing blocks the task. */
   readonly held?: string;
 }
 

@@ -28,11 +28,11 @@ export class Bounds implements Observer {
   onTurn({node, engine, effects}: Turn): void {
     const sizes = this.#ledger.world.daemon(node)?.queueSizes;
     const {length: services} = engine.services;
-    this.#check(node, 'effects of a turn', effects.length, effectsMax);
+    this.#check(node, 'effects in one turn', effects.length, effectsMax);
     this.#check(node, 'orders', engine.orders.size, ordersMax);
     this.#check(node, 'dirty services', engine.dirty.length, services);
-    this.#check(node, 'events left over', engine.internal.length, 0);
-    this.#check(node, 'copies to send', engine.burst.length, 2);
+    this.#check(node, 'unprocessed internal events', engine.internal.length, 0);
+    this.#check(node, 'extra heartbeats queued', engine.burst.length, 2);
     this.#check(node, 'batches', sizes?.batches ?? 0, batchesMax);
     this.#check(node, 'plans', sizes?.plans ?? 0, 2 * services);
   }

@@ -13,10 +13,7 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 
-/**
- * A stopped service is probed less often than a running one. Its probe interval is longer by this
- * factor.
- */
+/** The probe interval of a stopped service is this many times that of a running one. */
 const restingFactor = 6;
 
 export class ByHand implements Observer {
@@ -29,9 +26,9 @@ export class ByHand implements Observer {
   /** The frozen or drained nodes as `node`, and the frozen services as `node/service`. */
   readonly #frozen = new Set<string>();
   /**
-   * Manually started instances for which rule S1 makes no exception any more, as `node/service`. An
-   * instance is added when a daemon should have known of it, and still started the service on
-   * another node.
+   * Manually started instances that are no longer exempt from rule S1, as `node/service`. An
+   * instance loses its exemption if a daemon should have known of it, but started the service on
+   * another node anyway.
    */
   readonly #ignored = new Set<string>();
 
@@ -54,9 +51,9 @@ export class ByHand implements Observer {
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
-      // After a freeze ends, the node must have its peers probe the service before starting it. So
-      // if a freeze ended after the manual start, the node should know of that start as soon as a
-      // probe can detect it. Otherwise, allow time for the next periodic probe.
+      // After an unfreeze, a node must ask its peers to probe the service before it starts the
+      // service. So if the unfreeze came after the manual start, the node should already know of
+      // the manual instance. Otherwise, allow time for the next periodic probe.
       const hasAsked = (this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity) >= sinceMs;
       const fromMs = this.#visibleMs(other, service, sinceMs);
       const isKnown = atMs >= (hasAsked ? fromMs : this.#seenMs(other, service, sinceMs));
@@ -105,8 +102,8 @@ export class ByHand implements Observer {
   }
 
   /**
-   * Returns the time at which somebody has started the service on this node by hand. Null if the
-   * service does not run there, or if a daemon has started it.
+   * Returns when the service was started manually on `node`. Null if the service does not run on
+   * `node`, or if a daemon started it.
    */
   #sinceMs(node: NodeName, service: ServiceName): number | null {
     const resources = this.#ledger.world.machine(node).resourcesOf(service);

@@ -81,7 +81,9 @@ export class BySite implements Observer {
     const isThere = service.drpnodes.includes(node);
     const needsOrder = isThere || this.#away.has(service.name);
     if (needsOrder && !this.#ordered.has(service.name)) {
-      const text = isThere ? 'the disaster site starts it' : 'the main site takes it back';
+      const text = isThere
+        ? 'the service was started at the disaster site'
+        : 'the service was moved back to the main site';
       this.#report({
         rule: 'S14',
         node,

@@ -28,7 +28,7 @@ interface Way {
 
 const lookEveryMs = 1_000;
 /**
- * After an operator's command, L11 is not checked for this long, ms. The operator may have moved
+ * Rule L11 is suspended for this many ms after an operator's command. The operator may have moved
  * the service to a node that clients can not reach.
  */
 const orderMs = 60_000;
@@ -89,8 +89,8 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the most recent time, not later than `atMs`, at which the node's reachability for
-   * clients equalled `isOpen`.
+   * Returns the last time, up to `atMs`, at which clients could reach the node. If `isOpen` is
+   * false, returns the last time at which they could not.
    */
   #lastMs(node: NodeName, isOpen: boolean, atMs: number): number {
     const way = this.#ways.get(node);
@@ -127,8 +127,8 @@ export class Clients implements Observer {
     const leastMs = Math.max(service.track.delayMs, timing.deadMs) * clockShare;
     if (last !== undefined && atMs - last.atMs < leastMs) {
       const text =
-        `the service was moved for being unreachable only ${Math.round(atMs - last.atMs)} ms ` +
-        'after the last such move';
+        'the service was moved again because clients could not reach it, only ' +
+        `${Math.round(atMs - last.atMs)} ms after the last such move`;
       this.#complain('L10', {node, name}, text);
     }
     this.#moves.set(name, {count: (last?.count ?? 0) + 1, atMs});
@@ -168,9 +168,9 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns how long the daemons may take to move a service that clients can not reach, ms. The
-   * main parts are the service's `track_delay`, which doubles with each move, and the time for
-   * which a repaired network still counts as down (hold-down).
+   * Returns the deadline, in ms, for moving a service that clients can not reach. It consists
+   * mainly of the service's `track_delay` and the hold-down time of a repaired network.
+   * `track_delay` doubles with each move.
    */
   #boundMs({name, track}: ServiceConfig): number {
     const {deadMs, graceMs, holdDownMsMax} = this.#world.config.timing;

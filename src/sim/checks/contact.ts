@@ -8,7 +8,7 @@ import type {Heard, Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {PairMap} from './pair-map.ts';
 
-/** A connection counts as good only if its heartbeats arrive within this time, ms. */
+/** A connection counts as good only if its heartbeats arrive within this many ms. */
 const freshMs = 100;
 
 export class Contact implements Observer {

@@ -29,7 +29,7 @@ export class FenceFirst implements Observer {
    * and the node to be powered off.
    */
   readonly #shots = new Map<string, Shot>();
-  /** The saved decisions to fence, as `node/other node/attempt`. */
+  /** The saved decisions to fence a peer. The key is `caller/target/attempt`. */
   readonly #ordered = new Set<string>();
 
   constructor(ledger: Ledger, report: Report) {

@@ -19,7 +19,7 @@ import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report, RuleId} from './rule.ts';
 
-/** Tolerance for a heartbeat in transit and for a late turn of the engine, ms. */
+/** A tolerance in ms. It allows for a heartbeat in transit, and for an engine that runs late. */
 const slackMs = 100;
 /** The number of starts that are remembered for each service. */
 const startsKept = 16;
@@ -42,8 +42,7 @@ export class Grants implements Observer {
   }
 
   /**
-   * Forgets a failed stop when an operator has confirmed that nothing of the service is left
-   * running.
+   * Forgets a failed stop once an operator has confirmed that the service is completely stopped.
    */
   onAsked(_node: NodeName, _id: number, command: Command): void {
     if (command.verb !== 'clear' || !command.confirmStopped) return;
@@ -214,7 +213,7 @@ export class Grants implements Observer {
   }
 }
 
-/** A start, with the time at which it was decided or begun. */
+/** A service start, with the time of the decision or of the first script call. */
 interface Start {
   readonly node: NodeName;
   readonly plan: ActionPlan;
@@ -224,8 +223,7 @@ interface Start {
 /** What the starting node knew at the moment when it decided to start the service. */
 interface Known {
   /**
-   * For each peer, the creation time of the newest heartbeat that the starting node had received
-   * from it.
+   * For each peer, the creation time of its newest heartbeat that had reached the starting node.
    */
   readonly heardMs: ReadonlyMap<NodeName, number>;
   /**

@@ -21,8 +21,8 @@ import type {Report} from './rule.ts';
 
 const lookEveryMs = 1_000;
 /**
- * After a command of the operator, L7 is not checked for this time, ms. The command may itself keep
- * the service stopped.
+ * Rule L7 is suspended for this many ms after an operator's command, because the command may be the
+ * reason why the service is stopped.
  */
 const orderMs = 60_000;
 
@@ -127,8 +127,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * False if the service has failed to start on this node, and no retry can succeed until an
-   * operator clears the failure or the start script is repaired.
+   * True if this node is able to start the service. After a failed start it is not, if a retry must
+   * wait for `ha clear` or for a repair of the start script.
    */
   #canStart(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): boolean {
     const {world} = this.#ledger;

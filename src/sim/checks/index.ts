@@ -28,7 +28,7 @@ export type {RuleId, Violation} from './rule.ts';
 
 export interface Checks {
   /**
-   * The rules, in the order in which they are called. The first one collects data for the others.
+   * The rule checks, in calling order. The first three entries only collect data for the others.
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];

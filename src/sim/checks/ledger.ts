@@ -38,13 +38,13 @@ interface HeardRun {
 interface Ear {
   run: HeardRun | null;
   /**
-   * When the receiver last saw any heartbeat of the sender, or -Infinity. This includes a heartbeat
-   * found on the first read of a shared disk, which `run` leaves out because it may be stale.
+   * When the receiver last saw any heartbeat of the sender, or -Infinity. Unlike the field `run`,
+   * this also counts a possibly stale heartbeat from the first read of a shared disk.
    */
   seenMs: number;
   /**
-   * For each link or disk, the order number (see `frameOrder`) of the newest heartbeat received
-   * over it. The map is kept when the receiving daemon restarts.
+   * For each link or disk, the `frameOrder` of the newest heartbeat received over it. The map is
+   * kept when the receiving daemon restarts.
    */
   readonly newest: Map<string, number>;
 }
@@ -135,7 +135,9 @@ export class Ledger implements Observer {
     return run.lastMs < this.world.clock.nowMs() ? run.made : run.beforeMade;
   }
 
-  /** For how long two nodes have heard each other without a gap. 0 if they do not. */
+  /**
+   * Returns how long two nodes have been in uninterrupted contact. 0 if they have no contact now.
+   */
   contactMs(left: NodeName, right: NodeName): number {
     const runs = [this.#ears.of(left, right).run, this.#ears.of(right, left).run];
     const nowMs = this.world.clock.nowMs();
@@ -172,7 +174,7 @@ export class Ledger implements Observer {
     return this.#undoing.get(`${node}/${service}`) ?? null;
   }
 
-  /** The data about the service that the node last saved. */
+  /** Returns the service's state as last saved by the node. */
   facts(node: NodeName, service: ServiceName): ServiceFacts | undefined {
     return this.#facts.get(`${node}/${service}`);
   }
@@ -228,8 +230,8 @@ export class Ledger implements Observer {
 
   /**
    * True if a fence device has falsely reported `node` as off, and the daemons had no way to detect
-   * that. This excludes a device that is not connected to the node at all (mode `stranger` in
-   * bmc.ts), which the daemons are expected to detect.
+   * that. A device in mode `stranger` (see bmc.ts) does not count, because the daemons must detect
+   * that it is not connected to the node.
    */
   isLiedAbout(node: NodeName): boolean {
     return this.#liedAbout.has(node);

@@ -1,7 +1,7 @@
 /**
  * Checks the cluster at the end of a run, some time after all faults were repaired.
  * - L1, L2: each service that can run somewhere runs on exactly one node. A service may stay down
- *   only because of a freeze, failure or drain that needs an operator to clear it.
+ *   only because of a freeze, failure or drain that an operator must clear.
  * - L4: all nodes report the same state, and that state matches what really runs.
  */
 
@@ -55,7 +55,7 @@ function checkMoves(views: Views, service: ServiceConfig, report: Report): void 
     const own = instance(seen, service, node);
     const moves = own?.state === 'STARTING' || own?.state === 'STOPPING';
     if (own === undefined || !moves || own.stateAgeMs <= mostMs) continue;
-    const text = `${own.state} for ${Math.round(own.stateAgeMs)} ms`;
+    const text = `the service has been ${own.state} for ${Math.round(own.stateAgeMs)} ms`;
     report({rule: 'L5', node, service: service.name, text});
   }
 }

@@ -1,6 +1,6 @@
 import type {NodeName} from '../../kernel/ids.ts';
 
-/** A value for each ordered pair of nodes. It is created when it is first needed. */
+/** Maps each ordered pair of nodes to a value. Values are created on first use. */
 export class PairMap<Value> {
   readonly #make: () => Value;
   readonly #rows = new Map<NodeName, Map<NodeName, Value>>();

@@ -17,8 +17,8 @@ import type {Report} from './rule.ts';
 interface Taken {
   readonly atMs: number;
   /**
-   * The other nodes that have started the service since this takeover. The value is `Ledger.turn`
-   * at the time of that start.
+   * Maps each node that has started the service since this takeover to the `Ledger.turn` of its
+   * start.
    */
   readonly since: Map<NodeName, number>;
 }
@@ -28,12 +28,11 @@ export class Restraint implements Observer {
   readonly #contact: Contact;
   readonly #report: Report;
   readonly #fenced = new Set<NodeName>();
-  /**
-   * The last takeover of each service by each node, if the start has succeeded. The keys are
-   * `node/service`.
-   */
+  /** The last successful takeover of each service by each node. The keys are `node/service`. */
   readonly #taken = new Map<string, Taken>();
-  /** Services that a node has decided to take over, but that do not run there yet. */
+  /**
+   * Takeovers in progress: the node has decided to take over, but the service is not running yet.
+   */
   readonly #taking = new Set<string>();
 
   constructor(ledger: Ledger, contact: Contact, report: Report) {

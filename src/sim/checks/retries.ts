@@ -20,9 +20,8 @@ export class Retries implements Observer {
   constructor(services: readonly ServiceConfig[], report: Report) {
     this.#report = report;
     for (const {name, retry, failureMemoryMs} of services) {
-      // The limit must allow for refused starts as well as failed ones, since both lead to
-      // START_FAILED. Without `retry` in the configuration, a refused start is retried with the
-      // default delays.
+      // The limit must allow for both failed and refused starts, since both lead to START_FAILED.
+      // Without `retry` in the configuration, a refused start is retried with the default delays.
       const failures = retry === undefined ? triesWithin(failureMemoryMs) : 0;
       const most = failures + pausesWithin(retry ?? retryDefaults);
       this.#mostOf.set(name, most);

@@ -22,16 +22,16 @@ import type {ByHand} from './by-hand.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
-/** How often the exceptions are checked while a service runs on two nodes, ms. */
+/** While a service runs on two nodes, the exceptions are checked at this interval, in ms. */
 const lookMs = 50;
-/** If a write to disk does not end within this time, it counts as failed, ms. */
+/** The timeout for a write to disk, in ms. */
 const commitMsMax = 5_000;
 
 interface Dual {
   readonly sinceMs: number;
   /**
-   * Nodes whose instance is tolerated because it was frozen, and the other node started or kept its
-   * instance without knowing of that freeze.
+   * Nodes with a frozen instance that is exempt from rule S1. The exemption applies if the other
+   * node did not know of the freeze when it started or kept its own instance.
    */
   readonly frozen: Set<NodeName>;
 }
@@ -98,9 +98,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service violates rule S1. `bare` lists the nodes that run the service and to which
-   * no exception applies. Two such nodes are a violation. For the classes `address` and `none`, it
-   * is a violation only once the two nodes have been in contact for some time.
+   * True if the service violates rule S1. `bare` lists the nodes that run the service without an
+   * exemption. Two such nodes violate the rule. For the classes `address` and `none`, they must
+   * also have been in contact for some time.
    */
   #clash(service: ServiceConfig, bare: readonly NodeName[]): boolean {
     if (service.serviceClass === 'data' || service.serviceClass === 'exclusive') {
@@ -118,8 +118,8 @@ export class SingleEffect implements Observer {
     node: NodeName,
     seen: {readonly active: readonly NodeName[]; readonly dual: Dual},
   ): boolean {
-    // The fence device has falsely reported `node` as off, so the other nodes can not know that it
-    // is on.
+    // The fence device has falsely reported `node` as off, so the other nodes can not know that
+    // `node` is still running.
     if (this.#ledger.isLiedAbout(node)) return true;
     if (this.#byHand.isExcused(service, node, seen.active)) return true;
     switch (service.serviceClass) {
@@ -200,7 +200,7 @@ export class SingleEffect implements Observer {
 
   /**
    * True if the service is frozen on `node`, and another node runs it too without having heard of
-   * that freeze. Once true, it stays true until an operator unfreezes the service.
+   * that freeze. The result then stays true until an operator unfreezes the service.
    */
   #isFrozenUnheard(
     service: ServiceConfig,

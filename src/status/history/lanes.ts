@@ -9,7 +9,7 @@ import {inDrawingOrder, type Activity, type Present, type Stretch} from './stret
 export interface LaneOptions {
   readonly fromMs: number;
   readonly toMs: number;
-  /** Columns of the terminal. */
+  /** The terminal's width, in columns. */
   readonly width: number;
   readonly rowsMax: number;
 }
@@ -43,8 +43,8 @@ export function presentOf(view: DaemonView): Present {
 }
 
 /**
- * Returns the rows of the timeline, services with changes first. Returns no lines if nothing is
- * known about the period.
+ * Returns the rows of the timeline. Services whose state has changed come first. Returns no lines
+ * if nothing is known about the period.
  */
 export function laneLines(stretches: readonly Stretch[], options: LaneOptions): readonly Line[] {
   const {fromMs, toMs, width, rowsMax} = options;
@@ -75,8 +75,8 @@ interface Scale {
 }
 
 /**
- * Draws the timeline row of one service. Where periods overlap, a period with a known state is
- * drawn over one with an unknown state, and a later period over an earlier one.
+ * Draws the timeline row of one service. Where periods overlap, a known state hides an unknown one.
+ * Otherwise the later period hides the earlier one.
  */
 function lane(stretches: readonly Stretch[], {fromMs, toMs, columns}: Scale): readonly Span[] {
   const cells: Span[] = Array.from({length: columns}, () => dim('.'));

@@ -20,12 +20,13 @@ export interface Moment {
 
 type Told = Pick<Moment, 'tone' | 'title'> | null;
 
-/** `records` must be sorted by time. The result is sorted in the same way. */
+/** Converts journal records to timeline events, oldest first. `records` must be sorted by time. */
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
   /**
-   * The proof for a start is in journal records that come after the start itself. To attach the
-   * proof later, remember where the latest start is in `moments`, for each "service node".
+   * The proof for a start is in journal records that come after the start itself. So this map keeps
+   * the index in `moments` of the latest start, to attach the proof later. Its keys have the form
+   * "SERVICE NODE".
    */
   const starts = new Map<string, number>();
   for (const record of records) {
@@ -99,8 +100,7 @@ function tell(record: EventRecord): Told {
 }
 
 /**
- * Describes an event of a daemon: it has started, it shuts down, its watchdog has changed, or it
- * resets its node.
+ * Describes a daemon event: a start, a shutdown, a change in the watchdog's state, or a self-fence.
  */
 function tellDaemon(record: EventRecord): Told {
   const {node, data, cause} = record;
@@ -119,7 +119,7 @@ const decisions: Readonly<Record<string, string>> = {
   wait: 'waits for proof that it may take over from',
   fence: 'fences',
   refuse: 'may not take over from',
-  hold: 'leaves services to',
+  hold: 'does not take over from',
   yield: 'gives way to',
 };
 
@@ -165,9 +165,9 @@ function tellTransition({node, service, data}: EventRecord): Told {
       // has only found that the service is not running.
       return from === 'UNKNOWN' ? null : {tone: 'plain', title: `${name} is stopped on ${node}`};
     case 'START_FAILED':
-      return {tone: 'bad', title: `${name} did not start on ${node}`};
+      return {tone: 'bad', title: `${name} failed to start on ${node}`};
     case 'STOP_FAILED':
-      return {tone: 'bad', title: `${name} did not stop on ${node}`};
+      return {tone: 'bad', title: `${name} failed to stop on ${node}`};
     case 'FROZEN_STOP':
     case 'FROZEN_START':
       return from === 'UNKNOWN' ? null : {tone: 'warn', title: `${name} is frozen on ${node}`};

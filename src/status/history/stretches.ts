@@ -99,7 +99,8 @@ class Ledger {
     if (!this.#firstMs.has(node)) this.#firstMs.set(node, atMs);
     if (kind === 'peer') this.#hear(data, atMs);
     // A daemon start means that the node's previous daemon exited at some unknown time, and may
-    // have left services running. Mark them as unknown until the new daemon reports their state.
+    // have left services running. Mark these services as unknown until the new daemon reports their
+    // state.
     if (isDaemonStart(record)) this.#lose(node, this.#goneMs.get(node) ?? atMs);
     if (kind !== 'transition' || service === null) return;
     const {from, to} = data;

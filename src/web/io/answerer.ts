@@ -32,8 +32,8 @@ export interface AnswererPorts {
 }
 
 /**
- * How long a health check waits for the daemon before reporting it as stalled, ms. This is short
- * because load balancers poll every second or two.
+ * A health check reports the daemon as stalled if it gets no response within this many ms. The
+ * timeout is short because load balancers poll every second or two.
  */
 const checkMs = 1_000;
 const readMs = 5_000;
@@ -187,7 +187,7 @@ type Wish = Request extends infer Each
     : never
   : never;
 
-/** Returns the view, or the reason why there is none. */
+/** Extracts the status view from the daemon's response. Returns an error message if that fails. */
 function viewIn(end: Result<CallEnd>): DaemonView | string {
   if (!end.ok) return end.error.message;
   const {exit, text, data} = end.value;

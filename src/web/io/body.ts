@@ -7,7 +7,7 @@ import type {Answer} from '../messages.ts';
 
 const bytesMax = limits.running.webOrderBytes.most;
 
-/** An empty body is read as an empty object. */
+/** Parses the request body as JSON. An empty body counts as an empty object. */
 export async function readBody(request: AsyncIterable<Buffer>): Promise<Result<unknown, Answer>> {
   const parts: Buffer[] = [];
   let bytes = 0;

@@ -7,7 +7,7 @@ import {call} from '../../control/io/client.ts';
 import {protocolVersion} from '../../control/types.ts';
 import type {GateMessage} from '../messages.ts';
 
-/** Pause before a new connection after the daemon has closed or refused one. */
+/** The delay before reconnecting, after the daemon has closed or refused the connection. */
 const againMs = 1_000;
 
 export class Follower {

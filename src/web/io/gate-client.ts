@@ -16,7 +16,7 @@ import type {
   TlsTexts,
 } from '../messages.ts';
 
-/** How long a response to each kind of request is cached, ms. */
+/** The cache lifetime of a response in ms, for each kind of request. */
 const keptMs: Readonly<Record<Question['kind'], number>> = {
   order: 0,
   look: 2_000,
@@ -29,7 +29,7 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
   explain: 1_000,
 };
 /**
- * How long to wait for a response from the gate process, ms. This only matters if the gate hangs,
+ * The timeout for a response from the gate process, in ms. This only matters if the gate hangs,
  * because the gate has shorter timeouts of its own.
  */
 const answerMsMax = 20_000;

@@ -22,8 +22,7 @@ export interface GatePorts {
 /** Maximum length of a request from the HTTP process. */
 const lineBytesMax = 64 * 1_024;
 /**
- * Maximum number of requests at the same time. Further ones are refused, and the client can try
- * again.
+ * Maximum number of concurrent requests. Further ones are refused, and the client can try again.
  */
 const openMax = 64;
 const frontFlags = ['--max-old-space-size=128', '--max-semi-space-size=4', '--disable-sigusr1'];

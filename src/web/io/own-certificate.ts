@@ -50,7 +50,7 @@ const privateNetworks = [
   [192, 168, 0, 0, 255, 255, 0, 0],
 ].map((bytes) => Buffer.from(bytes));
 
-/** The private key of the authority. It is the same on every node. */
+/** Derives the CA's private key, which is the same on every node. */
 function authorityKey(secret: Uint8Array, cluster: string): KeyObject {
   const ecdh = createECDH(curve);
   for (let attempt = 0; ; attempt += 1) {
@@ -77,8 +77,8 @@ function keyId(key: KeyObject): Uint8Array {
 const authorityName = (cluster: string): string => `understudy cluster ${cluster}`;
 
 /**
- * The certificate of the authority. The authority can only certify the names of the nodes and
- * addresses in private networks.
+ * Returns the CA certificate. Its name constraints allow only the nodes' names and private IP
+ * addresses.
  */
 export function authorityCertificate(secret: Uint8Array, {cluster, names}: OwnNames): string {
   const signer = authorityKey(secret, cluster);
@@ -102,7 +102,7 @@ export function authorityCertificate(secret: Uint8Array, {cluster, names}: OwnNa
   });
 }
 
-/** A new key and certificate for this node, followed by the certificate of the authority. */
+/** Creates a key and a certificate for this node. The CA certificate is appended as the chain. */
 export function ownIdentity(secret: Uint8Array, own: OwnNames, nowMs: number): Identity {
   const signer = authorityKey(secret, own.cluster);
   const {privateKey, publicKey} = generateKeyPairSync('ec', {namedCurve: curve});

@@ -1,5 +1,6 @@
 /**
- * The files of the page. They are read once at the start, and no request can read any other file.
+ * The static files of the status page. They are loaded once at startup, so no request can read any
+ * other file.
  */
 
 import {readdir, readFile} from 'node:fs/promises';
@@ -48,9 +49,7 @@ export async function readPage(folder = pageFolder()): Promise<PageFiles> {
   return files;
 }
 
-/**
- * The directory that the build writes. The relative path is the same from `src` and from `dist`.
- */
+/** Returns the directory of the built page. Its relative path is the same from `src` and `dist`. */
 function pageFolder(): string {
   return fileURLToPath(new URL('../../../dist/page/', import.meta.url));
 }

@@ -1,6 +1,5 @@
 /**
- * Opens the ports while the process still runs as root, and then changes to a user without
- * privileges.
+ * Opens the ports while the process still runs as root, and then switches to an unprivileged user.
  */
 
 import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
@@ -24,8 +23,8 @@ const headerBytesMax = 8_192;
 /** Time limit for receiving a whole request, ms. */
 const requestMs = 10_000;
 /**
- * How long an idle keep-alive connection stays open, ms. This is longer than the interval between a
- * load balancer's health checks, so the load balancer can reuse its connection.
+ * An idle keep-alive connection stays open for this many ms. This is longer than the interval
+ * between a load balancer's health checks, so the load balancer can reuse its connection.
  */
 const idleMs = 65_000;
 
@@ -33,11 +32,11 @@ const tlsRules = {minVersion: 'TLSv1.2'} as const;
 
 export interface OpenPorts {
   readonly addresses: string[];
-  /** Uses another certificate for new connections. */
+  /** Replaces the certificate. Only new connections are affected. */
   readonly renew: (tls: TlsTexts) => void;
 }
 
-/** Rejects if a port can not be opened, or if the process can not change its user. */
+/** Opens the ports and drops root privileges. The promise is rejected if either step fails. */
 export async function openPorts(
   {listen, user, tls}: Pick<FrontSettings, 'listen' | 'user' | 'tls'>,
   handler: PortHandler,

@@ -19,8 +19,8 @@ export const safeHeaders = {
 } as const;
 
 /**
- * A client that reads nothing for this long is disconnected, ms. Otherwise it would block one of
- * the limited connections.
+ * A client that reads nothing for this many ms is disconnected. Otherwise it would keep occupying
+ * one of the few connection slots.
  */
 const stuckMs = 60_000;
 

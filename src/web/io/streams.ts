@@ -1,7 +1,7 @@
 /**
  * Streams journal records as server-sent events. Each client first gets the history and then the
  * live records, without a gap. A client that reads too slowly is disconnected. It can reconnect and
- * resume by sending the number of the last event that it received.
+ * resume by sending the sequence number of the last event that it received.
  */
 
 import type {ServerResponse} from 'node:http';
@@ -17,7 +17,7 @@ const unsentBytesMax = 1_024 * 1_024;
 /** Maximum number of live records that are queued for a client while its history is being read. */
 const heldMax = 1_000;
 /**
- * How long live records are kept for clients that connect later, ms. A new client may get its
+ * Live records are kept for this many ms, for clients that connect later. A new client may get its
  * history from a cached response, and these records fill the gap since that response. So this time
  * must be longer than the lifetime of the cache.
  */

@@ -46,7 +46,7 @@ function textsOf({cert, key}: {readonly cert: Buffer; readonly key: Buffer}): Tl
 
 const lookMs = 3_600_000;
 /**
- * The age at which a certificate derived from the cluster key is renewed, ms. This is a little less
+ * A certificate derived from the cluster key is renewed after this many ms. This is a little less
  * than half of the certificate's validity period.
  */
 const ownMsMax = 180 * 86_400_000;

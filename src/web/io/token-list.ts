@@ -34,7 +34,7 @@ export async function holdersIn(path: string): Promise<Result<readonly Holder[],
     (error: NodeJS.ErrnoException) => error.code !== 'ENOENT',
   );
   if (!isThere) return ok([]);
-  // Read the token file like a private key, which refuses it if other users can read or change it.
+  // Use `readPrivateKey`, because it refuses a file that other users can read or change.
   const file = await readPrivateKey(path);
   return file.ok ? readTokens(file.text) : err(file.fault);
 }

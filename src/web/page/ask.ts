@@ -1,7 +1,7 @@
 /** Requests to the node that served this page. The token is stored only in this browser tab. */
 
 const tokenKey = 'understudy-token';
-/** Time limit. A node that needs longer is treated as if it did not answer. */
+/** The timeout for a request to the node. */
 const answerMsMax = 5_000;
 
 export const token = {
@@ -10,7 +10,7 @@ export const token = {
 };
 
 export interface Reply {
-  /** 0 if there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly body: unknown;
 }

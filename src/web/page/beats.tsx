@@ -12,8 +12,8 @@ export class Beats {
   #at = '';
 
   /**
-   * Adds one sample per link from a status: the age of the link's last heartbeat. Passing the same
-   * status again has no effect.
+   * Takes one sample per link from the status. A sample is the age of the link's last heartbeat.
+   * Passing the same status again has no effect.
    */
   take({at, links}: Status): void {
     if (at === this.#at) return;

@@ -1,6 +1,6 @@
 /**
- * Updates the data that the page shows: the status, the journals of all nodes, and the age of the
- * copies.
+ * Updates the data that the page shows: the status, the journals of all nodes, and the replication
+ * lag.
  */
 
 import type {LagTrace} from '../../kernel/lag-trace.ts';
@@ -36,7 +36,7 @@ export const nothing: Sight = {
 
 const statusMs = 2_000;
 const leastMsMax = 4_000;
-/** Pause between requests while the tab is in the background. */
+/** The polling interval while the browser tab is in the background. */
 const hiddenMs = 30_000;
 /**
  * The minimum interval between reloads of the other nodes' journals, ms. A reload is triggered by a

@@ -12,7 +12,7 @@ interface Choice {
   readonly label: string;
   readonly verb: string;
   readonly body: Readonly<Record<string, string | boolean>>;
-  /** True if the command also has fields for a reason and a time limit. */
+  /** True if the command's form also has input fields for a reason and a time limit. */
   readonly withReason: boolean;
 }
 

@@ -7,7 +7,7 @@ import {useState} from 'preact/hooks';
 import {formatAge} from '../../kernel/duration.ts';
 import type {Problem} from './status.ts';
 
-/** Maximum number of problems, so that the services below stay visible. */
+/** At most this many problems are shown, so that the service table below them stays visible. */
 const shownMax = 3;
 
 export function Problems({problems}: {readonly problems: readonly Problem[]}): JSX.Element | null {

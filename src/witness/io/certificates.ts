@@ -20,8 +20,8 @@ const {oids, der, sequence, octets, extension} = x509;
 const dayMs = 86_400_000;
 const portDays = 397;
 /**
- * The expiry date of the CA certificate and of all cluster certificates. Since they are valid for
- * so long, the certificate of a removed cluster is blocked by a revocation list instead.
+ * The expiry date of the CA certificate and of all cluster certificates. Because this date is so
+ * far away, a removed cluster is locked out with a revocation list.
  */
 const authorityUntilMs = Date.UTC(2049, 11, 31);
 const issuer = 'understudy witness';
@@ -88,7 +88,7 @@ function issue(authority: PemPair, holder: Holder, nowMs: number): PemPair {
 }
 
 /**
- * Issues the certificate of the port. `address` is the name or address to which the clusters
+ * Issues the witness's server certificate. `address` is the name or address to which the clusters
  * connect.
  */
 export function portIdentity(authority: PemPair, address: string, nowMs: number): PemPair {

@@ -15,7 +15,7 @@ const questionMs = 5_000;
 const startMs = 30_000;
 const stepMs = 200;
 
-/** Parts of the error messages of etcd. */
+/** Substrings by which etcd's error messages are recognized. */
 const there = 'already exists';
 const gone = 'not found';
 
@@ -45,7 +45,7 @@ export class WitnessStore {
     this.#session.close();
   }
 
-  /** Waits until etcd answers. Returns null, or why it does not answer. */
+  /** Waits until etcd answers. Returns null on success, otherwise an error message. */
   async untilAnswers(): Promise<string | null> {
     const endMs = nowMs() + startMs;
     for (;;) {
