@@ -1,4 +1,7 @@
-/** Ends the daemon: first the services, then its own sockets and files, each within a deadline. */
+/**
+ * Shuts the daemon down: stops the services, then closes the daemon's sockets and files. Each step
+ * has a timeout.
+ */
 
 import type {ServiceConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
@@ -17,12 +20,12 @@ export interface ShutdownPorts extends EndPorts {
   readonly manager: Pick<ServiceManager, 'stopping'>;
   readonly services: () => Iterable<ServiceConfig>;
   readonly closeAll: () => Promise<void>;
-  /** Called when the process may end. */
+  /** Called when the shutdown is complete and the process can exit. */
   readonly onEnd: (code: number) => void;
 }
 
 export interface Shutdown {
-  /** Tells the engine to stop the services. When they are stopped, the engine asks for `end`. */
+  /** Tells the engine to stop the services. Once they have stopped, the engine triggers `end`. */
   begin(actor: string): void;
   /** Closes the daemon's sockets and files, and lets the process end. It stops no service. */
   end(code: number): Promise<void>;

@@ -38,9 +38,9 @@ function keyOf({resource, context}: Order): string {
   return `${context.service.name}/${resource.rid}`;
 }
 
-/** If the program exits within this time after it was launched, the start counts as failed, ms. */
+/** The start counts as failed if the program exits within this many ms of its launch. */
 const earlyMs = 200;
-/** Time limit for recording the process of the program, ms. */
+/** Timeout for saving the program's pid to disk, ms. */
 const entryMsMax = 5_000;
 /** Pause between two checks of the processes that are being ended, ms. */
 const pollMs = 50;
@@ -223,8 +223,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
   const within = withRest(context, sinceMs);
   const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
-  // An exit code from a command that never started comes from a failed wrapper, such as env(1) or
-  // setpriv(1).
+  // If there is an exit code although the command never started, a wrapper such as env(1) or
+  // setpriv(1) has failed.
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
   return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;

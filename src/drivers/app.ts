@@ -136,7 +136,7 @@ async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<St
   const letter = action === 'start' ? 'S' : 'K';
   const detail =
     names.length === 0
-      ? `${folder}: no ${letter} launcher: nothing to do`
+      ? `${folder} has no ${action} script (${letter}*): nothing to do`
       : `${names.join(', ')}: exit code 0 after ${formatDuration(performance.now() - sinceMs)}`;
   return finished({kind: 'done', detail});
 }
@@ -178,9 +178,9 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};
-  // One of the check's environment variables, such as a password, was unavailable. So its answer
-  // "down" can not be trusted, and the state is `unknown`. But after a successful stop, treat the
-  // resource as having no check at all. Otherwise the stop could never be confirmed.
+  // The check ran without one of its environment variables, such as a password. So its answer
+  // "down" can not be trusted, and the state is `unknown`. The exception is after a successful
+  // stop: the check is then ignored, or else the stop could never be confirmed.
   return seen.state === 'down' && order.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);

@@ -24,9 +24,9 @@ export interface DriverHost {
   readonly node: NodeName;
   /** Variables that every child process gets: HA_CONF, HA_STATE and HA_RUN of the daemon. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The platform whose commands are used. Default: that of this system. */
+  /** The platform whose commands are used. Default: the platform of this host. */
   readonly platform?: Platform;
-  /** Folder of the resource agents. Default: the usual one of this system. */
+  /** The folder with the OCF resource agents. Default: the platform's standard folder. */
   readonly ocfRoot?: string;
   /**
    * Paths of the programs that control system services. Default: `systemctl` and `service` in our
@@ -42,9 +42,7 @@ export interface DriverHost {
   readonly hastDevices?: string;
   /** Finds a storage array in the current configuration. Default: there are none. */
   readonly findArray?: (name: string) => ArrayConfig | null;
-  /**
-   * A prefix for paths in /proc, /sys and /etc that are read for pools and arrays. Tests set it.
-   */
+  /** For tests: a prefix for the paths in /proc, /sys and /etc that pool and array drivers read. */
   readonly root?: string;
   /** Host ids of the other nodes, if they are known. Default: none. */
   readonly hostIds?: () => ReadonlyMap<string, HostId>;
@@ -89,8 +87,8 @@ export interface Call {
 const loggedLinesMax = 20;
 const loggedCharsMax = 200;
 /**
- * In the record of a running action, each argument is truncated to this length. A restarted daemon
- * can not identify the process by its command line if an argument was truncated.
+ * The record of a running action stores at most this many characters of each argument. If an
+ * argument is longer, a restarted daemon can not identify the process by its command line.
  */
 const wordCharsMax = 1_024;
 /**
@@ -120,8 +118,8 @@ export async function call(order: Call): Promise<RunResult> {
 }
 
 /**
- * The minimum length of a secret, or of one line of it, that is masked in output. Shorter strings
- * would match by chance almost everywhere.
+ * A secret, or a line of a secret, is masked in output only if it has at least this many
+ * characters. Shorter strings would match by chance almost everywhere.
  */
 const hiddenCharsMin = 4;
 
@@ -142,8 +140,8 @@ function withoutHidden({hidden = []}: Call, result: RunResult): RunResult {
 }
 
 /**
- * Begins the safety check of a program ahead of its call, to save time. A call within the next
- * second reuses the result.
+ * Starts a program's safety check early, to save time. If the program is run within the next
+ * second, the result is reused.
  */
 export function prepareCall(program: string | undefined): void {
   if (program !== undefined) void recentChecks.check(program);
@@ -236,8 +234,8 @@ export function withRest(context: DriverContext, sinceMs: number): DriverContext
 }
 
 /**
- * The environment variables of a child process besides PATH, LANG and LC_ALL: our own, and those
- * that OpenSVC sets for its launchers.
+ * Returns the environment variables for a child process: ha's own, and those that OpenSVC sets for
+ * its launchers. PATH, LANG and LC_ALL are not included.
  */
 export function environmentOf(
   order: Pick<Call, 'host' | 'resource' | 'context' | 'action' | 'name' | 'environment'>,

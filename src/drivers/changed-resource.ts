@@ -1,6 +1,7 @@
 /**
  * Prevents a configuration change from leaving an old disk or address up on this node.
- * | Example: an operator changes the address of a resource that is up. Probes now look for the new
+ *
+ * Example: an operator changes the address of a resource that is up. Probes now look for the new
  * address and report "down", so another node could start the service while the old address is still
  * in use here. To prevent this, the resource is reported as unknown until the old address is down.
  * The next stop of the resource also removes the old address.

@@ -1,7 +1,8 @@
 /**
  * Powers a node off (fencing). A node may have several fencing levels, each with a fence device.
  * The levels are tried in order, each up to 1 + `retries` times.
- * | An attempt succeeds only if the device afterwards reports the node as "off". The exception is a
+ *
+ * An attempt succeeds only if the device afterwards reports the node as "off". The exception is a
  * fence command that is configured to work without a status check. A device that has never reported
  * the node as "on" is not trusted, because it may be wired to a different machine.
  */
@@ -24,7 +25,7 @@ export interface FencePorts {
   /** Writes lines to the log. They contain no secrets. */
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
-  /** Which devices have already reported "on" for their node. */
+  /** Remembers which fence devices have ever reported their node as "on". */
   readonly seenOn: SeenOn;
 }
 
@@ -42,8 +43,8 @@ export interface Fenced {
 const nothing = async (): Promise<void> => {};
 
 /**
- * Tries the levels in `fences` until one has switched the node off. All of them are for the same
- * node.
+ * Tries the fencing levels in `fences` until one has switched the node off. All levels must be for
+ * the same node.
  */
 export async function fenceNode(
   fences: readonly FenceConfig[],
@@ -136,7 +137,7 @@ async function whyDoubted(
     `the fence device has never reported ${node} as on, ` +
     'so it may be connected to another machine';
   const confirm = `ha confirm-dead ${node} --i-have-checked`;
-  return `${text}: off, but ${doubt}. Make sure that ${node} is off, then type ${confirm}`;
+  return `${text}: off. But ${doubt}. Make sure that ${node} is off, then type: ${confirm}`;
 }
 
 /**
@@ -158,14 +159,14 @@ async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
 export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerState> {
   const device = await reach(fence, ports);
   if (!device.ok) {
-    ports.log(`power of ${fence.node}, ${device.fault}`);
+    ports.log(`power check of ${fence.node}: ${device.fault}`);
     return 'unknown';
   }
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
   ports.seenOn.note(fence, state);
   if (state === 'on' || ports.signal.aborted) return state;
-  ports.log(`power of ${fence.node}, ${text}: ${state}`);
+  ports.log(`power check of ${fence.node}: ${text}: ${state}`);
   return state;
 }
 
@@ -191,8 +192,8 @@ async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
 }
 
 /**
- * Checks in the metadata of a fence agent that the agent can prove that a node is off. Returns null
- * if so, otherwise the reason why the agent must not be used.
+ * Uses a fence agent's metadata to check whether the agent can prove that a node is off. Returns
+ * null if it can, otherwise the reason why the agent must not be used.
  */
 async function whyUnfit(
   {method, timeoutMs}: FenceConfig,

@@ -20,8 +20,8 @@ export interface PeerLogs {
 export type End = Extract<Reply, {readonly kind: 'end'}>;
 
 /**
- * The long-poll timeout of a request for new log lines, ms. It is also the longest that the client
- * waits for the final lines after the command has finished.
+ * How many ms a request for new log lines may wait (long poll). After the command has finished, the
+ * client waits at most this long for the final lines.
  */
 const lineWaitMs = 1_000;
 

@@ -11,7 +11,7 @@ import {alreadyRunning, pidFilePath} from '../start/instance-lock.ts';
 import type {Requests} from './requests.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
 
-/** `requests` returns null while the daemon starts. */
+/** Listens on the control socket. `requests` returns null until the daemon has started. */
 export async function openControl(
   run: string,
   requests: () => Pick<Requests, 'fromClient'> | null,

@@ -11,7 +11,7 @@ import type {Orders} from '../loop/waiting-clients.ts';
 export interface EndPorts {
   readonly log: Pick<Log, 'info'>;
   readonly orders: Pick<Orders, 'open' | 'detach'>;
-  /** Returns false if too many inputs are waiting. */
+  /** Passes an input to the engine. Returns false if the engine's queue is full. */
   readonly give: (input: Input) => boolean;
 }
 

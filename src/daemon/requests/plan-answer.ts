@@ -25,7 +25,7 @@ export interface PlanQuestion {
   readonly command: Command;
   readonly rehearsal: Rehearsal;
   readonly fences: readonly FenceConfig[];
-  /** `configs` has the configured services. `services` has their current state. */
+  /** The configuration of the services. Their current state is in `services`. */
   readonly configs: readonly ServiceConfig[];
   readonly services: readonly ServiceView[];
   readonly driverFor: (resource: ResourceConfig) => Driver;
@@ -104,7 +104,7 @@ function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string 
   return `${service} would be stopped here, ${next}`;
 }
 
-/** Returns the commands with which the next node would start the services that move there. */
+/** For the services that would move, returns the start commands that their new node would run. */
 async function linesElsewhere(question: PlanQuestion): Promise<readonly string[]> {
   const {rehearsal, command, startThere} = question;
   const {plans, moves} = rehearsal;

@@ -25,12 +25,12 @@ export interface RequestPorts {
   clocks(): BothClocks;
   config(): ClusterConfig;
   /**
-   * Returns the status. If `about` names a service, the status has everything about this service,
-   * but other services may be missing.
+   * Returns the status. If `about` names a service, that service is described in full, and the
+   * others may be left out.
    */
   view(about?: ServiceName): DaemonView;
   identity(): Pick<DaemonView, 'cluster' | 'node' | 'version' | 'pid' | 'startedAt'>;
-  /** Passes an input to the engine (`Loop.give`). Returns false if too many inputs wait. */
+  /** Passes an input to the engine (`Loop.give`). Returns false if its queue is full. */
   give(input: Input, done: () => void): boolean;
   readonly registry: Pick<
     DriverRegistry,

@@ -82,8 +82,8 @@ export class Requests {
   }
 
   /**
-   * Handles a request from an authenticated peer. If the peer is forwarding for one of its own
-   * clients, that client is trusted without a further check.
+   * Handles a request from an authenticated peer. A request that the peer forwards for one of its
+   * clients is trusted too, without a further check.
    */
   fromPeer(peer: NodeName, request: Request, exchange: Exchange): Answering {
     if (request.node !== null && request.node !== this.#ports.node) {
@@ -101,8 +101,8 @@ export class Requests {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
-      // Nothing to do. A peer's `still-asked` never gets here, because `still-asked.ts` intercepts
-      // it. From a local client it has no meaning.
+      // Nothing to do: `still-asked.ts` intercepts this request if a peer sends it, and it has no
+      // meaning if a local client sends it.
       case 'still-asked':
       case 'forget': // The session of the client has already handled `forget`.
       case 'hello':
@@ -196,11 +196,11 @@ export class Requests {
     }
     const left = names.filter((service) => !this.#probe(service, actor));
     if (left.length === 0) return {exit: exitCodes.done, text: `probing ${names.join(' ')}`};
-    const text = `too many commands are running, so ${left.join(' ')} was not probed: try again`;
+    const text = `could not probe ${left.join(' ')}: too many commands are running. Try again`;
     return {exit: exitCodes.busy, text};
   }
 
-  /** Probes the service after a copy, so that the status shows the result at once. */
+  /** Probes the service after `ha sync`, so that the status shows the result at once. */
   #lookingAfter({service, dryRun}: SyncRequest, exchange: Exchange): Exchange {
     return {
       onGone: (listener) => exchange.onGone(listener),
@@ -211,7 +211,7 @@ export class Requests {
     };
   }
 
-  /** Requests a probe without waiting for it. Returns false if too many commands wait. */
+  /** Requests a probe without waiting for it. Returns false if the queue is full. */
   #probe(service: ServiceName, actor: string): boolean {
     const {orders} = this.#ports;
     const id = orders.open({progress: () => undefined, end: () => undefined});
@@ -286,8 +286,8 @@ function stateHere({services, node}: DaemonView, name: ServiceName): ServiceStat
 
 /**
  * If the client asked not to wait, replies that the work continues in the background. The reply is
- * deferred by one event loop iteration, so that an immediate error reaches the client instead. This
- * does not apply to a dry run, which always returns its full result.
+ * deferred by one event loop iteration, so that an immediate error can reach the client first. A
+ * dry run gets no such reply: it always returns its full result.
  */
 function leaveSoon(
   exchange: Exchange,

@@ -60,7 +60,7 @@ export const noNodeFacts: NodeFacts = {
 
 const format = 'understudy-facts';
 const version = 2;
-/** Version 1 of the format has no log. The whole file was replaced at each change. */
+/** The format version that has no change log. Its whole file was rewritten at each change. */
 const versionWithoutLog = 1;
 const bodyKey = '"facts":';
 
@@ -203,7 +203,7 @@ function readNode(
   return typeof value === 'string' ? {[key]: nodeName(value)} : {};
 }
 
-/** Reads how many starts have failed. Returns an empty object if the file does not say this. */
+/** Reads how many starts have failed. Returns an empty object if no count was saved. */
 function readTries(value: unknown): Pick<ServiceFacts, 'tries'> {
   if (!isObject(value)) return {};
   const {count, pauses, latched} = value;

@@ -24,8 +24,8 @@ export interface FactsChange {
 }
 
 /**
- * One line of the log, with its line feed. `hash` is the checksum of this line. The checksum of the
- * next line also covers `hash`.
+ * One line of the log, including its line feed. `hash` is the line's checksum, which is needed to
+ * compute the checksum of the next line.
  */
 export interface ChangeLine {
   readonly text: string;
@@ -51,7 +51,7 @@ export function applyLog(
   clocks: BothClocks,
 ): Result<StoredFacts, string> {
   const lines = text.split('\n');
-  // The text after the last line feed is empty, or an incomplete line after a crash.
+  // Drop the text after the last line feed. It is either empty, or a line cut short by a crash.
   lines.pop();
   const services = new Map(snapshot.facts.services);
   let {nodeFacts} = snapshot.facts;

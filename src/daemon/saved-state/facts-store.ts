@@ -31,8 +31,8 @@ export const factsFileName = 'facts.json';
  */
 const factsBytesMax = 4 * 1_024 * 1_024;
 /**
- * If the log is longer than this, the next write creates a new snapshot. This is after about 3,000
- * changes.
+ * Once the log is longer than this, the next write creates a new snapshot. The limit is reached
+ * after about 3,000 changes.
  */
 const logBytesMax = 1_024 * 1_024;
 
@@ -44,7 +44,7 @@ export function logFileName(generation: number): string {
   return `facts-${String(generation).padStart(12, '0')}.log`;
 }
 
-/** What was stored before the restart. */
+/** The result of reading the saved state when the daemon starts. */
 export type FactsReading =
   | {readonly kind: 'missing'}
   | {readonly kind: 'read'; readonly facts: StoredFacts; readonly generation: number}
@@ -168,8 +168,8 @@ export class FactsStore {
   #facts: StoredFacts;
   #generation: number;
   /**
-   * The open log of the current snapshot. It is null after the start of the daemon and after a
-   * failure. Then the next write creates a new snapshot with a new log.
+   * The open log of the current snapshot. Null before the first write and after a failed write.
+   * While it is null, the next write creates a new snapshot and a new log.
    */
   #log: OpenLog | null = null;
   #turn: Promise<unknown> = Promise.resolve();

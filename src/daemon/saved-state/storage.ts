@@ -35,14 +35,14 @@ export interface CommitOutcome {
 export interface Storage {
   commit(effects: readonly DurableEffect[]): Promise<CommitOutcome>;
   /**
-   * Queues a change of the saved state for the next write. Call it even for a decision that was
-   * dropped because of a write failure: the engine's state in memory has changed anyway, and the
-   * disk must catch up.
+   * Queues a change of the saved state for the next write. Call this even if a failed write has
+   * cancelled the related decision. The engine's state in memory has already changed, so the disk
+   * must catch up.
    */
   remember(effect: DurableEffect): void;
   /**
-   * Tries to write again after a failure. `lostCount` is the number of records that the journal
-   * lacks.
+   * Tries to write again after a failure. `lostCount` is the number of journal records that were
+   * lost meanwhile.
    */
   recover(lostCount: number): Promise<HaError | null>;
 }

@@ -51,7 +51,7 @@ export class ViewFile {
     }, this.#pauseMs);
   }
 
-  /** Writes the last status, which shows what the daemon left running. */
+  /** Writes the final status at shutdown. It shows which services the daemon left running. */
   async close(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#refresh !== null) clearInterval(this.#refresh);
@@ -71,7 +71,7 @@ export class ViewFile {
     }
   }
 
-  /** Returns the status in parts. The event loop continues while each part is written. */
+  /** Yields the status text in chunks, so that the event loop can run between them. */
   *#texts(): Generator<string, void> {
     let sinceMs = performance.now();
     let keptMs = 0;

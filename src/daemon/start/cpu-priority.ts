@@ -9,13 +9,14 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 
-/** A value of nice(1). The session gets about nine times as much CPU time as a normal one. */
+/** The nice value of the daemon's session. It gives about nine times the normal CPU share. */
 const niceness = -10;
 
 /**
- * Returns whether the priority was raised. This is not possible if the daemon shares its session
- * with the shell that started it, if it lacks the permission, or if the system does not have this
- * feature.
+ * Raises the priority of the daemon's session, and returns true on success. It fails if:
+ * - the daemon shares its session with the shell that started it,
+ * - the daemon lacks the permission, or
+ * - the system has no autogroups.
  */
 export function takePrecedence(processDirectory = '/proc/self', pid = process.pid): boolean {
   try {

@@ -11,7 +11,7 @@ import {remedyOf, writerMessage} from '../../kernel/foreign-writer.ts';
 import {err, ok} from '../../kernel/result.ts';
 import type {HaError, Result} from '../../kernel/result.ts';
 
-/** A directory that contains one of these names was already used by a daemon. */
+/** Entries that the daemon creates. Any one of them shows that a daemon has used the directory. */
 const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];
 /**
  * Entries that a freshly formatted file system has. A directory with only these counts as empty.
@@ -19,8 +19,8 @@ const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];
 const noNames = ['lost+found'];
 
 /**
- * Creates the directory with mode 0700, or makes an existing one private. The error is
- * `HA_DIRECTORY` with a hint that says what to do, or the error of the file system.
+ * Creates the directory with mode 0700, or makes an existing one private. On failure, returns
+ * either a file system error, or `HA_DIRECTORY` with a hint for the operator.
  */
 export async function claimDirectory(path: string): Promise<Result<void>> {
   try {

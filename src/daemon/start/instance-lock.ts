@@ -4,9 +4,11 @@
  * On Linux, the lock is an abstract Unix socket, named after the device and inode of the directory.
  * The kernel releases it when the process exits.
  *
- * Other systems have no such lock. There, a second daemon is only stopped by finding that the
- * control socket is in use. Linux falls back to this too if the abstract socket belongs to another
- * user, because any user could create a socket of that name to block the daemon.
+ * Other systems have no such lock. There, a second daemon exits only because it finds the control
+ * socket in use.
+ *
+ * On Linux, the lock is ignored if the abstract socket belongs to another user. Otherwise any user
+ * could block the daemon by creating a socket of that name.
  */
 
 import {createServer} from 'node:net';
@@ -21,7 +23,7 @@ export interface InstanceLock {
   release(): void;
 }
 
-/** Returns `HA_ALREADY_RUNNING` if another daemon uses the directory. */
+/** Locks the state directory. Returns `HA_ALREADY_RUNNING` if another daemon uses it. */
 export async function lockState(directory: string, pidFile: string): Promise<Result<InstanceLock>> {
   if (process.platform !== 'linux') return ok({release: () => undefined});
   const {dev, ino} = await stat(directory, {bigint: true});

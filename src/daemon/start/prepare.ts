@@ -104,10 +104,7 @@ async function confOfStart(
   return conf.ok ? ok({...conf.value, former: null}) : useFormer(options, conf.error, wallMs);
 }
 
-/**
- * Finishes installing configuration files that were received from another node, if the previous
- * daemon was interrupted while installing them.
- */
+/** Completes an interrupted installation of configuration files that came from another node. */
 async function finishSync(directory: string): Promise<HaError | null> {
   try {
     await finishInstalls(directory);
@@ -158,9 +155,9 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
-  // Continue the snapshot numbering even if the saved state is corrupt, so that the new log gets a
-  // new file name. If the corrupt log were overwritten with an empty one, and the snapshot write
-  // then failed, the next start would take the old snapshot for intact.
+  // Continue the snapshot numbering even if the saved state is corrupt, so that the new log does
+  // not overwrite the corrupt one. Otherwise a failed snapshot write would leave the old snapshot
+  // with an empty log, and the next start would accept that pair as intact.
   const generation = reading.kind === 'missing' ? 0 : reading.generation;
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();

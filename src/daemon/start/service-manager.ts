@@ -48,10 +48,7 @@ export async function openServiceManager(
   };
 }
 
-/**
- * Returns the watchdog timeout that systemd has set for this process, ms. 0 means that there is
- * none.
- */
+/** Returns systemd's watchdog timeout for this process in ms, or 0 if there is none. */
 export function watchdogMs(env: Readonly<Record<string, string | undefined>>): number {
   const pid = env['WATCHDOG_PID'];
   if (pid !== undefined && pid !== String(process.pid)) return 0;

@@ -14,7 +14,7 @@ interface Limit {
   readonly ask: readonly string[];
   /** The command that raises the limit. The number of seconds is added at the end. */
   readonly set: string;
-  /** The default of the system, s. It is used if the limit can not be read. */
+  /** The system's default limit in seconds. It is used if the actual limit can not be read. */
   readonly usual: number;
 }
 

@@ -6,9 +6,9 @@
 import type {ServiceConfig} from '../../config/types.ts';
 import {stopAllMs} from '../../failover/stop-time.ts';
 
-/** The time that a shutdown needs in addition to the stops of the services, ms. */
+/** How many ms a shutdown may take on top of the time for stopping the services. */
 const shutdownSlackMs = 30_000;
-/** The longest timer in Node.js, 24 days. A longer one would fire at once. */
+/** The longest delay that a Node.js timer supports (24 days). A longer timer fires at once. */
 const timerMsMax = 2 ** 31 - 1;
 
 /** Returns the time to stop all services plus the time for the rest of the shutdown. */

@@ -7,8 +7,8 @@
 import {readdir, readFile, readlink} from 'node:fs/promises';
 
 /**
- * Returns the user id, or null if no process with this socket is found. `name` has no leading zero
- * byte.
+ * Returns the user id of the socket's owner, or null if no process has the socket open. Pass `name`
+ * without its leading zero byte.
  */
 export async function socketOwner(name: string): Promise<number | null> {
   const table = await readFile('/proc/net/unix', 'utf8');

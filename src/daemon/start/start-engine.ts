@@ -8,7 +8,7 @@ import type {Prepared} from './prepare.ts';
 
 type Found = Pick<Parameters<typeof createEngine>[0], 'config' | 'leftovers' | 'load' | 'auth'>;
 
-/** The first effects record the alarms about damaged files. */
+/** Returns the engine and its initial effects, starting with the alarms about damaged files. */
 export function startEngine(
   prepared: Prepared,
   found: Found,

@@ -72,7 +72,7 @@ function isCopy(one: ResourceConfig): one is ArrayCopy {
   return Object.hasOwn(intents, one.type) && !one.disabled;
 }
 
-/** Returns the copy groups that the command selects and that support this command. */
+/** Returns the selected copy groups, except those that do not support the command. */
 export function groupsFor({service, verb, rid}: ArrayOrder): readonly ArrayCopy[] {
   const copies = service.resources.filter(isCopy);
   return copies.filter((one) => intents[one.type][verb] !== undefined && isSelected(one, rid));
@@ -88,8 +88,8 @@ export async function runGroups(
     const intent = intents[resource.type][order.verb]!;
     return {resource, intent, refused: refusal(order, {resource, intent}, ports)};
   });
-  // All groups are checked before the first one is changed. If one of them is refused, none is
-  // changed, because a change could not be undone.
+  // Check all groups before changing any, because a change can not be undone. If the command is
+  // refused for one group, no group is changed.
   const refused = copies.find((one) => one.refused !== null)?.refused ?? null;
   if (refused !== null) return refused;
   const lines: string[] = [];

@@ -53,7 +53,7 @@ interface Known {
 
 /** The pause between two comparisons with all other nodes, ms. */
 const everyMs = 60_000;
-/** Changes within this time are handled together, ms. */
+/** Changes that occur within this many ms are handled together. */
 const gatherMs = 200;
 const askMs = 5_000;
 /**
@@ -87,8 +87,8 @@ export class Compare {
     readonly untilMs: number;
   } | null = null;
   /**
-   * Goes up whenever the files may have changed. If it goes up while the files are being read,
-   * their checksums are not cached.
+   * A counter that is incremented whenever the files may have changed. If that happens while the
+   * files are being read, their checksums are not cached.
    */
   #changes = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -134,9 +134,9 @@ export class Compare {
   }
 
   /**
-   * Returns this node's checksums to a peer. The peer sends a digest of its own checksums in
-   * `seen`. If that does not match what this node last fetched from the peer, the peer's files or
-   * alarms have changed, and a new comparison is scheduled.
+   * Returns this node's checksums to a peer. `seen` is the digest of the peer's own checksums and
+   * alarms. If it differs from the digest of the peer's last response, something has changed on the
+   * peer, and a new comparison is scheduled.
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;

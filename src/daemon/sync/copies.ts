@@ -85,7 +85,7 @@ interface SyncActor {
   readonly run: () => Promise<End>;
 }
 
-/** The configuration files of a service, as `--rid` names them. */
+/** The id and type by which `--rid` selects a service's configuration files. */
 const namedFiles: Named = {rid: filesRid, type: 'sync'};
 
 /**
@@ -107,7 +107,7 @@ export class Copies {
   readonly #compare: Compare;
   readonly #timetable: Timetable;
   readonly #data: DataCopies;
-  /** The checksums of the files that the daemon uses. */
+  /** For each service, the checksum of the configuration files that the daemon has loaded. */
   readonly #loaded = new Map<string, string>();
   #timedCopies: {
     readonly services: readonly ServiceConfig[];
@@ -140,7 +140,7 @@ export class Copies {
     });
   }
 
-  /** Call this when the daemon uses a new configuration. */
+  /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
     // Forget the checksums of the previously loaded files at once. The new ones take a moment to
     // compute.
@@ -196,7 +196,7 @@ export class Copies {
     return [...files, ...this.#data.views()];
   }
 
-  /** Returns the copies that have a schedule. */
+  /** Returns the status of the scheduled transfers. */
   schedules(): readonly TaskView[] {
     return this.#timetable.views();
   }
@@ -206,8 +206,8 @@ export class Copies {
   }
 
   /**
-   * Returns the status of the copies. If `about` is set, the configuration files of other services
-   * are left out.
+   * Returns the status of the sync resources. If `about` names a service, the configuration files
+   * of the other services are left out.
    */
   shown(about?: ServiceName): {
     readonly copies: readonly CopyView[];
@@ -220,7 +220,7 @@ export class Copies {
     return {copies: this.#views(about), differences, hostIds: this.hostIds(), alarmsOfOthers};
   }
 
-  /** Cancels the running copies, except those that a storage array makes itself. */
+  /** Cancels the running transfers, except those that a storage array performs itself. */
   async close(): Promise<void> {
     this.#closing.abort();
     await closeInTurn([this.#data, this.#timetable, this.#compare]);
@@ -341,16 +341,16 @@ export class Copies {
     };
   }
 
-  /** Runs the copies one after the other. */
+  /** Syncs the selected items one after the other. */
   async #runAll(service: ServiceConfig, meant: readonly SyncActor[]): Promise<End> {
     const ends: End[] = [];
     for (const one of meant) {
       const failed = (text: string): End => ({exit: exitCodes.failed, text});
       ends.push(await settled(`a copy of ${service.name}`, () => one.run(), failed));
     }
-    // On a passive node, leave the configuration files out of the exit code, unless they were the
-    // only item. A passive node may refuse to send them, and that should not fail a command that
-    // has successfully synced a storage array.
+    // A passive node may refuse to send the configuration files. That must not fail a command that
+    // has synced a storage array. So on a passive node, the files affect the exit code only if
+    // nothing else was synced.
     const isUp = this.#ports.isUp(service.name);
     const counted = ends.filter((_end, at) => isUp || meant.length === 1 || !meant[at]!.isFiles);
     return {

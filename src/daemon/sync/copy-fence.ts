@@ -39,7 +39,7 @@ export type FenceRequest = Extract<Request, {readonly op: 'fence-copy'}>;
 type OutdateRequest = Extract<Request, {readonly op: 'outdate-copy'}>;
 
 /**
- * How long the daemon may take to answer DRBD's fence-peer call, ms. drbdadm gives up after 10
+ * The daemon must answer DRBD's fence-peer call within this many ms. drbdadm gives up after 10
  * minutes.
  */
 const frozenMsMax = 9 * 60_000;
@@ -140,8 +140,8 @@ export class CopyFence {
     const {log, registry} = this.#ports;
     const {fate, detail} = await registry.outdateCopy(found.resource, contextOf(found));
     const text =
-      `${asker} wants to keep writing to ${disk} and asks to mark the replica on this node as ` +
-      `outdated: ${detail}`;
+      `${asker} asked this node to mark its replica of ${disk} as outdated, so that ${asker} ` +
+      `can keep writing. Result: ${detail}`;
     log.warn({reason: 'copy-outdated', service: found.service.name}, text);
     end(exchange, fate, detail);
   }
@@ -181,20 +181,20 @@ export class CopyFence {
       const waitedMs = performance.now() - sinceMs;
       const isPromotion = promoting.includes(this.#ports.stateOf(service));
       if (isPromotion || isGone || waitedMs >= frozenMsMax) {
-        const resume = isPromotion ? '' : `; once ${other} is off, type: drbdadm resume-io ${disk}`;
-        const within = isPromotion ? '' : ` within ${formatDuration(waitedMs)}`;
+        const resume = isPromotion ? '' : `. Once ${other} is off, type: drbdadm resume-io ${disk}`;
+        const within = isPromotion ? '' : ` (gave up after ${formatDuration(waitedMs)})`;
         const text =
-          `writes to ${disk} are not allowed. There was no proof${within} that ${other} is ` +
-          `off or that its replica is marked as outdated: ${why}${resume}`;
+          `writes to ${disk} are not allowed${within}. DRBD needs proof that ${other} is off ` +
+          `or that its replica is marked as outdated. There is no such proof: ${why}${resume}`;
         log.error(where, text);
         return end(exchange, null, text);
       }
       if (!isTold) {
-        const way = `if ${other} is off, type: ha confirm-dead ${other} --i-have-checked`;
+        const way = `If ${other} is off, type: ha confirm-dead ${other} --i-have-checked`;
         log.warn(
           where,
           `${disk}: writes are blocked until ${other} is off or its replica is marked as ` +
-            `outdated: ${why}; ${way}`,
+            `outdated: ${why}. ${way}`,
         );
         isTold = true;
       }

@@ -25,7 +25,7 @@ export async function sourceAway({service, resource}: DataCopy): Promise<string 
   const away = meant.find((point) => mountAt(mounts, point) === null);
   return away === undefined
     ? null
-    : `${away} is not mounted on this node, so a transfer would delete the files below it on ` +
+    : `${away} is not mounted on this node, so a transfer would delete that folder's files on ` +
         'the other nodes';
 }
 

@@ -11,7 +11,10 @@ export interface DataCopy {
   readonly resource: DataCopyResource;
 }
 
-/** Returns the nodes to which a command on `node` copies. Null stands for a replica on `node`. */
+/**
+ * Returns the nodes that get data when the command runs on `node`. A null entry stands for a local
+ * replica.
+ */
 export function copyTargets(
   {service, resource}: DataCopy,
   verb: SyncVerb,

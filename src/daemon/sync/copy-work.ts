@@ -83,9 +83,9 @@ export async function copyBetween(
 }
 
 /**
- * Runs the pre triggers, then `work`, then the post triggers. It uses the triggers of the resource
- * in `whose`, or those of the service if `whose` is absent. For `ha sync all`, the triggers of both
- * `nodes` and `drp` run.
+ * Runs the pre triggers, then `work`, then the post triggers. If `order.whose` names a resource,
+ * that resource's triggers run. Otherwise the service's triggers run. For `ha sync all`, the
+ * triggers of both `nodes` and `drp` run.
  */
 export async function orderBetween(
   order: {

@@ -1,6 +1,4 @@
-/**
- * Creates the object that manages the copies, and connects it with the other parts of the daemon.
- */
+/** Creates the manager of the sync resources, and connects it to the rest of the daemon. */
 
 import {performance} from 'node:perf_hooks';
 import {

@@ -1,8 +1,9 @@
 /**
- * Replicates the data of a running service to other nodes. `ReplicaStatus` records the results.
- * Before each transfer, the receiver must confirm that the service does not run there, and that the
- * target file system is mounted (or the data would fill up the root file system). A node that does
- * not respond is skipped.
+ * Replicates the data of a running service to other nodes. `ReplicaStatus` records the results. A
+ * node that does not respond is skipped. Before each transfer, the receiver must confirm two
+ * things:
+ * - It is not running the service.
+ * - The target file system is mounted. Otherwise the data would fill up the root file system.
  */
 
 import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
@@ -48,7 +49,7 @@ const readyMs = 10_000;
 
 export class DataCopies {
   readonly #ports: DataPorts;
-  /** The copies of the current configuration. */
+  /** Caches the sync resources that copy data, for the current configuration. */
   #found: {
     readonly services: readonly ServiceConfig[];
     readonly copies: readonly DataCopy[];
@@ -79,9 +80,9 @@ export class DataCopies {
   }
 
   /**
-   * Marks the data of the services that run here as current, by tagging it with the service's epoch
-   * if it has no tag yet. Without the tag, another node could start the service on different data.
-   * Call this after a service has started or the configuration has changed.
+   * Marks the data of each service that runs here as current. Data that has no tag yet is tagged
+   * with the service's epoch. Without the tag, another node could start the service on different
+   * data. Call this after a service has started or the configuration has changed.
    */
   async noteUse(): Promise<void> {
     const used = this.all()
@@ -101,7 +102,7 @@ export class DataCopies {
     }
   }
 
-  /** Returns the nodes to which a command copies. Null stands for a replica on this node. */
+  /** Returns the nodes that get data from a command. A null entry stands for a local replica. */
   targetsOf(copy: DataCopy, verb: SyncVerb): readonly (NodeName | null)[] {
     return copyTargets(copy, verb, this.#ports.node);
   }
@@ -145,7 +146,7 @@ export class DataCopies {
     }
   }
 
-  /** Returns why this node can not receive the copy, or null if it can. */
+  /** Returns why this node can not receive the transfer, or null if it can. */
   async refusal({service, resource}: DataCopy): Promise<string | null> {
     const {node, mayRun} = this.#ports;
     const {nodes, drpnodes} = service;
@@ -164,7 +165,7 @@ export class DataCopies {
     });
   }
 
-  /** Returns how old the replicas were over the last days, for one service or for all. */
+  /** Returns the replication lag of the last few days, for one service or for all. */
   traces(service: string | null): readonly LagTrace[] {
     const copies = this.all().filter((one) => service === null || one.service.name === service);
     return copies.flatMap((copy) => this.#status.traces(copy));

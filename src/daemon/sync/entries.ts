@@ -14,7 +14,8 @@ import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 const clusterFiles = ['cluster.conf', 'nodes', 'monitor', 'services'];
 
 /**
- * Replaces a secret with a value that can be compared, but reveals nothing without the cluster key.
+ * Returns a function that masks secrets. Masked values can be compared, but reveal nothing without
+ * the cluster key.
  */
 export function hider(keys: readonly ClusterKey[]): (value: string) => string {
   const secret = keys[0]?.secret ?? new Uint8Array();

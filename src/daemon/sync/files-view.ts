@@ -14,7 +14,7 @@ export interface FilesQuestion {
   readonly node: NodeName;
   /** True if the service runs on this node. */
   readonly isUp: boolean;
-  /** The node that runs the service, if it is another one. Null if no other node runs it. */
+  /** The peer that runs the service. Null if no peer runs it. */
   readonly owner: NodeName | null;
   /** The checksums of the files on this node. Null if the files were not read yet. */
   readonly own: NodeSums | null;
@@ -23,7 +23,10 @@ export interface FilesQuestion {
 
 const label = 'rsync svc config to drpnodes, nodes';
 
-/** Returns no row if the service has no file of its own, or if no other node gets the file. */
+/**
+ * Returns the status row of `sync#i0`. There is no row if the service has no file of its own, or if
+ * no other node gets the file.
+ */
 export function filesView(question: FilesQuestion): readonly CopyView[] {
   const {service, node} = question;
   const {filesCopy} = service;

@@ -28,7 +28,7 @@ export class LagHistory {
     this.#path = join(directory, fileName);
   }
 
-  /** Loads the record. A file that can not be read counts as empty. */
+  /** Loads the history. A file that can not be read counts as empty. */
   async load(): Promise<void> {
     try {
       const data: unknown = JSON.parse(await readFile(this.#path, 'utf8'));
@@ -42,7 +42,7 @@ export class LagHistory {
         );
       }
     } catch {
-      // This is the first start, or the file is damaged. The records begin again.
+      // This is the first start, or the file is damaged. Start with an empty history.
     }
   }
 

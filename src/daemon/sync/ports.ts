@@ -73,8 +73,8 @@ export function askPeer(
 }
 
 /**
- * Returns the nodes that get copies of a service: its own nodes and those of its disaster recovery
- * site.
+ * Returns the nodes that get a service's files and data: the service's own nodes, and those of its
+ * disaster recovery site.
  */
 export function membersOf({nodes, drpnodes}: ServiceConfig): readonly NodeName[] {
   return [...new Set([...nodes, ...drpnodes])];

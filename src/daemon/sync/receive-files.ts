@@ -34,7 +34,7 @@ export type Offer = Extract<Request, {readonly op: 'sync-offer'}>;
 export interface ReceiveContext {
   readonly ports: SyncPorts;
   readonly records: SyncRecords;
-  /** Replaces a secret with a value that can only be compared. */
+  /** Masks a secret. Masked values can be compared, but do not reveal the secret. */
   readonly hide: (value: string) => string;
 }
 
@@ -42,7 +42,7 @@ export interface ReceiveContext {
 const fetchMs = 20_000;
 /** Time limit for a postsync command, ms. */
 const postsyncMs = 60_000;
-/** Maximum number of findings in an answer. */
+/** Maximum number of configuration problems that a response lists. */
 const findingsShown = 10;
 
 interface Received {
@@ -180,9 +180,8 @@ async function install(
     await installed.undo();
     const again = await ports.reload(`sync of ${from}, undone`);
     const text =
-      `the previous files were restored (${again.text}), because the daemon could not load ` +
-      'the new files: ' +
-      reloaded.text;
+      `the daemon could not load the new files: ${reloaded.text}\n` +
+      `The previous files were restored. Result of reloading them: ${again.text}`;
     return {exit: exitCodes.failed, text};
   }
   await installed.keep();

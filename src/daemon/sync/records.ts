@@ -1,5 +1,5 @@
 /**
- * Remembers the checksum that a service's configuration files had at their last sync, sent or
+ * Remembers the checksum of a service's configuration files from when they were last sent or
  * received. A different checksum later means that somebody has edited the files on this node. If
  * the record is lost, the next sync falls back to modification times, and the newer files win.
  */

@@ -1,8 +1,10 @@
 /**
- * Records how old each replica is, how far a running transfer has come and why the last one failed,
- * and derives the status of a sync resource from that. A replica to which this node sends has the
- * key `SERVICE/RID@NODE`, where NODE is the receiver. One that it receives has the key
- * `SERVICE/RID`.
+ * Tracks each replica's age, the progress of a running transfer and the last error. The status of a
+ * sync resource is derived from these.
+ *
+ * The keys have two forms:
+ * - `SERVICE/RID@NODE`: this node sends the data to NODE.
+ * - `SERVICE/RID`: this node receives the data.
  */
 
 import type {DataCopyResource} from '../../config/resources/table.ts';
@@ -22,13 +24,11 @@ export class ReplicaStatus {
   readonly #ports: SyncPorts;
   /** The last successful transfers. */
   readonly #history: RunHistory;
-  /** The ages of the replicas over the last days. */
+  /** The replication lag of the last few days. */
   readonly #lags: LagHistory;
   /** Why the last transfer to each node failed. A successful transfer removes the entry. */
   readonly #faults = new Map<string, string>();
-  /**
-   * For each replica, how recent each of its datasets was after the last transfer from this node.
-   */
+  /** For each replica, the timestamps of its datasets after the last transfer from this node. */
   readonly #datasets = new Map<string, readonly DatasetTime[]>();
   /** Progress of each running transfer. */
   readonly #progress = new Map<string, string>();
@@ -49,7 +49,7 @@ export class ReplicaStatus {
     await this.#lags.close();
   }
 
-  /** Records that the replica has the data of the time `asOfMs`. */
+  /** Records that the replica is current as of `asOfMs`. */
   note(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
     const atMs = this.#ports.wallMs();
     this.#history.renew(key, {begunMs: asOfMs, endedMs: atMs, ok: true, detail});
@@ -60,19 +60,19 @@ export class ReplicaStatus {
     this.#datasets.set(key, datasets);
   }
 
-  /** `why` is null after a successful transfer. */
+  /** Records why a transfer failed. Pass null after a successful transfer. */
   noteFault(key: string, why: string | null): void {
     if (why === null) this.#faults.delete(key);
     else this.#faults.set(key, why);
   }
 
-  /** `text` is null when the transfer has ended. */
+  /** Records the progress of a transfer. Pass null when the transfer has ended. */
   noteProgress(key: string, text: string | null): void {
     if (text === null) this.#progress.delete(key);
     else this.#progress.set(key, text);
   }
 
-  /** Returns how old the replicas of a resource were over the last days. */
+  /** Returns a resource's replication lag over the last few days. */
   traces(copy: DataCopy): readonly LagTrace[] {
     const {service, resource} = copy;
     const {rid, maxDelayMs: maxMs, disabled} = resource;
@@ -130,7 +130,8 @@ export class ReplicaStatus {
 
   #lag(key: string, node: string, {maxDelayMs: maxMs}: DataCopyResource): CopyLag {
     const last = this.#history.lastOf(key);
-    // After the clock was set back, the age could be negative. Do not let that pass for fresh.
+    // If the clock was set back, the age may be negative. Use the absolute value, so that such a
+    // replica does not look up to date.
     const since = (asOfMs: number): number => Math.abs(this.#ports.wallMs() - asOfMs);
     const ageMs = last === null ? null : since(last.begunMs);
     const datasets = (this.#datasets.get(key) ?? []).map(({name, asOfMs}) => ({

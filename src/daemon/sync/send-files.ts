@@ -32,7 +32,7 @@ export interface FilesOrder {
 export interface SendContext {
   readonly ports: SyncPorts;
   readonly records: SyncRecords;
-  /** Returns the checksum of the files that the daemon uses. Null if it is unknown. */
+  /** Returns the checksum of the files that the daemon has loaded. Null if it is unknown. */
   readonly loadedSum: (service: string) => string | null;
   readonly progress: (text: string) => void;
 }
@@ -118,8 +118,8 @@ function notFromHere({service}: FilesOrder, ports: SyncPorts): End | null {
   if (owner === null || owner === ports.node) return null;
   const text =
     `won't sync this resource for a service not up: ${name} runs on ${owner}\n` +
-    `Send the files of ${owner}: ha sync nodes ${name} --node ${owner}\n` +
-    `Send those of ${ports.node}: ha sync nodes ${name} --force`;
+    `To send ${owner}'s files: ha sync nodes ${name} --node ${owner}\n` +
+    `To send ${ports.node}'s files anyway: ha sync nodes ${name} --force`;
   return {exit: exitCodes.unsafe, text};
 }
 

@@ -16,7 +16,8 @@ const keyBytesMax = 8_192;
 const keyPattern = /^((?:ssh|ecdsa|sk-ssh|sk-ecdsa)-[\w@.-]+ [A-Za-z0-9+/]+={0,2})(?:\s|$)/;
 
 /**
- * `home` is the home directory of the account. `etc` is where sshd keeps its keys. Never rejects.
+ * Reads the account's public keys from its home directory `home`, and the host keys from `etc`.
+ * Never rejects.
  */
 export async function readSshKeys(home = userInfo().homedir, etc = '/etc/ssh'): Promise<SshKeys> {
   return {

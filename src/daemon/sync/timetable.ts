@@ -1,4 +1,4 @@
-/** Starts scheduled copies on the node where their service is up. */
+/** Starts each scheduled transfer on the node where its service is up. */
 
 import type {ServiceConfig} from '../../config/types.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
@@ -22,7 +22,7 @@ interface CopyJob extends Job {
 const historyName = 'copies.json';
 /** Only one transfer runs at a time, because transfers share the disks and the network. */
 const parallelMax = 1;
-/** Changes within this time are handled together, ms. */
+/** Changes that occur within this many ms are handled together. */
 const gatherMs = 100;
 
 export class Timetable {

@@ -1,4 +1,4 @@
-/** Runs `ha dr test` for all copies of a service on this node. */
+/** Runs `ha dr test` for all replicas of a service on this node. */
 
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
@@ -8,7 +8,7 @@ import type {DataCopies} from './data-copies.ts';
 import type {End, SyncPorts} from './ports.ts';
 
 /**
- * Time limit for the test of one copy, ms. A clone takes only a moment, but a pool that hangs must
+ * Timeout for testing one replica, ms. Creating a clone takes only a moment, but a hung pool must
  * not block the command.
  */
 const trialMsMax = 120_000;
@@ -48,8 +48,8 @@ export async function runTrial(
     }
     if (ends.length === 0) {
       const text =
-        `${name} has no replica that can be tested: only a [sync#N] section with type = zfs ` +
-        'supports a test';
+        `${name} has no replica that can be tested: only [sync#N] sections with type = zfs ` +
+        'can be tested';
       return {exit: exitCodes.noSuch, text};
     }
     const exit = Math.max(...ends.map((end) => end.exit));

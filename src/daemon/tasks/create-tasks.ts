@@ -1,6 +1,4 @@
-/**
- * Creates the object that manages the tasks, and connects it with the other parts of the daemon.
- */
+/** Creates the task manager, and connects it to the rest of the daemon. */
 
 import {lastLook, runningEpoch, type Engine} from '../../engine/index.ts';
 import type {Runner} from '../../failover/io/runner.ts';

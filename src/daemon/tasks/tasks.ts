@@ -1,6 +1,6 @@
 /**
- * Runs the tasks of the services on this node, when they are due or when an operator orders it. The
- * other nodes are informed of each run, so that no task runs twice after its service has moved.
+ * Runs the tasks of the services on this node, when they are due or when an operator starts them.
+ * The other nodes are informed of each run, so that no task runs twice after its service has moved.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -28,11 +28,10 @@ import type {JobRun, TaskView} from '../../kernel/schedule/types.ts';
  */
 export const taskRunsParallelMax = limits.running.tasks.most;
 /**
- * After a takeover, tasks are held back until the peers have reported when each task last ran. This
- * is the timeout for those reports, ms.
+ * After a takeover, tasks wait up to this many ms for the peers to report when each task last ran.
  */
 const askPeersMs = 2_000;
-/** Changes within this time are handled together, ms. */
+/** Changes that occur within this many ms are handled together. */
 const gatherMs = 100;
 
 export interface TaskPorts {
@@ -67,8 +66,8 @@ export class Tasks {
   readonly #closing = new AbortController();
   #tasks: readonly Task[] = [];
   /**
-   * For each service that runs here, the state of the query that asks the peers when the service's
-   * tasks last ran. There is no entry until the query is sent.
+   * The peers are asked when a service's tasks last ran. This map holds the state of that query for
+   * each service that runs here. There is no entry until the query is sent.
    */
   readonly #learned = new Map<ServiceName, 'asking' | 'done'>();
   /** Why a due task must wait, by task id. Each reason is logged once. */
@@ -154,7 +153,7 @@ export class Tasks {
   #refusalOf({id, service, resource}: Task): {readonly exit: number; readonly text: string} | null {
     if (!this.#ports.mayRun(service.name)) {
       const {node} = this.#ports;
-      const text = `${service.name} does not run on ${node}, or is starting or stopping`;
+      const text = `${service.name} is not running on ${node}, or is being started or stopped`;
       return {exit: exitCodes.failed, text};
     }
     if (!this.#scheduler.isRunning(id)) return null;

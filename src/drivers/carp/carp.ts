@@ -1,7 +1,7 @@
 /**
  * An address that CARP manages. On FreeBSD, CARP is a part of the kernel. On other systems, the
  * program ucarp does the same. In both cases the daemon decides which node answers for the address.
- * If CARP itself elects another node, the service does not count as up on that node.
+ * If CARP elects a different node as master, the service still does not count as up there.
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';

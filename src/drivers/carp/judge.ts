@@ -1,6 +1,7 @@
 /**
  * Decides whether a CARP address on FreeBSD counts as up on this host.
- * | The state MASTER is not enough, because CARP may also elect a host on which the service is
+ *
+ * The state MASTER is not enough, because CARP may also elect a host on which the service is
  * stopped. So the advskew of the CARP group is checked too: a start sets the configured advskew,
  * and a stop sets the highest one. The address is up only if the group is MASTER and has the
  * configured advskew.
@@ -47,7 +48,7 @@ export function judgeCarp(
   }
   if (line.state === null) return answer('unknown', `ifconfig shows an unknown state for ${group}`);
   if (!hasAddress) return answer('down', `${address.text} is not an address of ${group}`);
-  const seen = `${address.text} is ${line.state} as ${group}, advskew ${line.advskew}`;
+  const seen = `${address.text} is ${line.state} for ${group}, advskew ${line.advskew}`;
   if (line.advskew === passiveSkew) {
     return answer(
       'down',

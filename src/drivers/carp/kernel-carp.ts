@@ -1,7 +1,8 @@
 /**
- * CARP in the kernel of FreeBSD. rc.conf on all nodes defines the groups, with their addresses and
- * passwords. A start sets the configured advskew, and a stop sets the highest one, so that CARP
- * prefers every other node.
+ * Controls CARP in the FreeBSD kernel. The CARP groups, with their addresses and passwords, are
+ * defined in rc.conf on every node. A start sets the configured advskew. A stop sets the highest
+ * advskew, so that CARP prefers every other node.
+ *
  * The daemon shows the value `net.inet.carp.demotion`, but never changes it, for two reasons:
  * - The kernel adds this value to the skew of all groups of this host, up to 240. The group of a
  * stopped service is already at this limit, so a change would only affect running services.
@@ -27,7 +28,7 @@ interface Order {
   readonly sinceMs: number;
 }
 
-/** Pause between two checks whether the group has changed, ms. */
+/** The polling interval while waiting for the group's state to change, ms. */
 const pauseMs = 100;
 
 export function createKernelCarp(host: DriverHost): CarpWays {

@@ -23,7 +23,7 @@ import {answer} from '../verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {HeardHosts} from './heard-hosts.ts';
 
-/** Pause between two checks whether ucarp has become the master, ms. */
+/** The polling interval while waiting for ucarp to become the master, ms. */
 const pauseMs = 100;
 /**
  * ucarp takes over the address after the master has been silent for this many advertisement
@@ -120,7 +120,7 @@ class Ucarp {
     }
     if (before.held.state !== 'down')
       return refused(
-        'ucarp can not be started while the address may already be on this host: ' +
+        'ucarp was not started, because the address may already be on this host: ' +
           before.held.detail,
       );
     const source = await sourceFor(resource);
@@ -137,7 +137,7 @@ class Ucarp {
       const named = `${resource.address.text} on ${seen?.device ?? ''}`;
       if (seen !== null) return {kind: 'done', detail: named};
       const program = await this.#program.probe(programOf(resource, ''), context);
-      if (program.state === 'down') return {kind: 'failed', detail: 'ucarp has ended; see syslog'};
+      if (program.state === 'down') return {kind: 'failed', detail: 'ucarp exited; see syslog'};
       if (context.signal.aborted)
         return {kind: 'unknown', detail: 'cancelled before ucarp became the master'};
       if (context.deadlineMs - (performance.now() - sinceMs) <= pauseMs) {

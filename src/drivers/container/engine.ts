@@ -37,8 +37,8 @@ export async function engineOf({
   };
   const isInDocker = await ask('docker');
   if (isInDocker !== null) return isInDocker ? 'docker' : 'podman';
-  // The docker daemon did not respond, but with `live-restore` its detached containers keep
-  // running. If our container could be one of them, choose docker, unless podman has a container
+  // The docker daemon did not respond. With `live-restore`, its detached containers may still be
+  // running, and ours may be among them. In that case choose docker, unless podman has a container
   // with this name.
   const mayRun = resource.detach && (await hasContainers());
   return mayRun && (await ask('podman')) !== true ? 'docker' : 'podman';

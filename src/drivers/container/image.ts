@@ -25,8 +25,8 @@ interface Order {
   readonly context: DriverContext;
   readonly sinceMs: number;
   /**
-   * Stored environment variables for the container. They are set only for the command that creates
-   * it.
+   * The container's environment variables whose values come from stored files. They are passed only
+   * to the command that creates the container.
    */
   readonly stored?: StoredVariables;
 }
@@ -107,7 +107,7 @@ function engineCall(
   return call({...order, context, action, argv, environment, hidden});
 }
 
-/** `absent`: there is no container with that name. */
+/** The container's state, or `absent` if no container has that name. */
 type Seen =
   | {
       readonly state: 'up' | 'down' | 'odd';

@@ -1,6 +1,6 @@
 /**
- * How long a container may take for its own shutdown. `lxc-stop`, `docker stop` and `podman stop`
- * get this time as an argument, in seconds. After this time, they kill the container.
+ * Computes how long a container may take to shut down gracefully. `lxc-stop`, `docker stop` and
+ * `podman stop` get this timeout in seconds, and kill the container when it expires.
  */
 
 /**

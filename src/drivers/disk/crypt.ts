@@ -17,7 +17,7 @@ import {answer} from '../verdict.ts';
 import {readMappedDevices} from './mapped-devices.ts';
 import {untilFree} from './until-free.ts';
 
-/** Timeout for stat(2) of a file, ms. After it, the file system counts as hung. */
+/** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;
 
 interface Order {

@@ -8,7 +8,7 @@ import {outcomeOf} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {identify, loopsOver, type Loop} from '../fs/device-identity.ts';
 
-/** Timeout for stat(2) of the file, ms. After it, the file system counts as hung. */
+/** The file system counts as hung if stat(2) of the file takes longer than this many ms. */
 const statMs = 5_000;
 
 export function createLoopDriver(host: DriverHost): Driver<LoopResource> {

@@ -1,5 +1,5 @@
 /**
- * One logical volume of LVM. A node reserves it by adding its own name as an LVM tag, as in vg.ts.
+ * A single LVM logical volume. A node reserves it by tagging it with the node's name, as in vg.ts.
  * But the tag is on the volume and not on the group, so several services can use volumes of the
  * same group on different nodes.
  */
@@ -110,7 +110,7 @@ async function start(order: Order): Promise<Untimed> {
   if (typeof orders === 'string') return refused(`${path} ${orders}`);
   const groupOwners = [...group.foreign, ...group.strange];
   if (groupOwners.length > 0) {
-    const hint = 'a tagged volume group can only be used by a resource of type vg';
+    const hint = 'only a resource of type vg can use a tagged volume group';
     const tagged =
       `another host has reserved the whole volume group of ${path} with the LVM tag ` +
       groupOwners.join(' ');

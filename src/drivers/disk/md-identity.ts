@@ -1,6 +1,6 @@
 /**
- * Reads the UUID of a RAID array from its disks, if the configuration names only the disks.
- * OpenSVC's service files look like this until OpenSVC has created the array.
+ * Reads a RAID array's UUID from its disks, if the configuration lists the disks but no UUID. An
+ * OpenSVC service file has no UUID until OpenSVC has created the array.
  */
 
 import {access} from 'node:fs/promises';
@@ -82,9 +82,9 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // Does the missing member prove that our array is not running? Yes, if the member is itself an
-    // array (/dev/md/...) of the service: that array is then stopped. No, for an ordinary disk: a
-    // running array can keep using a disk whose device name has disappeared.
+    // If the missing member is itself one of the service's arrays (/dev/md/...), that array is
+    // stopped, so ours can not be running. A missing ordinary disk proves nothing: a running array
+    // can keep using a disk whose device name has disappeared.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

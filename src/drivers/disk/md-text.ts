@@ -1,4 +1,4 @@
-/** Parses the output of the kernel and of mdadm about arrays. It runs no command itself. */
+/** Parses what the kernel and mdadm report about RAID arrays. It runs no command itself. */
 
 export interface MdArray {
   /** The kernel's name of the array, such as `md127`. */

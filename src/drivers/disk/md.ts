@@ -2,6 +2,7 @@
  * A Linux software RAID array, identified by its UUID. A running array is found by the symbolic
  * link that udev creates for its UUID. If this link is missing, mdadm is asked for the UUID of each
  * running array.
+ *
  * The array must not be assembled at boot. Nothing on the disks shows which host is using them, so
  * two nodes could write at the same time and destroy the data.
  */
@@ -177,9 +178,9 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Makes the array writable if it has all its disks. Otherwise stops it again, because the missing
- * disks would become outdated. This check is needed because mdadm also starts incomplete arrays.
- * Until then the array is read-only.
+ * Checks a newly assembled array, which is still read-only, because mdadm also starts incomplete
+ * arrays. A complete array is made writable. An incomplete array is stopped again, because writing
+ * to it would leave the missing disks outdated.
  */
 async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const array = await findArray(order);
@@ -190,7 +191,7 @@ async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const ended = await command(order, ['mdadm', isWhole ? '--readwrite' : '--stop', device]);
   if (isWhole || ended.kind !== 'done') return ended;
   const hint = 'reconnect the missing disks, or set degraded = yes to start without them';
-  return refused(`${order.uuid} lacks ${array.missing} of its members: ${hint}`);
+  return refused(`array ${order.uuid} is missing ${array.missing} of its disks: ${hint}`);
 }
 
 async function command(order: Order, argv: readonly string[]): Promise<Untimed> {

@@ -1,10 +1,10 @@
 /**
- * A volume group of LVM. A node reserves it by adding its own name as an LVM tag. On each host,
- * `volume_list` in lvm.conf should contain the tag of that host. LVM then refuses to activate a
- * group that another host has reserved.
- * A start removes the tag of another node of the service. This is safe, because the service only
- * starts if there is a proof that the other node does not run it. The tag of a host outside of the
- * service is never removed.
+ * An LVM volume group. A node reserves the group by tagging it with the node's name. On each host,
+ * `volume_list` in lvm.conf should contain that host's tag. LVM then refuses to activate a group
+ * that another host has reserved.
+ *
+ * A start removes the tags of the service's other nodes. This is safe, because the service starts
+ * only with proof that those nodes do not run it. Tags of any other host are never removed.
  */
 
 import type {VgResource} from '../../config/resources/disk-vg.ts';
@@ -97,7 +97,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (group.volumes > 0) return answer('down', `${name}: no volume is active`);
   const {isOurs} = judgeTags(group.tags, ownersOf(order));
   const tagged = isOurs ? "has this node's LVM tag" : "does not have this node's LVM tag";
-  return answer(isOurs ? 'up' : 'down', `${name}: it has no logical volume, and ${tagged}`);
+  return answer(isOurs ? 'up' : 'down', `${name} has no logical volumes, and ${tagged}`);
 }
 
 function ownersOf({host, context}: Order): {own: string; nodes: readonly string[]} {
@@ -105,8 +105,8 @@ function ownersOf({host, context}: Order): {own: string; nodes: readonly string[
 }
 
 /**
- * Asks LVM for the tags and the number of volumes of the group. Returns an error message if there
- * is no such group, or if LVM does not answer.
+ * Asks LVM for the group's tags and its number of volumes. Returns an error message if there is no
+ * such group, or if LVM does not answer.
  */
 async function readGroup(order: Order): Promise<VolumeGroup | string> {
   const {name} = order.resource;

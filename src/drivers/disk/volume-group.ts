@@ -1,7 +1,4 @@
-/**
- * Parses the output of LVM and of the device-mapper about a volume group. It runs no command
- * itself.
- */
+/** Parses what LVM and the device-mapper report about a volume group. It runs no command itself. */
 
 export interface VolumeGroup {
   readonly tags: readonly string[];

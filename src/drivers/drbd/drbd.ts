@@ -1,7 +1,7 @@
 /**
  * A disk that DRBD replicates to another node. It is primary on the node that runs the service, and
- * secondary on the others. A start first waits until the copies are connected. Otherwise each node
- * could write to its own copy, and the copies would differ.
+ * secondary on the others. A start first waits until the replicas are connected. Otherwise each
+ * node could write to its own replica, and the replicas would diverge.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -96,7 +96,7 @@ export async function isWritten(
   return typeof reading === 'object' && reading?.role === 'Primary';
 }
 
-/** The progress of the resynchronization that has the most left to do, as text. */
+/** Describes the progress of the resynchronization that is furthest from completion. */
 function syncText(name: string, reading: DrbdReading | null, progress: SyncProgress): string {
   const copies = reading?.peers.flatMap((peer) => peer.copies) ?? [];
   const left = copies.flatMap(({donePercent}) =>
@@ -175,8 +175,8 @@ async function tryOnce(
   const outcome = await command(order, 'start', decision.force ? forced : plain);
   if (outcome.kind !== 'failed') return {outcome, isFinal: true};
   if (outcome.fault === 'not-outdated' && facts.isProved && isAlone(reading.peers)) {
-    const why = "the peer's copy could not be marked as outdated, but the peer has stopped writing";
-    order.context.log(`${name}: ${why}, so the local copy is promoted by force`);
+    const why = 'the peer has stopped writing, though its replica could not be marked as outdated';
+    order.context.log(`${name}: ${why}. The local replica is promoted by force`);
     return {outcome: await command(order, 'start', forced), isFinal: true};
   }
   return {outcome, isFinal: outcome.fault !== refusedByPeer};

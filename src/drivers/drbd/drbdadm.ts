@@ -113,9 +113,8 @@ export async function command(
 }
 
 /**
- * Runs `drbdadm up` to its end, even if the action is cancelled meanwhile. If the command were
- * interrupted, the resource could stay without a connection. This would look as if somebody had
- * disconnected it.
+ * Runs `drbdadm up` to completion, even if the action is cancelled meanwhile. An interrupted
+ * command could leave the resource without a connection, as if an operator had disconnected it.
  */
 export function setUp(order: DrbdOrder, action: 'start' | 'stop'): ReturnType<typeof command> {
   const {signal} = new AbortController();

@@ -5,10 +5,10 @@ import type {DrbdCopy, DrbdPeer, DrbdReading, DrbdVolume} from './reading.ts';
 export interface DrbdVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   readonly detail: string;
-  /** True if a copy is outdated, incomplete or not connected, or if two nodes are primary. */
+  /** True if a replica is outdated, incomplete or not connected, or if two nodes are primary. */
   readonly impaired: boolean;
   /**
-   * True if the resource is not even secondary here, because `drbdadm up` has not been run. The
+   * True if the resource is not set up on this node, because `drbdadm up` has not been run. The
    * local replica then receives no data.
    */
   readonly adrift: boolean;
@@ -17,7 +17,7 @@ export interface DrbdVerdict {
    * data as up to date, although another node may have newer data.
    */
   readonly severed: boolean;
-  /** True if the resource is up, but no other node has a copy with all data. */
+  /** True if the resource is up, but no other node has a complete, up-to-date replica. */
   readonly behind: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Marks the copy on this node as outdated, because another node continues to write without it. DRBD
- * refuses this if the local copy is primary or has reconnected.
+ * Marks this node's replica as outdated, because another node continues to write without it. DRBD
+ * refuses this if the local replica is primary or has reconnected.
  */
 
 import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';

@@ -2,8 +2,9 @@
  * Decides whether the local DRBD replica may become primary. Two conditions must hold:
  * - The local data is up to date.
  * - Every peer is connected and secondary, or is proven to have stopped writing.
- * | An unknown state blocks the promotion. An operator can force a promotion and accept the loss of
- * data, except if the local replica is incomplete.
+ *
+ * An unknown state blocks the promotion. An operator can force a promotion and accept the data
+ * loss, unless the local replica is incomplete.
  */
 
 import {describeDrbd, isConnected} from './judge.ts';
@@ -91,8 +92,8 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const what = 'by a command, or because of a split brain (see dmesg)';
     const other = `Then type on the other node: drbdadm connect ${name}`;
     const ways = `on the node whose data you want to discard: ${orders}. ${other}`;
-    const plain = `If a command did this, type: drbdadm connect ${name}`;
-    const split = `After a split brain, type ${ways}`;
+    const plain = `If it was a command, type: drbdadm connect ${name}`;
+    const split = `If it was a split brain, type this ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;
     return {kind: 'refuse', why};
   }
@@ -100,19 +101,19 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   const why =
     `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
     'replica may have newer data';
-  const ways = 'repair the connection, or start without that data: ha start --force';
-  return {kind: 'wait', why: `${why}: ${ways}`};
+  const ways = 'Repair the connection, or start without that data: ha start --force';
+  return {kind: 'wait', why: `${why}. ${ways}`};
 }
 
-/** True if DRBD knows that the other copy is outdated or incomplete, in all its volumes. */
+/** True if DRBD knows that the peer's replica is outdated or incomplete, in all its volumes. */
 function isMarked({copies}: DrbdPeer): boolean {
   const old = copies.filter(({disk}) => disk === 'Outdated' || disk === 'Inconsistent');
   return old.length > 0 && old.length === copies.length;
 }
 
-/** States in which a disk stays only for a moment. */
+/** Transient disk states. */
 const passing: readonly (string | null)[] = ['Attaching', 'Negotiating'];
-/** States of the replication in which this node receives data, or will do so soon. */
+/** Replication states in which this node receives data, or will do so soon. */
 const syncing = /^(?:SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID)$/;
 
 function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFacts): Promotion {

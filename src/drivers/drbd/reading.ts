@@ -17,7 +17,7 @@ export interface DrbdVolume {
   readonly hasQuorum: boolean;
 }
 
-/** The copy of one volume on another node. */
+/** A peer's replica of one volume. */
 export interface DrbdCopy {
   readonly volume: number;
   /** State of the replication: `Off`, `Established`, `SyncTarget` or another one. */
@@ -48,8 +48,8 @@ export interface DrbdPeer {
 export interface DrbdReading {
   readonly role: string | null;
   /**
-   * Why reads and writes are blocked: `fencing`, `no-data`, `quorum` or `user`. `no` if they are
-   * not.
+   * Why I/O is suspended: `fencing`, `no-data`, `quorum` or `user`. The value `no` means that I/O
+   * is not suspended.
    */
   readonly suspended: string;
   readonly volumes: readonly DrbdVolume[];
@@ -67,9 +67,11 @@ export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
 }
 
 /**
- * Sets `part` to `replica` for each DRBD peer that can not run the service, that is, whose name is
- * not in `others` (the service's other nodes). Changes nothing if a node in `others` matches no
- * peer: DRBD may know that node by a different name, and the node must not be taken for a replica.
+ * Sets `part` to `replica` for each DRBD peer that is not in `others`, the service's other nodes.
+ * Such a peer can not run the service.
+ *
+ * Changes nothing if a node in `others` matches no peer. DRBD may know that node by a different
+ * name, and it must not be mistaken for a host that only keeps a replica.
  */
 export function withReplicas(reading: DrbdReading, others: readonly string[]): DrbdReading {
   const isOf = (node: string, {name}: DrbdPeer): boolean => isSameHost(node, name);

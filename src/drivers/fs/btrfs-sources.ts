@@ -1,8 +1,8 @@
 /**
  * Finds the mounts of a btrfs file system, given any one of its devices. The mount table alone is
  * not enough: it shows only one of the devices, and possibly under another name than the configured
- * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the full list of devices is read from
- * /sys, where it exists while the file system is mounted.
+ * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the devices are read from /sys, which
+ * lists all of them while the file system is mounted.
  */
 
 import {readdir} from 'node:fs/promises';

@@ -23,7 +23,7 @@ export function checkPassed(fsType: FsType, code: number | null): boolean {
   return fsType === 'btrfs' || (code !== null && [0, 1, 32, 33].includes(code));
 }
 
-/** If `loop` is true, mount(8) makes a loop device for the image file. */
+/** Returns the mount command. If `loop` is true, mount(8) creates a loop device for the image. */
 export function mountCommand(
   resource: FsResource,
   device: string,
@@ -41,8 +41,8 @@ export function unmountCommand(mountPoint: string): readonly string[] {
 }
 
 /**
- * The command for a forced unmount. It is only used for a network share whose server does not
- * answer, because data that was not written yet is lost.
+ * The command for a forced unmount, which loses unwritten data. So it is used only for a network
+ * share whose server does not respond.
  */
 export function forceCommand(mountPoint: string): readonly string[] {
   return ['umount', '-f', mountPoint];

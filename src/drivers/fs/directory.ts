@@ -13,7 +13,7 @@ import {neutral} from '../verdict.ts';
 import {identify} from './device-identity.ts';
 import {ownerCommands} from './owner.ts';
 
-/** Timeout for stat(2) of the folder, ms. After it, the file system counts as hung. */
+/** The file system counts as hung if stat(2) of the folder takes longer than this many ms. */
 const statMs = 5_000;
 
 type Folder = DirectoryResource | VolumeResource;
@@ -50,9 +50,9 @@ function commandsOf(resource: Folder): readonly (readonly string[])[] {
 }
 
 /**
- * Protects the host from a container that has replaced one of a volume's folders with a symbolic
- * link: `chown` would follow the link and change a folder of the host. Returns an error message if
- * a folder is a link or the check fails, otherwise null.
+ * Checks that none of a volume's folders is a symbolic link. A container could have created such a
+ * link, and `chown` would follow it and change a folder on the host. Returns an error message if a
+ * folder is a link or the check fails, otherwise null.
  */
 async function linkFault(order: Order): Promise<string | null> {
   const {resource, context} = order;
@@ -65,7 +65,7 @@ async function linkFault(order: Order): Promise<string | null> {
   const argv = ['find', ...new Set(paths), '-prune', '-type', 'l'];
   const result = await call({...order, action: 'status', argv});
   const [link = ''] = result.stdout.split('\n');
-  if (link !== '') return `${link}: expected a folder, found a link`;
+  if (link !== '') return `${link} must be a folder, but is a symbolic link`;
   if (result.kind === 'exited' && result.code === 0) return null;
   return sentence({program: 'find', result, deadlineMs: context.deadlineMs});
 }

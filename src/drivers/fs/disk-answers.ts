@@ -23,8 +23,8 @@ interface Traffic {
 }
 
 /**
- * Returns false if requests were pending, and none of them completed within `deadlineMs`. If there
- * are no requests, or if the kernel does not count them, it returns true.
+ * Returns false if I/O requests were pending and none completed within `deadlineMs`. Returns true
+ * otherwise, including when the disk is idle or the kernel has no counters for it.
  */
 export async function diskAnswers(numbers: string, deadlineMs: number): Promise<boolean> {
   const dueMs = performance.now() + deadlineMs;

@@ -14,8 +14,8 @@ import type {Mount} from './mount-table.ts';
  */
 const askMs = 5_000;
 /**
- * Maps the special values in the FD column of fstat(1) to the way in which a process uses the file
- * system. For example, `wd` is its working directory.
+ * Maps the special values in the FD column of fstat(1) to the kind of use. For example, `wd` means
+ * that the process has its working directory on the file system.
  */
 const parts: Readonly<Record<string, string>> = {
   wd: 'folder',

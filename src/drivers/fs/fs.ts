@@ -72,7 +72,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 function unsureText({device, mountPoint}: FsResource, by: Mount): string {
   return (
     `${mountPoint} is in use by ${by.source}. The configured device ${device} does not exist ` +
-    'any more, so it is unknown whether both are the same disk'
+    'any more, so it is unknown whether the two are the same disk'
   );
 }
 

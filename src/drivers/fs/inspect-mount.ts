@@ -110,8 +110,8 @@ async function heldHow(
   const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
   if (by !== null) return `still mounted in the mount namespace of process ${by}`;
   // Skip the kernel check for a btrfs file system that is still mounted elsewhere (`aliases` is not
-  // empty). Such mounts can only be other subvolumes of this service, and the resources for those
-  // subvolumes report them.
+  // empty). Those mounts can only be other subvolumes of this service, and each is reported by its
+  // own resource.
   if (aliases.length > 0) return null;
   const used = await usedByKernel(disks);
   if (used === null) return null;
@@ -130,12 +130,12 @@ export function keyOf({context, resource: {device, mountPoint}}: Order): string 
   return JSON.stringify([context.service.name, device, mountPoint]);
 }
 
-/** True if the source is a device, or a folder of this host. */
+/** True if the mount source is a device or a local folder. */
 export function hasDevice(resource: FsResource): boolean {
   return isOnDisk(resource) || (resource.fsType === 'bind' && !resource.encap);
 }
 
-/** Finds the device where the resource runs: on this host, or in a container. */
+/** Looks up the device on this host, or in the container if the resource runs in one. */
 function identifyAt(
   {device, statMs, encap}: FsResource,
   {root}: MountPlace,

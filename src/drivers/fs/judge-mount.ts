@@ -87,8 +87,9 @@ function matcher(
 /**
  * A service may mount several btrfs subvolumes of one disk. Returns the mount points of the other
  * subvolumes, so that `resource` does not take them for a conflicting mount of its disk.
- * | Mounts of disabled, neutral and standby resources still count as conflicts. Such a resource
- * could keep the disk mounted while the service is reported as down.
+ *
+ * Mounts of disabled, neutral and standby resources still count as conflicts. Such a resource could
+ * keep the disk mounted while the service is reported as down.
  */
 export function subvolumesBeside(
   resource: FsResource,

@@ -26,15 +26,15 @@ export interface Descent {
   readonly mountPoint: string;
   readonly place: MountPlace;
   /**
-   * True for a network share. If all normal tries to unmount it fail, a network share is unmounted
-   * by force.
+   * True for a network share. If its server does not respond and `umount` fails, `umount -f` is
+   * used.
    */
   readonly isRemote: boolean;
 }
 
 /**
- * How long to wait for processes to exit after each signal, ms. The wait is cut short if the stop's
- * timeout is close.
+ * How many ms to wait for processes to exit after each signal. The wait is shorter if the stop is
+ * about to time out.
  */
 const patienceMs: Readonly<Record<'SIGTERM' | 'SIGKILL', number>> = {
   SIGTERM: 5_000,
@@ -42,8 +42,8 @@ const patienceMs: Readonly<Record<'SIGTERM' | 'SIGKILL', number>> = {
 };
 const pauseMs = 50;
 /**
- * The pause before retrying `umount` if no process is using the mount, ms. In that case the mount
- * is kept busy by something like an NFS export, a swap file or a loop device.
+ * How many ms to wait before retrying `umount` if no process is using the mount. In that case the
+ * mount is kept busy by something like an NFS export, a swap file or a loop device.
  */
 const unheldPauseMs = 1_000;
 /** Shortest and longest timeout for a response from the NFS server, ms. */
@@ -51,7 +51,7 @@ const answerMsMin = 1_000;
 const answerMsMax = 5_000;
 /** Maximum number of `umount` attempts without -f while the NFS server does not respond. */
 const silentTriesMax = 3;
-/** The minimum time between two log lines about SIGTERM, ms. Each SIGKILL is logged. */
+/** SIGTERM is logged at most once in this many ms. Every SIGKILL is logged. */
 const namedEveryMs = 10_000;
 
 /** Why a file system is still mounted. */
@@ -179,8 +179,7 @@ class Holders {
 
   /**
    * Sends SIGTERM to each process that uses the mount, or SIGKILL if the process has already got
-   * SIGTERM. Then waits until no process uses the mount any more, but at most as long as
-   * `patienceMs` says.
+   * SIGTERM. Then waits until no process uses the mount any more, but no longer than `patienceMs`.
    */
   async end(leftMs: number): Promise<void> {
     const {signal} = this.#descent.context;

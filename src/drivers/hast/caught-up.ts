@@ -1,15 +1,15 @@
 /**
  * Tracks for each primary HAST resource whether the peer's replica is up to date. hastd does not
- * report this: its status `complete` only means that the nodes are connected. A replica counts as
- * up to date from the moment the nodes are connected and almost no data is left to send, until the
- * connection is lost.
+ * report this: its status `complete` only means that the nodes are connected. A replica becomes up
+ * to date when the nodes are connected and almost no data is left to send. It stays up to date
+ * until the connection is lost.
  */
 
 import type {Hint} from '../../kernel/hint.ts';
 import {isWhole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
 
-/** Events of hastd after which the copy on the other node lacks data. */
+/** The hastd events which mean that the peer's replica is missing data. */
 const cuts = new Set(['disconnect', 'syncstart', 'syncintr']);
 
 export class CaughtUp {
@@ -23,7 +23,7 @@ export class CaughtUp {
     if (source === 'hast' && cuts.has(event)) this.#names.delete(name);
   }
 
-  /** Returns the primary resources whose copy on the other node is missing or incomplete. */
+  /** Returns the primary resources whose replica on the peer is missing or incomplete. */
   lacking(sights: readonly HastSight[]): readonly HastSight[] {
     return sights.filter(({name, reading}) => {
       if (reading === null || reading.role !== 'primary' || reading.status !== 'complete') {

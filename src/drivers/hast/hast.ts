@@ -1,10 +1,12 @@
 /**
  * The driver for HAST, the disk replication of FreeBSD.
- * | A start first waits for hastd's secondary worker processes to exit, because only then is all
+ *
+ * A start first waits for hastd's secondary worker processes to exit, because only then is all
  * received data on the local disk. It then runs `hastctl role primary`. That command returns too
  * early, so the start also waits until every HAST resource is primary and has its device.
- * | A stop makes all HAST resources secondary. The stop is refused while a file system or a ZFS
- * pool still uses one of them.
+ *
+ * A stop makes all HAST resources secondary. The stop is refused while a file system or a ZFS pool
+ * still uses one of them.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -29,7 +31,7 @@ import {usersOf} from './device-users.ts';
 const pauseMsMin = 10;
 const pauseMsMax = 200;
 
-/** What the daemon remembers about the copies, because hastd does not report it. */
+/** What the daemon remembers about the replicas, because hastd does not report it. */
 interface Memory {
   readonly splits: SplitBrains;
   readonly caughtUp: CaughtUp;
@@ -89,13 +91,13 @@ async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
     ...answer(state, text),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
-    // If a probe reports `adrift`, the daemon sets the HAST role to `secondary`. Suppress this
-    // during a split brain, because the operator's repair needs the role `init`.
+    // Do not report `adrift` during a split brain. The daemon would react by setting the HAST role
+    // to `secondary`, but the operator needs the role `init` for the repair.
     ...(adrift && split === null ? {adrift: true} : {}),
   };
 }
 
-/** The progress of each copy that is being synchronized. */
+/** The progress of each replica that is being synchronized. */
 function syncLines(
   sights: readonly HastSight[],
   lacking: readonly HastSight[],

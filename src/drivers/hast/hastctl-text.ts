@@ -82,12 +82,12 @@ function leadingNumber(text: string | undefined): number | null {
 }
 
 /**
- * The copy on the other node counts as up to date if it lacks at most this many extents. While a
- * node writes, there are always some extents that the other node has not received yet.
+ * The peer's replica counts as up to date if it lacks at most this many extents. While a node
+ * writes, there are always some extents that the other node has not received yet.
  */
 const extentsInFlight = 16;
 
-/** The state of a copy in words, such as `connected, 40 MB to go`. */
+/** Describes the replication state, such as `connected, 40 MB to go`. */
 export function describeSync({status, dirtyBytes, extentBytes}: HastReading): string {
   if (status === 'degraded') {
     return dirtyBytes === null

@@ -1,4 +1,4 @@
-/** Determines the state of a resource of type `disk.hast` from the roles of its disks in HAST. */
+/** Determines the state of a `disk.hast` resource from the HAST roles of its disks. */
 
 import {describeSync, isWhole, type HastReading} from './hastctl-text.ts';
 
@@ -14,7 +14,7 @@ export interface HastSight {
 export interface HastVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   readonly detail: string;
-  /** True if the resources are up, but a copy on the other node is outdated or not connected. */
+  /** True if the resources are up, but a replica on the peer is outdated or not connected. */
   readonly impaired: boolean;
   /**
    * True if the HAST resources are down, and one of them has the role `init` although hastd is
@@ -55,8 +55,8 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
 }
 
 /**
- * True if the resource has the role `init` while hastd is running. (`local` is null if hastd is not
- * running. No role could be set in that case.)
+ * True if the resource has the role `init` while hastd is running. Without hastd, `local` is null
+ * and no role can be set.
  */
 function isAdrift(reading: HastReading | null): boolean {
   return reading !== null && reading.role === 'init' && reading.local !== null;

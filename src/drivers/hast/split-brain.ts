@@ -36,6 +36,9 @@ export class SplitBrains {
     const what =
       `split brain: both copies of ${split.join(' and ')} were written while the nodes ` +
       'were disconnected';
-    return `${what}. Type only on the node whose data you want to discard: ${orders.join('; ')}`;
+    return (
+      `${what}. On the node whose data you want to discard, and only there, type: ` +
+      orders.join('; ')
+    );
   }
 }

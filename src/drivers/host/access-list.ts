@@ -1,11 +1,11 @@
 /**
- * Reads the access lists of files, acl(5) of Linux. They can give write access to further users and
+ * Reads the ACLs of files on Linux (acl(5)). An ACL can grant write access to additional users and
  * groups. Node.js can not read them, so this calls the C library through koffi.
  */
 
 import {endianness} from 'node:os';
 
-/** Users and groups by their numbers. */
+/** The ids of the users and groups that have write access. */
 export interface ListedWriters {
   readonly users: readonly number[];
   readonly groups: readonly number[];
@@ -25,7 +25,9 @@ const entryBytes = 8;
 const tags = {user: 0x02, group: 0x08, mask: 0x10} as const;
 const mayWrite = 0x02;
 
-/** Reads the attribute `name` into `into`. Returns its length, or less than 0 if there is none. */
+/**
+ * Reads the attribute `name` into `into`. Returns its length, or a negative value if it is absent.
+ */
 type GetAttribute = (path: string, name: string, into: Buffer) => Promise<number>;
 
 let loading: Promise<GetAttribute | null> | null = null;

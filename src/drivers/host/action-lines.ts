@@ -20,7 +20,7 @@ export interface ActionFacts {
   readonly words: readonly string[];
 }
 
-/** An action of the previous daemon without a record of its end. */
+/** An action that the previous daemon started, but did not record as finished. */
 export interface FoundAction {
   /** The action id, which is also in the environment of its processes. */
   readonly id: string;
@@ -42,13 +42,13 @@ export interface FoundAction {
 export type ActionLine = {readonly id: string} & Readonly<Record<string, unknown>>;
 
 /**
- * A sanity limit for the number of files in the directory. A daemon never writes more, so above
- * this limit no file is read. The limit is high because older versions wrote one file per action.
+ * If the directory has more files than this, none is read, because no daemon writes that many. The
+ * limit is high because older versions wrote one file per action.
  */
 const filesMax = 4 * servicesMax;
 const namePattern = /^[0-9a-f-]{36}$/;
 
-/** The names of the files in the directory, and the records of each action that has not ended. */
+/** Returns the file names in the directory, and the records of the unfinished actions. */
 export async function readActionLines(
   directory: string,
 ): Promise<{readonly names: readonly string[]; readonly lines: ReadonlyMap<string, ActionLine>}> {

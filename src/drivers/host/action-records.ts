@@ -30,7 +30,7 @@ export interface ActionRecord {
  * unfinished actions.
  */
 const fileBytesMax = 1_024 * 1_024;
-/** If an action runs longer than this, the start time of its process is recorded too, ms. */
+/** If an action runs longer than this many ms, the start time of its process is recorded too. */
 const datedAfterMs = 1_000;
 
 interface OpenFile {
@@ -87,8 +87,8 @@ export class ActionRecords {
 
   /**
    * Records an action before its process is spawned. Returns null if the write fails or takes
-   * longer than `boundMs`. The caller must then not run the action, unless it is a stop, because a
-   * restarted daemon might not find the process.
+   * longer than `boundMs`. A restarted daemon might then not find the process, so the caller must
+   * not run the action. Only a stop may run anyway.
    */
   async begin(facts: ActionFacts, boundMs: number): Promise<ActionRecord | null> {
     const mark = randomUUID();

@@ -25,7 +25,7 @@ async function numbersOf(option: '-G' | '-u', user: string): Promise<readonly nu
   const {code, stdout, stderr, fault} = await run({argv, deadlineMs: lookUpMs});
   const numbers = stdout.trim().split(/\s+/).map(Number);
   if (code === 0 && stdout.trim() !== '' && numbers.every(Number.isInteger)) return numbers;
-  return (fault || stderr || 'the command id gave no usable output').trim().split('\n')[0]!;
+  return (fault || stderr || 'the "id" command gave no usable output').trim().split('\n')[0]!;
 }
 
 /**

@@ -11,7 +11,7 @@ export class BootFolder {
   readonly #base: string;
   #path: Promise<string> | null = null;
 
-  /** `state` is the state directory. Undefined for the default one. */
+  /** `state` is the state directory. If it is undefined, the default directory is used. */
   constructor(state: string | undefined, name: string) {
     this.#base = `${state ?? '/var/lib/ha'}/${name}`;
   }

@@ -33,6 +33,6 @@ export async function readBootId(platform: string): Promise<Result<string>> {
 export function parseBootTime(text: string): Result<string> {
   const match = /\bsec = (\d+)/.exec(text);
   if (match !== null) return ok(`boottime-${match[1]!}`);
-  const message = `expected the boot time from "sysctl -n kern.boottime", found "${text.trim()}"`;
+  const message = `the output of "sysctl -n kern.boottime" is not a boot time: "${text.trim()}"`;
   return err({code: 'HA_BOOT_ID', message});
 }

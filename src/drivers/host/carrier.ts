@@ -7,7 +7,7 @@ export const interfacesFolder = '/sys/class/net';
 
 /**
  * Checks the carrier of one interface. The file in /sys stays open between two checks, because
- * opening it each time would need much of the CPU time of an idle daemon. Each check reads the file
+ * opening it each time would add a lot to the CPU use of an idle daemon. Each check reads the file
  * from its start, and so gets the current state.
  */
 export class Carrier {

@@ -108,7 +108,7 @@ export async function headFault(path: string, head: string): Promise<string | nu
   if (head.length === 0) return `${path}: the file is empty`;
   if (!head.startsWith('#!')) {
     const isBinary = head.includes('\0');
-    return isBinary ? null : `${path}: the script lacks a first line such as "#!/bin/sh"`;
+    return isBinary ? null : `${path}: the script needs a first line such as "#!/bin/sh"`;
   }
   const line = head.slice(2).split('\n', 1)[0]!;
   if (line.endsWith('\r'))

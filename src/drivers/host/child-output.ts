@@ -26,7 +26,7 @@ export interface ChildOutput {
 }
 
 /**
- * The most that one call of `readNow` reads, bytes. This is the capacity of a pipe. Longer output
+ * Maximum number of bytes that one call of `readNow` reads: the capacity of a pipe. Longer output
  * is better read through a stream.
  */
 const readBytesMax = 64 * 1_024;
@@ -75,7 +75,7 @@ export function pipeOutput(fd: number, read: ReadPipe): ChildOutput {
   };
 }
 
-/** An output that has a stream from the beginning. Null if there is no such output. */
+/** Wraps an existing stream as a `ChildOutput`. Returns null if `stream` is null. */
 export function streamOutput(stream: Readable | null): ChildOutput | null {
   if (stream === null) return null;
   return {

@@ -44,7 +44,7 @@ export async function syncDirectory(directory: string): Promise<void> {
 }
 
 /**
- * Replaces the file, so that the change survives a power failure. If this rejects, the file has
+ * Replaces the file in a way that survives a power failure. If the promise rejects, the file has
  * either the old or the new content.
  */
 export async function replaceDurably(path: string, text: string): Promise<void> {

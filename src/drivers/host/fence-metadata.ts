@@ -12,7 +12,7 @@ import {lastLine} from './output.ts';
 import {recentChecks} from './recent-checks.ts';
 import {run, type RunResult} from './run.ts';
 
-/** Maximum length of the metadata. The longest of Debian's agents has 11 kB. */
+/** Maximum length of the metadata. Among Debian's agents, the longest metadata is 11 kB. */
 const outputBytesMax = 256 * 1_024;
 const keptMax = 64;
 
@@ -41,9 +41,9 @@ export async function fenceMetadata(
   });
   if (result.fault !== '') return err(result.fault);
   const fault = faultOf(result);
-  if (fault !== null) return err(`${agent} gives no metadata: action=metadata ${fault}`);
+  if (fault !== null) return err(`${agent} returned no metadata: the query ${fault}`);
   const read = readFenceMetadata(result.stdout);
-  if (!read.ok) return err(`${agent} gives no valid metadata: ${read.error}${whereElse(result)}`);
+  if (!read.ok) return err(`${agent} returned invalid metadata: ${read.error}${whereElse(result)}`);
   if (kept.size >= keptMax) kept.clear();
   if (stamp !== null) kept.set(agent, {stamp, metadata: read.value});
   return ok(read.value);

@@ -1,4 +1,4 @@
-/** Limits the time to wait for calls that may hang in the kernel. */
+/** Timeouts for calls that may hang in the kernel. */
 
 import {oneAtATime} from './inspection-lanes.ts';
 

@@ -1,18 +1,18 @@
 /**
  * Keeps a hung mount, such as that of a dead NFS server, from blocking other services and the
  * journal. Each call to a hung mount blocks one of the few threads of Node.js indefinitely. So at
- * most two checks of programs or mounts run at a time. A hung check gives up its place to the next
- * one, but all checks together never occupy more than half of the threads.
+ * most two checks of programs or mounts run at a time. If a check hangs, the next one may start.
+ * But all checks together, hung or not, never occupy more than half of the threads.
  */
 
 import {Places} from '../../kernel/places.ts';
 
 const lanesCount = 2;
-/** The time after which a check counts as hung, ms. Another check may then start in its place. */
+/** A check counts as hung after this many ms. Another check may then start in its place. */
 const hungMs = 1_000;
 /**
- * The number of threads of Node.js for calls to file systems. bin/ha and the systemd units set
- * UV_THREADPOOL_SIZE. Its default is 4.
+ * The size of the Node.js thread pool, which runs file system calls. bin/ha and the systemd units
+ * set UV_THREADPOOL_SIZE. Its default is 4.
  */
 const threadsCount = Number(process.env['UV_THREADPOOL_SIZE'] ?? 4);
 const lostMax = Math.max(0, Math.floor(threadsCount / 2) - lanesCount);

@@ -11,12 +11,12 @@ export interface KeptOptions extends Omit<ServantOptions, 'onText' | 'onEnd'> {
    * Called each time the process is started. Returns a callback that receives the process's output.
    */
   readonly onStart: (servant: Servant) => (text: string) => void;
-  /** Called when the process has ended, with the reason and the pause before the next start, ms. */
+  /** Called when the process has exited. `how` is the reason, and `pauseMs` the restart delay. */
   readonly onEnd: (how: string, pauseMs: number) => void;
 }
 
 const pausesMs = [250, 30_000] as const;
-/** If the process ran for longer than this (ms), the pause is reset to its minimum. */
+/** If the process ran for more than this many ms, the restart delay is reset to its minimum. */
 const wellMs = 60_000;
 
 export class KeptServant {
@@ -35,7 +35,7 @@ export class KeptServant {
     return this.#servant?.pid ?? null;
   }
 
-  /** Sends a text to the process. If it does not run at this moment, the text is lost. */
+  /** Sends text to the process. The text is lost if the process is not running. */
   tell(text: string): void {
     this.#servant?.tell(text);
   }

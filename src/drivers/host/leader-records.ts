@@ -12,8 +12,8 @@ export class LeaderRecords {
   readonly #folder: BootFolder;
   readonly #former: string;
   /**
-   * The main processes that this daemon has already read or recorded, by the name of the program.
-   * Null if a program has none.
+   * Caches each program's main process by the program's name. The value is null if the program has
+   * no main process.
    */
   readonly #known = new Map<string, Leader | null>();
   #last: Promise<unknown> = Promise.resolve();
@@ -46,8 +46,8 @@ export class LeaderRecords {
   }
 
   /**
-   * Records the main process of a program. Returns an error message if this failed. Then the next
-   * daemon would not find the process.
+   * Records the main process of a program. On failure, returns an error message: a restarted daemon
+   * would then not find the process.
    */
   async keep(name: string, leader: Leader): Promise<string | null> {
     this.#known.set(name, leader);

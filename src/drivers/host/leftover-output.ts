@@ -11,7 +11,9 @@ import type {Readable} from 'node:stream';
 import {servicesMax} from '../../kernel/limits.ts';
 import {spawnTurn} from './spawn-turn.ts';
 
-/** Maximum number of `cat` processes: two outputs for each service that a node may have. */
+/**
+ * Maximum number of `cat` processes: one for stdout and one for stderr of each possible service.
+ */
 const drainersMax = 2 * servicesMax;
 
 let drainerCount = 0;

@@ -17,9 +17,7 @@ export interface LibcSpawn {
   readonly read: ReadPipe;
   /** The exit status of the child. Null if it still runs, and -1 if it is not our child. */
   wait(pid: number): number | null;
-  /**
-   * The pid of a child that has ended, and whose status nobody has read yet. Null if there is none.
-   */
+  /** Returns the pid of a child that has exited but was not reaped yet, or null. */
   ended(): number | null;
 }
 
@@ -59,7 +57,7 @@ const noHang = 1;
 const anyChild = 0;
 const hasEnded = 4;
 const leaveIt = 0x01000000;
-/** The size of siginfo_t on 64-bit Linux, and the position of the pid in it, bytes. */
+/** The size of siginfo_t on 64-bit Linux and the offset of its pid field, both in bytes. */
 const siginfoBytes = 128;
 const siginfoPidAt = 16;
 /** The first file descriptor after standard error. */
@@ -139,7 +137,7 @@ function bindAll(bind: (prototype: string) => Call): LibcSpawn {
       const variables = [...order.variables, null];
       const args = [pid, order.path, actions, attributes, argv, variables];
       // A new child briefly inherits the output pipes of other children, which delays the end of
-      // file on those pipes. Two ways keep this from confusing the daemon:
+      // file on those pipes. The daemon handles this in one of two ways:
       // - With `closeFrom`, posix_spawn closes the inherited files itself, and can run in a worker
       //   thread.
       // - Without it, posix_spawn runs in the main thread. It blocks the event loop until the

@@ -1,6 +1,7 @@
 /**
- * Captures stdout or stderr of a child process. Of a long output, only the first and the last part
- * are kept. Also handles a background process that keeps the pipe open after the child has exited.
+ * Captures stdout or stderr of a child process. If the output is long, only its beginning and its
+ * end are kept. Also handles a background process that keeps the pipe open after the child has
+ * exited.
  */
 
 import type {Readable} from 'node:stream';
@@ -53,10 +54,10 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
-    // If a background process still has the pipe open, hand the pipe to `drainForever`. The pipe
-    // may also look open for two harmless reasons, so wait for both to pass. A child that is just
-    // being spawned inherits the pipe briefly. And a stream needs two turns of the event loop to
-    // notice the end of file.
+    // If a background process still has the pipe open, hand the pipe to `drainForever`. First wait
+    // out two harmless reasons why the pipe may look open:
+    // - A child that is being spawned inherits the pipe briefly.
+    // - A stream needs two turns of the event loop to notice the end of file.
     await spawnsSettled();
     await nextTurn().then(nextTurn);
     readNow();

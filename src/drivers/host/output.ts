@@ -1,7 +1,7 @@
 /**
- * Keeps the beginning and the end of a child's output, and the number of bytes between them. So a
- * script that prints very much needs little memory, and both its first error and its last line are
- * kept.
+ * Keeps the beginning and the end of a child's output, and the number of bytes between them. This
+ * limits the memory used for a verbose script, and still keeps both its first error and its last
+ * line.
  */
 
 export interface OutputKeeper {
@@ -52,9 +52,7 @@ export function keepOutput(bytesMax: number): OutputKeeper {
   };
 }
 
-/**
- * The last line with text, safe for a terminal: without control characters and of limited length.
- */
+/** Returns the last non-empty line, truncated and with control characters replaced. */
 export function lastLine(text: string, charsMax = 160): string {
   const line = text.trimEnd().split('\n').at(-1) ?? '';
   return printable(line.trim(), charsMax);

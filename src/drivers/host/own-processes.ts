@@ -66,12 +66,14 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
 
 /**
  * Returns a function that tests whether a process belongs to the session of `leader`. Comparing
- * session ids is not enough, because a session id is the leader's pid, and pids are reused. The
- * test depends on who has that pid now:
- * - Still the leader: all processes in the session match.
- * - A different process: nothing matches. The kernel reuses a pid only after its session is empty.
- * - Nobody: another process may have had the pid meanwhile, and left a session with this id behind.
- *   So a process in the session matches only if it runs the same executable as the leader did.
+ * session ids is not enough, because a session id is the leader's pid, and pids are reused. There
+ * are three cases:
+ * - The leader still has that pid: all processes in the session match.
+ * - Another process has the pid: nothing matches, because the kernel reuses a pid only after its
+ *   session is empty.
+ * - No process has the pid: another process may have had the pid meanwhile, and left a session with
+ *   this id behind. So a process in the session matches only if it runs the same executable as the
+ *   leader did.
  */
 async function sessionOf(leader: Leader | null): Promise<(pid: number) => Promise<boolean>> {
   if (leader === null) return async () => false;
@@ -100,7 +102,7 @@ interface Stat {
   readonly started: number;
 }
 
-/** Reads /proc/PID/stat. Null if the process has ended, even if it is still a zombie. */
+/** Reads /proc/PID/stat. Null if the process has exited or is a zombie. */
 async function statOf(pid: number): Promise<Stat | null> {
   try {
     const text = await readFile(`/proc/${pid}/stat`, 'utf8');

@@ -30,8 +30,9 @@ interface Known extends Advertiser {
  */
 const turnsMin = 2;
 /**
- * A sender is forgotten once it has been silent while other hosts sent this many advertisements. So
- * a second master is still detected if it sends eight times less often than the first.
+ * A sender is forgotten once it has been silent while other hosts sent this many advertisements.
+ * The limit is high enough to detect a second master that sends at an eighth of the first one's
+ * rate.
  */
 const othersMax = 8;
 /**

@@ -14,7 +14,7 @@ export const carpGroup = [224, 0, 0, 18] as const;
 /** Why a packet was ignored, as `ha carp watch` prints it. */
 export const carpFaults = {
   foreign: 'is not a CARP advertisement (VRRP uses the same group)',
-  short: 'is cut off',
+  short: 'is truncated',
   ttl: 'was forwarded by a router, or its sender is not configured correctly (its TTL is not 255)',
   version: 'has a CARP version other than 2',
   checksum: 'was damaged in the network',
@@ -24,7 +24,7 @@ export type CarpFault = keyof typeof carpFaults;
 export interface Advertisement {
   /** The sender's own address, and not the shared address of the group. */
   readonly from: string;
-  /** The number of the group of addresses, 1 to 255. */
+  /** The id of the CARP group (virtual host id), 1 to 255. */
   readonly vhid: number;
   /** The time between two advertisements is `advbase` + `advskew` / 256 seconds. */
   readonly advbase: number;
@@ -36,9 +36,9 @@ export interface Advertisement {
 const ipHeaderBytesMin = 20;
 const advertisementBytes = 36;
 /**
- * The value of byte 3 in every CARP packet. It helps to tell CARP from VRRP, which stores its
- * number of addresses there. In CARP it is the length of the counter plus the digest, in 32-bit
- * words.
+ * The value of byte 3 in every CARP packet: the length of the counter plus the digest, in 32-bit
+ * words. VRRP stores its number of addresses in that byte, so the value helps to tell the two
+ * protocols apart.
  */
 const authenticationWords = 7;
 /** CARP uses only this many bytes of the password, and ignores the others. */
