@@ -36,8 +36,8 @@ export interface Rehearsal {
   /** The services that run here and would continue to run. */
   readonly stays: ReadonlyMap<ServiceName, ServiceState>;
   /**
-   * For each service that stops because this node shuts down: the node that could run it, or why
-   * none can.
+   * For each service that this node's shutdown would stop: the node that could take it over, or the
+   * reason why no node can.
    */
   readonly heirs: ReadonlyMap<ServiceName, NodeName | {readonly refusal: string}>;
   /** One message for each service that a drain leaves on this node, with the reason. */
@@ -145,8 +145,8 @@ function unseen({rid, neutral}: ResourceConfig): ResourceProbe {
 }
 
 /**
- * Returns the probe result of a resource with the state replaced by `state`. The result is returned
- * unchanged if the resource has no up or down state, or can not be probed.
+ * Returns a resource's probe result with its state replaced by `state`. If the resource has no up
+ * or down state, or can not be probed, the result is returned unchanged.
  */
 function nowIn(probe: ResourceProbe, state: 'up' | 'down'): ResourceProbe {
   const isAsked = probe.verifiable && probe.neutral !== true && probe.state !== 'n/a';

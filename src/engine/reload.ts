@@ -24,9 +24,9 @@ import type {ServiceRuntime} from './state/service.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error
- * message and a hint, or null if the reload is safe. After the reload, this node would ignore the
- * removed node and start its services a second time. So the removed node must first be off, or have
- * stopped its services.
+ * message and a hint, or null if the reload is safe. After such a reload, this node would ignore
+ * the removed node and start a second instance of that node's services. So the removed node must
+ * first be off, or have stopped its services.
  */
 export function reloadBarrier(
   engine: Engine,
@@ -175,7 +175,9 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       // The service was removed from the configuration, so no node may start it again. It is
       // forgotten when it has stopped.
       service.config = {...service.config, orchestrate: 'no'};
-      const detail = `no longer configured, but still ${service.state}: it runs until you stop it`;
+      const detail =
+        `the service is no longer configured, but is still ${service.state}: ` +
+        'it runs until you stop it';
       notice(engine, 'alarm', service, cause('operator-order', detail));
     }
   }

@@ -177,13 +177,13 @@ function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: b
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
-  // This is the earliest timer of the services that were not marked. `lookAtDirty` takes the marked
-  // services into account after it has evaluated them.
+  // `laterMs` is the earliest timer among the services that are not dirty. `lookAtDirty` adds the
+  // timers of the dirty services after it has evaluated them.
   engine.serviceDueMs = laterMs;
 }
 
 /**
- * Evaluates the marked services, up to a limit per turn. The rest are evaluated in the next turn,
+ * Evaluates the dirty services, up to a limit per turn. The rest are evaluated in the next turn,
  * which follows at once.
  */
 function lookAtDirty(engine: Engine, reading: Reading): void {

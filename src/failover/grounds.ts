@@ -14,8 +14,8 @@ export interface Grounds {
    */
   readonly proof?: ProofClass;
   /**
-   * For a start: the nodes that have not themselves reported the service as stopped, because they
-   * are silent or have shut down. `proof` says how certain it is that they do not run the service.
+   * For a start: the nodes that are silent or have shut down, and so can not report that the
+   * service is stopped. `proof` says how certain it is that they do not run the service.
    */
   readonly gone?: readonly NodeName[];
   /** For a start: true if an operator has accepted a loss of data with `--force`. */

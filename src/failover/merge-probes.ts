@@ -44,8 +44,8 @@ export function mergeProbes(
 const none: ReadonlySet<ResourceId> = new Set();
 
 /**
- * Returns the ids of the resources for which `isMeant` is true. Usually there are none. A shared
- * empty set is returned then, which saves an allocation in every probe.
+ * Returns the ids of the resources for which `isMeant` is true. Usually there are none. The result
+ * is then a shared empty set, which saves an allocation in every probe.
  */
 function rids(
   resources: readonly ResourceConfig[],

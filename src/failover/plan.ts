@@ -24,8 +24,8 @@ import type {ActionPlan, PlanStep} from './types.ts';
 export const planStepsMax = 64;
 
 /**
- * The longest time limit of one action: 24 hours, in ms. There must be a maximum, because timers of
- * Node.js can not wait longer than 24 days.
+ * The longest allowed timeout for one action: 24 hours, in ms. There must be a maximum, because
+ * Node.js timers can not wait longer than 24 days.
  */
 export const deadlineMsMax = 86_400_000;
 
@@ -120,10 +120,9 @@ function chosenOf(
 }
 
 /**
- * Returns how much time the service's triggers, such as `pre_start` in `[DEFAULT]`, add to a plan,
- * ms. In a start, the triggers before it may take as long as the first step, and the triggers after
- * it as long as the last step. In a stop they add nothing, because they share the timeouts of the
- * steps.
+ * Returns how many ms the service's triggers, such as `pre_start` in `[DEFAULT]`, add to a plan. In
+ * a start, the `pre` triggers may take as long as the first step, and the `post` triggers as long
+ * as the last step. In a stop they add nothing, because they share the steps' timeouts.
  */
 function triggersMs({triggers = []}: ServiceConfig, steps: readonly PlanStep[]): number {
   const [first, last] = [steps[0], steps.at(-1)];
@@ -169,9 +168,7 @@ function stepCount(plan: ActionPlan): string {
 interface StepPlace {
   readonly service: ServiceConfig;
   readonly intent: PlanIntent;
-  /**
-   * The number of the group to which the step belongs. The steps of a group run at the same time.
-   */
+  /** The stage to which the step belongs. The steps of one stage run in parallel. */
   readonly stage: number;
 }
 

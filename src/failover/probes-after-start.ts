@@ -7,12 +7,12 @@ import type {ServiceConfig} from '../config/types.ts';
 import type {ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {ProbeOutcome} from './types.ts';
 
-/** How long a probe from the end of a start is valid, ms. */
+/** For how many ms the probe result that confirmed a start may be reused. */
 const countsMsMax = 250;
 
 export interface SeenUp {
   readonly seen: ProbeOutcome;
-  /** When the probe ended, ms on the monotonic clock. */
+  /** When the probe ended, in ms on the monotonic clock. */
   readonly atMs: number;
 }
 

@@ -38,8 +38,8 @@ export class ProbesAtRest {
   }
 
   /**
-   * Returns the last probe of the resource if this probe is still valid and found the resource
-   * down. Otherwise returns null, and the resource must be probed.
+   * Returns the result of the resource's last probe, if that result is "down" and still valid.
+   * Otherwise returns null, and the resource must be probed.
    */
   down(service: ServiceConfig, rid: ResourceId, nowMs: number): ProbeOutcome | null {
     const seen = this.#seen.get(service.name);

@@ -1,6 +1,6 @@
 /**
- * Selects a part of a service by `--rid`, `--tags`, `--subset`, `--upto` and `--downto`. If a word
- * matches nothing, this is an error. So a misspelt name never looks like a success.
+ * Selects a part of a service by `--rid`, `--tags`, `--subset`, `--upto` and `--downto`. A value
+ * that matches no resource is an error, so that a misspelt name never looks like a success.
  */
 
 import type {ResourceConfig} from '../config/types.ts';

@@ -10,7 +10,7 @@ import {startRank} from '../kernel/families.ts';
 import type {ResourceId} from '../kernel/ids.ts';
 import type {PlanStep} from './types.ts';
 
-/** Assigns each resource to a group, numbered from 0. `ordered` must be in start order. */
+/** Assigns each resource to a stage, numbered from 0. `ordered` must be in start order. */
 export function stagesOf(ordered: readonly ResourceConfig[]): ReadonlyMap<ResourceId, number> {
   const stages = new Map<ResourceId, number>();
   let stage: ResourceConfig[] = [];

@@ -7,8 +7,8 @@ import {parentElsewhere, unfitFor} from './relations.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * Filters the nodes that could start the service. If clients can certainly reach one of these
- * nodes, the result omits the nodes that clients can not reach.
+ * Filters the nodes that could start the service. If at least one of them is known to be reachable
+ * by clients, the unreachable ones are dropped.
  */
 export function withClients(
   engine: Engine,

@@ -60,8 +60,8 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
 const leaseLives = 2;
 
 /**
- * True if a silent peer must be alive, because its lease is still in the arbiter although the peer
- * has been silent for so long that a lease without renewals would have expired.
+ * True if a silent peer must still be renewing its lease in the arbiter, and so is alive. The peer
+ * has been silent for so long that the lease would otherwise have expired.
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;

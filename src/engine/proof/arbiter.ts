@@ -20,7 +20,7 @@ import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {mayRun} from './watchdog.ts';
 
-/** A response is still accepted this long after its timeout, ms. */
+/** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
 /** A lease id is this daemon's random nonce times this factor, plus a counter. */
 const idsPerNonce = 2n ** 31n;

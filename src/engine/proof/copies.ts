@@ -15,8 +15,8 @@ import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * The resource types with live replication in which a replica can be out of date without knowing
- * it. The daemon must track that for them.
+ * The resource types with live replication whose replicas can not tell by themselves that they are
+ * out of date. For these types, the daemon keeps track of it.
  */
 const copied: ReadonlySet<ResourceConfig['type']> = new Set(['disk.drbd', 'disk.hast']);
 

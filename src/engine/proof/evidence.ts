@@ -115,9 +115,9 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
 }
 
 /**
- * Returns the fencing state of the peer: `damped` during the cooldown after an automatic fencing,
- * and null if the peer has no fence device. A result of fencing stays valid even if the section
- * `[fence#NODE]` is removed from the configuration afterwards.
+ * Returns the peer's fencing state. This is `damped` during the cooldown after an automatic
+ * fencing, and null if the peer has no fence device. A fencing result stays valid even if the
+ * section `[fence#NODE]` is later removed from the configuration.
  */
 function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence'] {
   const {name, fence} = peer;

@@ -145,9 +145,9 @@ export function onFenceResult(
   fence.sinceMs = engine.nowMs;
   fence.failures = off ? 0 : fence.failures + 1;
   if (fence.state === 'confirmed' && fence.automatic) fence.autoAtMs = engine.nowMs;
-  fence.detail = newLife ? `${peer.name} has started again since; ${detail}` : detail;
+  fence.detail = newLife ? `${peer.name} has since restarted; ${detail}` : detail;
   const why = newLife
-    ? cause('peer-alive', `${peer.name} was switched off, but has started again since; ${detail}`)
+    ? cause('peer-alive', `${peer.name} was switched off, but has since restarted; ${detail}`)
     : off
       ? cause('fenced', `${peer.name} is off, verified: ${detail}`)
       : cause('fence-failed', `${peer.name} could not be fenced: ${detail}`);
@@ -212,7 +212,7 @@ export function isSpent(engine: Engine, peer: PeerRuntime): boolean {
   return spentMs(engine, peer) > 0;
 }
 
-/** The time until the other node may be fenced automatically again, ms. 0 if it may be now. */
+/** Returns how many ms remain until the peer may be fenced automatically again, or 0. */
 export function spentMs({config, nowMs}: Engine, {fence}: PeerRuntime): number {
   if (fence.autoAtMs === null) return 0;
   return Math.max(0, fence.autoAtMs + config.timing.dampingMs - nowMs);

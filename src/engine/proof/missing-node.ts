@@ -11,7 +11,7 @@
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
-/** The interval between two checks whether a missing node has power, ms. */
+/** How often to check whether a missing node has power, in ms. */
 export const bootLookMs = 15_000;
 
 export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
@@ -26,7 +26,7 @@ function hasMajority({config, peers}: Engine): boolean {
 
 /**
  * When power returns after an outage, the machines may not all switch on at once. The last one is
- * assumed to switch on within this time, ms.
+ * assumed to switch on within this many ms.
  */
 const powerOnMs = 60_000;
 

@@ -26,8 +26,8 @@ const livingMs = 60_000;
 const livingMsMax = 3_600_000;
 const vainMax = 10;
 /**
- * A warning is logged when a fence device has failed this many times to report "on" for a node that
- * is alive.
+ * A warning is logged after this many polls in which a fence device did not report "on" for a node
+ * that is alive.
  */
 const vainWarned = 3;
 
@@ -78,9 +78,9 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
 function isDue(engine: Engine, peer: PeerRuntime): boolean {
   const {look} = peer.fence;
   if (isMissing(engine, peer)) return isWaiting(peer);
-  // A trusted device is only polled during the fencing delay, a limited number of times. A device
-  // becomes trusted by reporting "on", and is polled without a limit until then, because the node
-  // can not be fenced with an untrusted device.
+  // A device that has reported "on" is trusted. It is then polled only during the fencing delay,
+  // and only a limited number of times. An untrusted device is polled without a limit, because it
+  // can not be used for fencing until it has reported "on".
   return look.trusted ? look.vain < vainMax && isWaiting(peer) : isNext(engine, peer);
 }
 

@@ -1,7 +1,7 @@
 /**
- * Node majority: which nodes answer, what the other nodes have heard, and how long a majority
- * allows this node to run services. All times are measured with our own clock. A network delay can
- * make the silence of a node look shorter than it was, but never longer.
+ * Tracks the majority: which nodes respond, which nodes the peers have heard, and how long the
+ * majority allows this node to run services. All times are measured with our own clock. A network
+ * delay can make a node's silence look shorter than it was, but never longer.
  */
 
 import type {PeerEvidence} from '../../arbitration/types.ts';

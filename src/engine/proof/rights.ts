@@ -67,8 +67,8 @@ export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
 
 /**
  * True if other nodes may rely on our watchdog to reset this node after our lease has expired
- * (proof P3). This is already so when a watchdog is configured but not armed yet, because the
- * previous daemon on this node may have announced the watchdog.
+ * (proof P3). A watchdog that is configured but not armed yet counts too, because the previous
+ * daemon on this node may have announced it.
  */
 function mayAttestP3({config, node, watchdog}: Engine): boolean {
   return watchdog.proof !== 'P2' && (watchdog.proof !== null || config.watchdogs.has(node));
@@ -95,8 +95,8 @@ export class Rights {
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
   /**
-   * For each peer, the time until which it will not take over because it has acknowledged our
-   * heartbeat.
+   * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
+   * the time when each peer's promise expires.
    */
   readonly #promisesMs: ReadonlyMap<NodeName, number>;
 
@@ -126,7 +126,7 @@ export class Rights {
 
   /** The time when this node must begin to stop the service, so that the stop ends in time (I4). */
   stopBeginsMs(service: ServiceRuntime): number {
-    // Not more than half of the shortest lease can be reserved for the stop.
+    // At most half of the shortest lease can be reserved for the stop.
     const stopMs = stopReserveMs(service.config, this.#leases);
     const lease = this.#leaseMs - stopMs;
     const promise = this.#promiseMs(service) - promiseReserveMs(stopMs, this.#linkDeadMs);
@@ -175,10 +175,10 @@ function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly N
 const noTimes = {promisedMs: Infinity, leases: []} as const;
 
 /**
- * Returns the lease durations from before the last reload, as long as those leases may be running.
- * This prevents a needless stop after a reload that makes a lease longer. A longer lease reserves
- * more time for stopping a service. If that reserve exceeded the rest of the old lease, this node
- * would stop its services at once.
+ * Returns the lease durations from before the last reload, until those leases have expired. This
+ * prevents a needless stop when a reload makes the lease longer. With a longer lease, more time is
+ * reserved for stopping a service. If that reserve were longer than what remains of the old lease,
+ * this node would stop its services at once.
  */
 function formerTimes({
   rightsLeft: before,
@@ -189,7 +189,7 @@ function formerTimes({
   return nowMs - before.atMs < longestMs ? before : noTimes;
 }
 
-/** With several disks, this node may run services as long as a majority of them can be written. */
+/** With several disks, this node may run services while it can write to a majority of them. */
 function diskRightMs(engine: Engine, basis: RightBasis): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;

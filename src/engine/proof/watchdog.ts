@@ -1,8 +1,8 @@
 /**
  * Decides when the watchdog is armed, fed and disarmed (docs/safety.md). It is armed before the
  * first start of a service whose takeover needs proof P3. It is only fed while this node may run
- * such services. It is only disarmed when all of them have stopped. If a service still runs when it
- * must have stopped, this node resets itself.
+ * such services. It is only disarmed when all of them have stopped. If a service misses its
+ * deadline for stopping, this node resets itself.
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
@@ -69,8 +69,8 @@ export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause |
 }
 
 /**
- * Returns why the start is refused: the configuration has `mode = required`, but no watchdog is
- * armed. Null if it is allowed.
+ * Refuses the start if the watchdog has `mode = required` but is not armed. Returns the reason, or
+ * null if the start is allowed.
  */
 export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
   if (!needsP3(service) || configOf(engine)?.mode !== 'required') return null;
@@ -151,17 +151,17 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       watchdog.isLeft = watchdog.state === 'off';
       return;
     case 'released':
-      // `released` is also reported after an unusable device was closed. Keep the state `failed`
-      // then.
+      // The input `released` also arrives after an unusable device was closed. In that case the
+      // state must stay `failed`.
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
       tell(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
-      // Is this failure a problem? With `isLeft`, we only tried to open the device because the
-      // previous daemon may have left it armed. A failure then means that another program now feeds
-      // the watchdog. That is harmless unless a service here needs the watchdog.
+      // Decide whether this failure matters. If `isLeft` is set, we only tried to open the device
+      // because the previous daemon may have left it armed. A failure then means that another
+      // program now feeds the watchdog. That is harmless unless a service here needs the watchdog.
       const isMissed = !watchdog.isLeft || isNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
@@ -205,7 +205,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
 }
 
 function describe(report: WatchdogReport & {readonly state: 'armed'}): string {
-  const nowayout = report.mayRelease ? '' : '; it cannot be disarmed (nowayout)';
+  const nowayout = report.mayRelease ? '' : '; it can not be disarmed (nowayout)';
   return `armed, ${report.timeoutMs} ms, ${report.proof}: ${report.detail}${nowayout}`;
 }
 
@@ -257,7 +257,7 @@ function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
   const overMs = Math.round(engine.nowMs - endMs);
   const why = cause(
     'self-fenced',
-    `${service.config.name} is ${service.state}, but this node should have stopped it ` +
+    `${service.config.name} is still ${service.state}, but this node should have stopped it ` +
       `${overMs} ms ago`,
   );
   const method = (engine.watchdog.config ?? configOf(engine))?.selfFence ?? 'watchdog';
@@ -382,7 +382,7 @@ function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
   return isKnown(engine, service, service.readySequence);
 }
 
-/** True if every other node of the service has received our heartbeat with this number. */
+/** True if all other nodes of the service have received our heartbeat number `sequence`. */
 function isKnown(engine: Engine, service: ServiceRuntime, sequence: number): boolean {
   const others = [...engine.peers.values()].filter(({name}) => service.config.nodes.includes(name));
   return others.every((peer) => hasHeard(engine, peer, sequence));

@@ -12,8 +12,8 @@ export function isDead(probe: ResourceProbe): boolean {
 }
 
 /**
- * True if the resource is up but does not work, and restarting only this resource is not possible
- * because other resources depend on it.
+ * True if the resource is up but does not work, and can not be restarted alone because other
+ * resources depend on it.
  */
 export function isUnfit(probe: ResourceProbe): boolean {
   return countsAtAll(probe) && probe.unfit === true;

@@ -57,7 +57,10 @@ export function orderPart(
   const onlyStandby = named.value.steps.every(({standby}) => standby);
   if (kind === 'start' && !runsHere(service) && !onlyStandby) return firstStart(service, rids);
   if (verb === 'restart' && !runsHere(service) && !onlyStandby) {
-    return refused(exitCodes.failed, `${service.config.name} is ${service.state} here`);
+    return refused(
+      exitCodes.failed,
+      `can not restart a part of ${service.config.name}: the service is ${service.state} here`,
+    );
   }
   begin(engine, service, {kind, rids, verb, asked});
   return {kind: 'taken'};
@@ -102,7 +105,10 @@ function firstStart(service: ServiceRuntime, rids: readonly ResourceId[]): PartO
     return refused(exitCodes.frozen, text);
   }
   if (state !== 'STOPPED' && state !== 'START_FAILED') {
-    return refused(exitCodes.failed, `${config.name} is ${state} here`);
+    return refused(
+      exitCodes.failed,
+      `can not start a part of ${config.name}: the service is ${state} here`,
+    );
   }
   return {kind: 'first', rids: new Set(rids)};
 }
@@ -160,9 +166,9 @@ function runsHere({state}: ServiceRuntime): boolean {
 }
 
 function busyText({config, plan, side}: ServiceRuntime): string | null {
-  if (plan !== null) return `${config.name}: a ${plan.kind} is running`;
+  if (plan !== null) return `${config.name}: a ${plan.kind} is in progress`;
   if (side?.purpose !== 'part') return null;
-  return `${config.name}: a ${side.kind} of ${side.rids.join(', ')} is running`;
+  return `${config.name}: a ${side.kind} of ${side.rids.join(', ')} is in progress`;
 }
 
 function textOf({message, hint = ''}: {readonly message: string; readonly hint?: string}): string {

@@ -16,7 +16,7 @@ import {claimOf, heardAgeMs} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * The pause after the first attempt to repair a replica, ms. It doubles with each attempt, up to
+ * The pause in ms after the first attempt to repair a replica. It doubles with each attempt, up to
  * `retryMsMax`.
  */
 const retryMsMin = 30_000;

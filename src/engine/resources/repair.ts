@@ -44,8 +44,8 @@ export function countRestart(engine: Engine, service: ServiceRuntime, rid: Resou
 }
 
 /**
- * A failed resource is not restarted while another node may be running the service. During that
- * wait, the service is probed at this interval, ms.
+ * A failed resource is not restarted while another node may be running the service. Meanwhile, the
+ * service is probed at this interval (in ms).
  */
 const otherMs = 5_000;
 /** A standby resource may be restarted at least this many times, whatever is configured. */
@@ -213,9 +213,9 @@ function restart(
 }
 
 /**
- * Runs the `monitor_action` of the service, because the resources in `given` have no restarts left.
- * Exception: if the service has resources with `monitor = yes` and none of those is in `given`, no
- * action is taken.
+ * Runs the service's `monitor_action`. `given` lists the failed resources that have no restarts
+ * left. If some of the service's resources have `monitor = yes`, the action only runs if one of
+ * those is in `given`.
  */
 function giveUpOn(
   engine: Engine,
@@ -304,8 +304,8 @@ function endOwnNode(
 
 /**
  * Resets this node after a failed stop, if the configuration asks for it. `monitor_action` can list
- * two actions. If the first one fails to stop the service, the second one is run here, provided
- * that it is `reboot` or `crash`.
+ * two actions. If the first one fails to stop the service, this function runs the second one,
+ * provided that it is `reboot` or `crash`.
  */
 export function fallBack(engine: Engine, service: ServiceRuntime): void {
   const {fallback} = service;

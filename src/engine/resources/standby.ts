@@ -23,9 +23,7 @@ import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import {isDead} from './dead-resources.ts';
 
-/**
- * If a standby resource stays up for this long after a start, its count of attempts is reset, ms.
- */
+/** Once a standby resource has stayed up for this many ms, its count of start attempts is reset. */
 const wellMs = 60_000;
 
 /**
@@ -52,8 +50,7 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Resets the count of attempts to start the standby resources when another node has started the
- * service.
+ * Resets the standby resources' count of start attempts when another node has started the service.
  */
 function followActive(
   engine: Engine,
@@ -99,10 +96,9 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Deals with a start or stop of individual resources that is still running when the standby
- * resources must be stopped. A start is cancelled. A stop is left to finish, because it may be
- * marking a replica as outdated. In both cases, the command that waits for the action gets its
- * response now.
+ * Called before the standby resources are stopped, to handle a start or stop of individual
+ * resources that is still running. A start is cancelled. A stop is left to finish, because it may
+ * be marking a replica as outdated. In both cases, the waiting command gets its response now.
  */
 function leaveRunning(
   engine: Engine,
@@ -111,7 +107,7 @@ function leaveRunning(
 ): void {
   const {side, config} = service;
   if (side === null) return;
-  const [part, follows] = [side.rids.join(', '), `a stop of ${standby.join(', ')} follows`];
+  const [part, follows] = [side.rids.join(', '), `${standby.join(', ')} will be stopped next`];
   if (side.kind === 'start') abortSide(engine, service);
   const isCut = side.kind === 'start' || side.next === 'start';
   const final = isCut

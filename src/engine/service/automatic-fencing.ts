@@ -1,7 +1,7 @@
 /**
- * Decides when a node is fenced automatically. There are two reasons: the node is silent, or it
- * could not stop a service that another node must start. Any node that shares a service with it may
- * fence it.
+ * Decides when a node is fenced automatically. This happens if the node is silent, or if it failed
+ * to stop a service that another node must start. A node can be fenced by any node with which it
+ * shares a service.
  *
  * Two nodes that have lost contact must not fence each other. So the node that runs more services
  * fences at once, and the other one waits. The wait ends early if the fence device reports that the
@@ -127,8 +127,8 @@ function whySilent(engine: Engine, {service, peer, reading}: Asked): string | nu
 }
 
 /**
- * Returns why a node that has not been heard since this daemon started must be fenced: a service
- * could start here if that node were known to be off. Null if there is no such service.
+ * Returns the reason to fence a node that has not been heard since this daemon started, or null.
+ * The reason is a service that can not start here until that node is known to be off.
  */
 function whyMissing(
   engine: Engine,
@@ -171,7 +171,7 @@ function holds({state}: ServiceRuntime): boolean {
   return state === 'STARTED' || state === 'STARTING';
 }
 
-/** True if the service waits for its start, and one of `reasons` is the only obstacle. */
+/** True if the service is waiting to start, and its only obstacle is one of `reasons`. */
 function isWaitingFor(
   engine: Engine,
   service: ServiceRuntime,

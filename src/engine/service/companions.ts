@@ -76,8 +76,8 @@ function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
 }
 
 /**
- * Takes the next step of a group move: stops and hands over each service of the group on which no
- * other service on this node still depends.
+ * Takes the next step of a group move: stops the group's services and hands them over. A service is
+ * skipped for now if another service on this node still depends on it.
  */
 function advance(engine: Engine, move: GroupMove): void {
   const members = membersOf(engine, move);
@@ -86,9 +86,9 @@ function advance(engine: Engine, move: GroupMove): void {
     const {state, handTo, config, takenOverAtMs} = service;
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
     handOver(engine, service, config.nodes.indexOf(move.to));
-    // Automatic takeovers are rate-limited by the time of the last takeover. `handOver` has just
-    // cleared that time, as is right for a move by an operator. A move towards the clients is
-    // automatic, so restore the time and keep the limit in force.
+    // Automatic takeovers are rate-limited, based on the time of the last one. `handOver` has just
+    // cleared that time, which is right for an operator's move. But a move because clients can not
+    // reach this node is automatic, so restore the time to keep the limit in force.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
     else service.handUntilMs = engine.nowMs + budgetMs;
@@ -102,8 +102,8 @@ function causeOf({first, to, why}: GroupMove, {config}: ServiceRuntime): Cause {
 }
 
 /**
- * Aborts the move of a group of services. The main service has not been stopped yet and stays here.
- * Those of the others that were already stopped are started here again.
+ * Aborts a group move. The main service has not been stopped yet and stays here. Any other service
+ * of the group that was already stopped is started here again.
  */
 function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
   const {first, along, order} = move;
@@ -120,10 +120,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 }
 
 /**
- * Redirects a service of a group to `runner`, the node on which the group's main service has
- * started. This is needed if the planned target could not start the main service, and another node
- * did. If `runner` is at the other site, it would not start the service without a handover. Returns
- * false if the service can not be redirected.
+ * Sends a service of a group to `runner`, the node on which the group's main service has started.
+ * This is needed if the main service started on a node other than the planned target. Without a new
+ * handover, a `runner` at the other site would not start the service. Returns false if the service
+ * can not be redirected.
  */
 function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);

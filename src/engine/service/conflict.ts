@@ -1,7 +1,7 @@
 /**
- * Handles the case that two nodes run the same service (docs/safety.md, D20). The node that started
- * it earlier stops it. A service of class `data` is frozen on both nodes instead, because the
- * copies of the data may differ and only an operator can choose one.
+ * Handles a service that runs on two nodes (docs/safety.md, D20). The node that started the service
+ * first stops it. A service of class `data` is frozen on both nodes instead, because the copies of
+ * the data may differ and only an operator can choose one.
  */
 
 import {announceService} from '../state/claims.ts';

@@ -25,7 +25,7 @@ const byItself: readonly ReasonCode[] = ['failure-forgotten', 'start-again', 'po
 
 /**
  * Counts the service's nodes that are known to be off. When the count grows, a failed start is
- * worth retrying, because the node that went off may have held a resource.
+ * worth retrying, because the node that is now off may have been holding a resource.
  */
 export function countOff(engine: Engine, {config}: ServiceRuntime): number {
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

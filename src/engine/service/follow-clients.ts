@@ -1,8 +1,8 @@
 /**
- * Moves a service if its clients can not reach it on this node. This is a planned move, like `ha
- * switch`. Before the move, two conditions must be true for some time: clients can not reach this
- * node, and they can reach another node of the service. After each such move, this time is twice as
- * long. The service does not move back automatically.
+ * Moves a service if its clients can not reach it on this node. This is a planned move, like
+ * `ha switch`. It happens after clients have been unable to reach this node for some time, while
+ * they could reach another node of the service. This waiting time doubles after each such move. The
+ * service does not move back automatically.
  */
 
 import {isAcross} from '../../config/sites.ts';
@@ -36,11 +36,11 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const next = service.config.nodes[target]!;
-  // The wait before the move begins at the latest of three times. The first is the time since which
-  // clients can reach the target node.
+  // The wait before the move counts from the latest of three events. The first event: the target
+  // node became reachable for clients.
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // The other two are when clients lost this node, and when the service started here. The start
-  // counts because an operator may have started the service here on purpose, despite the outage.
+  // The other two: this node became unreachable, and the service started here. The start counts
+  // because an operator may have started the service here on purpose, despite the outage.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -56,9 +56,9 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns how long to wait before moving the service towards its clients, ms. The wait doubles with
- * each recent move. It is at least one dead time, so that a fault that affects both nodes is
- * noticed on both before the service moves.
+ * Returns how many ms to wait before moving the service to a node that clients can reach. The wait
+ * doubles with each recent move. It is at least one dead time, so that a fault that affects both
+ * nodes is noticed on both before the service moves.
  */
 function patienceMs({nowMs, config}: Engine, {reach, config: {track}}: ServiceRuntime): number {
   const leastMs = Math.max(track?.delayMs ?? 0, config.timing.deadMs);
@@ -90,7 +90,9 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   moveAway(engine, service, {to, why, order: null});
 }
 
-/** The best node that clients can certainly reach, or the reasons why there is none. */
+/**
+ * Returns the best node that is known to be reachable by clients, or the reasons why there is none.
+ */
 function betterNode(engine: Engine, service: ServiceRuntime): number | string {
   const reasons: string[] = [];
   for (const node of placedNodes(engine, service)) {

@@ -1,7 +1,7 @@
 /**
- * Handles a node that was removed from the `nodes` of a service. The removed node stays at the end
- * of the list while it still runs the service or does not know of the change. So no other node
- * starts the service at the same time, and operators see where the service runs. The removed node
+ * Handles a node that was removed from a service's `nodes`. The removed node stays at the end of
+ * the list while it still runs the service or does not know of the change. This keeps other nodes
+ * from starting a second instance, and lets operators see where the service runs. The removed node
  * does not start the service again.
  */
 

@@ -1,7 +1,7 @@
 /**
- * A planned move: the node that runs the service stops it, confirms this with a probe, and then
- * names the next node. The next node starts the service as if an operator had ordered this start,
- * even if the service is not started automatically.
+ * Handles a planned move. The active node stops the service, confirms the stop with a probe, and
+ * then announces the target node. The target starts the service as if an operator had requested the
+ * start, so this also works for a service that does not start automatically.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -50,7 +50,7 @@ export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void 
 }
 
 /**
- * Ends a planned move: this node does not name a next node any more. From now on the usual rules
+ * Ends a planned move: this node stops announcing a target node. From now on, the usual rules
  * decide where the service starts.
  */
 export function endHandOver(engine: Engine, service: ServiceRuntime): void {
@@ -71,7 +71,7 @@ export function chooseTarget(
   const {nodes, name} = service.config;
   if (to === engine.node) return answer(exitCodes.done, `${name} runs on ${to} already`);
   if (to !== null && !nodes.includes(to)) {
-    return answer(exitCodes.noSuch, `${to} is not in the nodes of ${name}: ${nodes.join(' ')}`);
+    return answer(exitCodes.noSuch, `${to} is not in the node list of ${name}: ${nodes.join(' ')}`);
   }
   if (lacksCopy(service)) {
     const way = `to accept the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
@@ -93,7 +93,7 @@ export function chooseTarget(
   const led = service.config.placement.hardAffinity.find((other) =>
     isUpState(stateOn(engine, other, engine.node)),
   );
-  const way = led === undefined ? '' : `; to move both: ha switch ${led}`;
+  const way = led === undefined ? '' : `; to move it together with ${led}: ha switch ${led}`;
   return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}`);
 }
 

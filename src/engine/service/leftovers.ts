@@ -18,8 +18,8 @@ import type {LeftoverRuntime, ServiceRuntime} from '../state/service.ts';
 import type {Input} from '../state/types.ts';
 
 /**
- * Stores the previous daemon's actions that this daemon has found and is about to terminate. Called
- * when an engine is created.
+ * Stores the actions that the previous daemon left running. This daemon is about to terminate them.
+ * Called when an engine is created.
  */
 export function enterLeftovers(
   engine: Engine,

@@ -10,7 +10,7 @@ import {serviceName} from '../../kernel/ids.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 
-/** The data from the last change of state of a service. */
+/** What the journal recorded about a service's last state change. */
 interface Trace {
   readonly state: string;
   readonly epoch: number;

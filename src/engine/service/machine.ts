@@ -155,8 +155,8 @@ function rememberOutcome(
 }
 
 /**
- * After an unexpected error, a state machine does not work any more. It is replaced by a new one
- * that is frozen, so that nothing happens before an operator has checked the service.
+ * Replaces a state machine that an unexpected error has made unusable. The new one starts frozen,
+ * so that nothing happens until an operator has checked the service.
  */
 function replaceBroken(engine: Engine, service: ServiceRuntime): boolean {
   engine.intents.length = 0;

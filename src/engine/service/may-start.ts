@@ -48,15 +48,17 @@ export function mayStart(engine: Engine, service: ServiceRuntime, reading: Readi
 }
 
 /**
- * Checks condition 1: neither the service, this node nor the cluster is frozen, this node is in the
- * `nodes` of the service, no other machine has the same name, and the state directory can be
- * written. Returns the refusal, or null.
+ * Checks condition 1, and returns the refusal or null. The condition has four parts:
+ * - The service, this node and the cluster are not frozen.
+ * - This node is in the service's `nodes`.
+ * - No other machine uses this node's name.
+ * - The state directory can be written.
  */
 export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {facts} = engine;
   if (engine.leaving !== 'no') return no('node-leaving', 'this daemon is shutting down');
   if (!service.listed.includes(engine.node)) {
-    return no('not-a-member', `${engine.node} is not in the nodes of ${service.config.name}`);
+    return no('not-a-member', `${engine.node} is not in the node list of ${service.config.name}`);
   }
   if (service.freeze !== null) return frozen('frozen', `frozen by ${service.freeze.by}`);
   if (facts.clusterFrozen !== null)
@@ -99,8 +101,8 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const detail =
     'the start is delayed, because this node recently lost its lease or its contact with the ' +
     'other nodes; waiting until the lease or contact is stable';
-  // Check again when our lease or the peers' acknowledgements are due to expire, at the latest.
-  // Otherwise a short loss of both could go unnoticed during the wait.
+  // Check again no later than when our lease or the peers' acknowledgements expire. Otherwise a
+  // brief loss of both could go unnoticed during the wait.
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};
 }
 

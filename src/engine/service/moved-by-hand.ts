@@ -24,7 +24,7 @@ export function isHandsOff({facts}: Engine, {freeze}: ServiceRuntime): boolean {
 }
 
 /**
- * Call this when a probe finds a service running that an operator or another program has started.
+ * Call this when a probe finds the service running, but an operator or another program started it.
  */
 export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const peers = [...engine.peers.values()];
@@ -51,7 +51,7 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
     (peer) => isAlive(peer) && claimsToRun(service, peer) && hasLooked(service, peer),
   );
   if (owner === undefined) return;
-  const why = cause('found-stopped', `it is down here, and runs on ${owner.name}`);
+  const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }

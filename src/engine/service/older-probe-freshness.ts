@@ -32,10 +32,7 @@ const kinds: Readonly<Record<ServiceState, Kind>> = {
   FROZEN_START: 'up',
 };
 
-/**
- * In the previous version, the probe interval of a stopped service is this many times that of a
- * running one.
- */
+/** The previous version probes a stopped service less often than a running one, by this factor. */
 const restingProbeFactor = 6;
 /**
  * A node acknowledges a probe request within this many dead times. If it does not, it is assumed to
@@ -77,10 +74,11 @@ function tellsOfLook(from: Kind, to: Kind): boolean {
 }
 
 /**
- * True if a peer with the previous version would tell us if its probe found the service running.
- * Only then can we trust its STOPPED. Two conditions must hold. The peer receives our heartbeats.
- * And no other node reports the service as running, because the previous version does not report
- * its probe results in that case.
+ * True if a peer that runs the previous version would tell us if its probe found the service
+ * running. Only then can we trust its report of STOPPED. This needs two conditions:
+ * - The peer receives our heartbeats.
+ * - No other node reports the service as running. If one does, the previous version does not report
+ *   its probe results.
  */
 function wouldTell(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.hearsQuestions || !peer.proven) return false;
@@ -99,10 +97,10 @@ function runsHere({state, look, probe}: ServiceRuntime): boolean {
 }
 
 /**
- * Returns how long a peer must report STOPPED before we can assume that it has probed the service,
- * ms. Infinity if the service has no regular probes. Also Infinity for class `data`: the peer's
- * probe may have given no clear result while the service runs there, and this class does not accept
- * that risk.
+ * Returns for how many ms a peer must report STOPPED before we can assume that it has probed the
+ * service. Returns Infinity if the service has no regular probes. It also returns Infinity for
+ * class `data`, because the service could be running on a peer whose probe gave no clear result.
+ * That risk is too high for this class.
  */
 function lookedAfterMs({config}: Engine, service: ServiceRuntime): number {
   const {monitorMs, serviceClass, resources} = service.config;

@@ -17,7 +17,7 @@ import {claimOf, markDirty} from '../state/state.ts';
 import type {Engine, Order} from '../state/state.ts';
 import type {Answer} from '../state/types.ts';
 
-/** A command may take this much longer than the sum of its actions' timeouts, ms. */
+/** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
 
 /** The longest time for the actions of one move, ms. */
@@ -72,7 +72,7 @@ export function withdrawStart(service: ServiceRuntime): void {
   service.freezeAfterStart = null;
 }
 
-/** An ordered start waits this long for the other nodes to report the state of the service, ms. */
+/** How many ms an operator's start waits for the other nodes to report the service's state. */
 const reportMsMax = 10_000;
 
 /**
@@ -104,7 +104,7 @@ export function settleOrders(engine: Engine, service: ServiceRuntime): void {
 
 function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   if (engine.nowMs >= order.deadlineMs) {
-    const what = order.verb === 'part' ? 'the command for a part of' : order.verb;
+    const what = order.verb === 'part' ? 'the command on selected resources of' : order.verb;
     return answer(exitCodes.running, `${what} ${order.service} is still in progress`);
   }
   switch (order.verb) {
@@ -203,7 +203,7 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   if (service.state === 'STARTED' && service.epoch > order.epoch) {
     return answer(
       exitCodes.failed,
-      `${name} was not started by ${order.target ?? 'a peer'} and runs here again`,
+      `${name} did not start on ${order.target ?? 'another node'}, so it runs here again`,
     );
   }
   if (isOnItsWay(engine, service)) return null;

@@ -98,8 +98,7 @@ export function tooWeakAcross(
 }
 
 /**
- * The assumed maximum number of times that one site starts a service while the sites are
- * disconnected.
+ * While two sites are disconnected, one site is assumed to start a service at most this many times.
  */
 const startsUnheardMax = 1_000;
 

@@ -1,6 +1,6 @@
 /**
- * Conditions 2 and 3 for a start (docs/safety.md). Each other node of the service must be alive and
- * not run the service, or there must be a proof that it does not run the service any more.
+ * Checks conditions 2 and 3 for a start (docs/safety.md). Each other node of the service must
+ * either be alive and not run the service, or be proven to have stopped it.
  */
 
 import type {Verdict} from '../../arbitration/types.ts';
@@ -45,9 +45,9 @@ export function passPeers(
 }
 
 /**
- * True if this node could not start the service after a planned move, because there is no proof
- * that a silent node has stopped the service, and waiting will not produce one. This node announces
- * the result, so that it is not chosen as the target of a move.
+ * True if a planned move to this node would fail: there is no proof that a silent node has stopped
+ * the service, and waiting will not produce one. This node announces the result, so that it is not
+ * chosen as the target of a move.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -68,8 +68,8 @@ interface Unproven {
 }
 
 /**
- * The silent nodes of the service for which no proof exists that the service has stopped there.
- * Each of these nodes would prevent a start on `target` after a move.
+ * Returns the service's silent nodes that are not proven to have stopped it. Any of them would
+ * prevent a start on `target` after a move.
  */
 export function unprovenPeers(
   engine: Engine,
@@ -89,7 +89,7 @@ export function unprovenPeers(
 }
 
 /**
- * True if waiting is enough to get the proof, for example because the peer's lease is running out.
+ * True if the proof will arrive by itself, for example because the peer's lease is about to expire.
  * All nodes must wait for the same proof, so this node keeps its place in the start order.
  */
 function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
@@ -117,7 +117,7 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
   if (last === 'FROZEN_START') {
-    const hint = `to continue: ha unfreeze ${service.config.name}`;
+    const hint = `to end the freeze: ha unfreeze ${service.config.name}`;
     return no('peer-frozen', `the service was frozen while it ran on ${peer.name}; ${hint}`);
   }
   const judged = reading.judged(peer, service.config.name, service.config.serviceClass);

@@ -26,8 +26,8 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * The number of a probe request consists of two one-byte counters: `lifts` counts the freezes that
- * have ended, and `asks` counts the requests. Each counter runs from 1 to this value.
+ * The id of a probe request consists of two one-byte counters: `lifts` counts the freezes that have
+ * ended, and `asks` counts the requests. Each counter runs from 1 to this value.
  */
 const countMax = 0xfe;
 const liftStep = 0x100;
@@ -36,7 +36,7 @@ const liftStep = 0x100;
  */
 const notYet = 0xffff;
 
-/** The time between two probes without a clear result, ms. */
+/** How many ms to wait before repeating a probe that gave no clear result. */
 const againMs = 5_000;
 /** If there is no answer within this many dead times, the start is refused. */
 const patienceDeads = 2;
@@ -136,9 +136,8 @@ export function noteLooked(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Handles the probe requests and the responses to our own request that a peer's heartbeat contains
- * for one service. `heard` is the sequence number of the last heartbeat that the peer has received
- * from us.
+ * Handles one service's probe requests and responses in a peer's heartbeat. `heard` is the sequence
+ * number of the last heartbeat that the peer has received from us.
  */
 export function hearLooks(
   engine: Engine,
@@ -220,14 +219,14 @@ function closeIfAnswered(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * True if the other node has probed the service since the last freeze ended, or if there is no open
- * question.
+ * True if the peer has probed the service since the last freeze ended, or if this node has no open
+ * probe request.
  */
 export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
   return look.question === 0 || look.answeredBy.has(peer.name);
 }
 
-/** How much longer a start waits for the answer of another node, ms. 0 if this time is over. */
+/** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
 export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): number {
   const sinceMs = Math.max(look.askedMs, look.isOwed ? look.owedMs : -Infinity);
   return Math.max(0, sinceMs + patienceDeads * config.timing.deadMs - nowMs);
@@ -285,8 +284,9 @@ export function awaitedLook(
 const ours = {isOurs: true} as const;
 
 /**
- * True if `peer` is the only peer that has not probed the service yet. Then `peer` blocks a start
- * on this node, but no peer blocks a start on `peer`. So `peer` may be able to start the service.
+ * True if `peer` is the only peer that has not probed the service yet. In that case this node can
+ * not start the service, but `peer` itself may be able to, because it does not have to wait for
+ * another peer.
  */
 function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

@@ -24,7 +24,10 @@ import {no, type Refusal} from './start-answer.ts';
  */
 export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.handTo !== 0) {
-    return no('hand-over-pending', `handed to ${service.config.nodes[service.handTo - 1] ?? '?'}`);
+    return no(
+      'hand-over-pending',
+      `this node is handing the service over to ${service.config.nodes[service.handTo - 1] ?? '?'}`,
+    );
   }
   const own = service.config.nodes.indexOf(engine.node) + 1;
   for (const node of service.config.nodes) {

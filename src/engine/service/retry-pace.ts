@@ -1,7 +1,7 @@
 /**
- * Decides when a failed start is retried on this node: first at once, then after pauses that
- * double, without a limit on the number of retries. So the service is soon up again after a
- * temporary fault, and a permanent fault causes only a few retries per hour.
+ * Decides when a failed start is retried on this node. The first retry is immediate. After that,
+ * the pause doubles with each retry, and the number of retries has no limit. So the service is soon
+ * up again after a temporary fault, and a permanent fault causes only a few retries per hour.
  */
 
 import {retryDefaults} from '../../config/deadlines.ts';
@@ -21,7 +21,7 @@ export interface Failure {
 }
 
 /**
- * A start that fails within this time may be retried here at once, ms. After a slower failure,
+ * A start that fails within this many ms may be retried here at once. After a slower failure,
  * another node gets the first chance.
  */
 const quickMs = 60_000;
@@ -69,8 +69,9 @@ export function pauseAfter(
 }
 
 /**
- * True if a failure at `sinceMs` counts as the first of a new series. That is so if the last retry
- * was due at least the maximum retry delay earlier, so the service has run well for that long.
+ * True if the earlier failures are forgotten, so that a failure at `sinceMs` begins a new series.
+ * For this, the service must have run without a failure for the maximum retry delay, counted from
+ * when the last retry was due.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
   const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;

@@ -1,7 +1,8 @@
 /**
- * Repeats a failed start on this node automatically. Other nodes may also try to start the service.
- * If the obstacle to the start is known, this file checks it every few seconds, after each probe,
- * and when another node was switched off. This check changes nothing and is not recorded.
+ * Retries a failed start on this node automatically. Other nodes may also try to start the service.
+ * If a known obstacle prevented the start, the obstacle is checked every few seconds, after each
+ * probe, and when another node has been switched off. This check changes nothing and is not
+ * recorded.
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';

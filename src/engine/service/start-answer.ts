@@ -18,7 +18,7 @@ export interface Over {
 export interface Refusal {
   readonly ok: false;
   readonly cause: Cause;
-  /** After this time the answer may change, ms. Null if only an event can change it. */
+  /** How many ms until the answer may change. Null if only an event can change it. */
   readonly waitMs: number | null;
   /** The exit code for a client that ordered the start. */
   readonly exit: number;

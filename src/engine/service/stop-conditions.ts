@@ -1,7 +1,7 @@
 /**
- * `stop_requires`: conditions that must be fulfilled before an operator can stop a resource. Before
- * anything is stopped, they are checked with the result of the last probe. Resources that are
- * stopped earlier in the same action count as down. A stop that is needed for safety ignores these
+ * Checks `stop_requires`: the conditions that must be met before an operator can stop a resource.
+ * They are checked against the last probe result, before anything is stopped. Resources that the
+ * same action stops earlier count as down. A stop that is needed for safety ignores these
  * conditions.
  */
 

@@ -73,9 +73,9 @@ function reachTold({reach, handTo}: ServiceRuntime): Reach {
 }
 
 /**
- * Returns the `unable` flag of a service for our heartbeats. For a stopped service, the flag says
- * that a local problem prevents a start on this node. Such problems are normal just after the
- * daemon has started, so the flag is only set when the problem has lasted for the grace time.
+ * Returns a service's `unable` flag for our heartbeats. For a stopped service, the flag says that a
+ * local problem prevents a start on this node. Such problems are normal just after the daemon has
+ * started, so the flag is only set once the problem has outlasted the grace period.
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
@@ -133,7 +133,8 @@ export function forgetClaims(peer: PeerRuntime): void {
 /**
  * True if the peer knows the service states that we sent in heartbeat number `sequence`. The peer
  * must have acknowledged that heartbeat or a later one. If our states do not fit into one
- * heartbeat, the peer must also report that none is missing. False for `sequence` 0 (not sent yet).
+ * heartbeat, the peer must also report that it has all of them. False if `sequence` is 0, which
+ * means "not sent yet".
  */
 export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;

@@ -61,7 +61,7 @@ function isExpected(
   return why.reason === 'not-possible-now' || (retry.failures?.pauses ?? 0) > 1;
 }
 
-/** Saves the data of the service if it has changed, before the next decisions are carried out. */
+/** Saves the service's state if it has changed. Later decisions are carried out after the write. */
 export function persistChanged(engine: Engine, service: ServiceRuntime): void {
   const facts = factsOf(service);
   const text = JSON.stringify(facts);

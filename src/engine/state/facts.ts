@@ -53,8 +53,9 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // `latched` is saved if this particular failure needs an operator. It is not saved if the
-  // configuration requires an operator after every failure, because that option may be changed.
+  // `latched` is only saved if this particular failure needs an operator. If the configuration
+  // requires an operator after every failure, it is not saved, because the configuration may
+  // change.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

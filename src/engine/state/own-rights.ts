@@ -1,6 +1,6 @@
 /**
- * What the engine knows about the permission of this node to run services: the arbiter, the
- * watchdog, the ping targets, and the leases under the previous configuration.
+ * The state that determines whether this node may run services: the arbiter, the watchdog, the ping
+ * targets, and the leases from the previous configuration.
  */
 
 import type {
@@ -26,7 +26,9 @@ export interface ArbiterRuntime {
   heldUntilMs: number;
   everHeld: boolean;
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
-  /** When this node sent the last request that the arbiter answered. Null if there is none yet. */
+  /**
+   * When this node sent its most recent answered request to the arbiter. Null if none was answered.
+   */
   answeredMs: number | null;
   /**
    * The id of the etcd cluster. If it changes, or if etcd has lost data, the arbiter is not
@@ -57,9 +59,7 @@ export interface ArbiterRuntime {
    * when this node first saw it.
    */
   markedUs: {readonly revision: number; readonly seenMs: number} | null;
-  /**
-   * The last entry that this node wrote to the arbiter about itself. Null if this entry is unknown.
-   */
+  /** The entry about this node that was last written to the arbiter. Null if it is not known. */
   written: MemberEntry | null;
   /**
    * The progress of giving up our lease in the arbiter. Unless it is `no`, no new lease is
@@ -107,8 +107,8 @@ export interface WatchdogRuntime {
    */
   isLeft: boolean;
   /**
-   * The number of our first heartbeat that no longer announced the watchdog. Once the other nodes
-   * have received it, the watchdog can be disarmed. 0 if there is none.
+   * The sequence number of our first heartbeat that no longer announced the watchdog, or 0 if none
+   * was sent yet. Once the other nodes have received that heartbeat, the watchdog can be disarmed.
    */
   withdrawnSequence: number;
 }
@@ -137,7 +137,7 @@ export interface RightsLeft {
 
 /** The answers of the ping targets. */
 export interface PingRuntime {
-  /** For each target, when this node sent the last ping that the target has answered. */
+  /** For each target, the send time of the most recent ping that it has answered. */
   readonly askedMs: Map<string, number>;
   /** Why pings can not be sent. Null if they can. */
   fault: string | null;

@@ -52,13 +52,13 @@ export interface PeerRuntime {
   peerPort: number;
   /** The load of the node. Null if the node did not report it. */
   load: NodeLoad | null;
-  /** For each link, the address from which its last heartbeat came. */
+  /** For each link, the source address of the peer's last heartbeat. */
   readonly addresses: Map<LinkId, string>;
   /** The sequence number of the newest of our heartbeats that the peer has acknowledged. */
   ackSequence: number;
   /**
-   * True if the peer reports that it has not received all service states yet. Ours may be among the
-   * missing ones if they do not fit into one heartbeat.
+   * True if the peer reports that it has not received all service states yet. If our states do not
+   * fit into one heartbeat, the peer may be missing some of ours.
    */
   lacksClaims: boolean;
   /**
@@ -79,7 +79,7 @@ export interface PeerRuntime {
   claimsDigest: number;
   /** What the peer has heard from the other nodes: for each, the newest heartbeat it received. */
   readonly witness: Map<NodeName, Witness>;
-  /** When its current daemon was first heard. */
+  /** When the peer's current daemon was first heard. */
   lifeSinceMs: number;
   /**
    * True for a short time after a new daemon has appeared on the peer, while the peer's previous
@@ -93,7 +93,7 @@ export interface PeerRuntime {
    */
   readonly claims: Map<ServiceName, PeerClaim>;
   knownDigest: number;
-  /** True if everything that the node currently reports was received. */
+  /** True if this node has received the peer's current report for every service. */
   complete: boolean;
   /** The last verdicts about the node, one for each class of services. */
   readonly judged: Map<ServiceClass, JudgedRuntime>;
@@ -109,7 +109,7 @@ export interface Judged {
   readonly verdict: Verdict;
 }
 
-/** What the journal already contains about the verdicts on the node, for one class of services. */
+/** Tracks which verdicts about a peer were written to the journal, for one service class. */
 export interface JudgedRuntime {
   /**
    * The last verdict that was written to the journal, as text for comparison, with all times left
@@ -117,8 +117,8 @@ export interface JudgedRuntime {
    */
   written: string;
   /**
-   * Like `written`, but also set if the rate limit kept the verdict out of the journal. It prevents
-   * `leftOut` from counting the same skipped verdict in every turn.
+   * Like `written`, but also set if the rate limit kept the verdict out of the journal. This way,
+   * `leftOut` counts a skipped verdict only once, not in every turn.
    */
   seen: string;
   /**
@@ -132,7 +132,7 @@ export interface JudgedRuntime {
    */
   allowance: number;
   sinceMs: number;
-  /** The number of changes since the last record that were not recorded. */
+  /** How many changed verdicts the rate limit has skipped since the last journal record. */
   leftOut: number;
 }
 
@@ -144,7 +144,7 @@ export interface Witness {
   advancedMs: number;
 }
 
-/** The attempts of this node to fence the other one. */
+/** The state of this node's attempts to fence a peer. */
 export interface FenceRuntime {
   /** `confirmed`: the node was verified to be off, and has not been heard since. */
   state: 'none' | 'pending' | 'confirmed' | 'failed';
@@ -184,7 +184,9 @@ export interface PowerLook {
   known: string | null;
   /** True while a request for the power state is pending. There is only one at a time. */
   asked: boolean;
-  /** Numbers the fencing delays, so that a late response from an earlier delay can be ignored. */
+  /**
+   * A counter that identifies the current fencing delay. Responses from earlier delays are ignored.
+   */
   attempt: number;
   /** The earliest time of the next request. */
   dueMs: number;

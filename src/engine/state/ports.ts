@@ -12,7 +12,7 @@ export type LeftoverKind = 'start' | 'stop' | 'run';
 export interface EngineOptions {
   readonly config: ClusterConfig;
   readonly node: NodeName;
-  /** The number of this daemon start. It is saved on disk BEFORE the engine exists. */
+  /** This daemon's incarnation (start number). It is saved to disk BEFORE the engine is created. */
   readonly incarnation: number;
   /** 32 random bits that are new at each start of the daemon. */
   readonly nonce: number;

@@ -1,4 +1,4 @@
-/** What the engine saves to disk about services and nodes, and starts with after a restart. */
+/** The state of services and nodes that the engine saves to disk, and loads after a restart. */
 
 import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 
@@ -9,8 +9,8 @@ export interface FreezeInfo {
   /** When the freeze began, as text (RFC 3339). */
   readonly since: string;
   /**
-   * When the freeze ends by itself, on the monotonic clock of this daemon, ms. Null if it lasts
-   * until an operator ends it.
+   * When the freeze expires, in ms on this daemon's monotonic clock. Null if it lasts until an
+   * operator ends it.
    */
   readonly untilMs: number | null;
   /** `untilMs` as text, for people and for the next daemon. Null if `untilMs` is null. */
@@ -22,9 +22,9 @@ export interface FreezeInfo {
  * state can keep the next daemon from acting, but never makes it start or stop anything.
  */
 export interface ServiceFacts {
-  /** The number of the last start of the service that this node knows (epoch). */
+  /** The service's highest epoch that this node knows. The epoch grows with each start. */
   readonly epoch: number;
-  /** True if this node made the start with the number `epoch`. */
+  /** True if the start with this epoch happened on this node. */
   readonly owner: boolean;
   /** `stop` means FROZEN_STOP, `start` means FROZEN_START. Null if it is not frozen. */
   readonly frozen: 'stop' | 'start' | null;
@@ -38,8 +38,8 @@ export interface ServiceFacts {
   readonly lastAction: 'started' | 'stopped' | null;
   readonly bootId: string;
   /**
-   * An action that has begun, and whose end is not known yet. Its scripts may run longer than the
-   * daemon. So the next daemon must not rely on a probe before they have ended.
+   * An action that has begun, but is not known to have ended. Its scripts may outlive the daemon,
+   * so the next daemon must not trust a probe until they have exited.
    */
   readonly underWay: 'start' | 'stop' | null;
   /**
@@ -52,8 +52,8 @@ export interface ServiceFacts {
   /** Set if our replica is incomplete: the node that ran the service last and has newer data. */
   readonly ahead?: NodeName;
   /**
-   * The other node that last reported that the service runs or may run there. Absent if there is
-   * none.
+   * The peer that most recently reported the service as running or possibly running. Absent if
+   * there is none.
    */
   readonly holder?: NodeName;
   /**
@@ -102,8 +102,8 @@ export interface NodeFacts {
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
   /**
-   * The incarnation that this daemon switched to at runtime, because the peers remembered a higher
-   * one than it had started with. The next daemon must use an even higher number.
+   * Set if this daemon raised its incarnation at runtime, because the peers remembered a higher
+   * one. The next daemon must use an even higher incarnation than this value.
    */
   readonly life?: number;
 }
@@ -131,8 +131,8 @@ export interface FenceFact {
 export interface PeerFacts {
   readonly node: NodeName;
   /**
-   * `incarnation`: the last known incarnation of that node's daemon. `sequence`: the number of the
-   * heartbeat from which this data was saved.
+   * `incarnation` is the last known incarnation of the peer's daemon. `sequence` is the sequence
+   * number of the heartbeat that this data came from.
    */
   readonly incarnation: number;
   readonly sequence: number;

@@ -13,10 +13,7 @@ import type {LeftoverKind} from './ports.ts';
 import type {FreezeInfo, PeerLatch} from './saved-state.ts';
 
 export interface ServiceRuntime {
-  /**
-   * Since when no node runs the service, although it should run. Null if a node runs it, or if it
-   * should not run.
-   */
+  /** When the outage began, if the service should run but no node runs it. Otherwise null. */
   downSinceMs: number | null;
   /**
    * The service's configuration. Its `nodes` also include removed nodes that may still run the
@@ -49,7 +46,7 @@ export interface ServiceRuntime {
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
   freeze: FreezeInfo | null;
   failed: 'start' | 'stop' | null;
-  /** The failed starts of the service on this node, and when the next try follows. */
+  /** The service's failed starts on this node, and the time of the next retry. */
   readonly retry: RetryRuntime;
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
@@ -77,7 +74,7 @@ export interface ServiceRuntime {
    * when the next one is allowed.
    */
   rest: {readonly tries: number; readonly nextMs: number} | null;
-  /** Since when a local replica is known to be disconnected. Null if none is. */
+  /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
   /**
    * True from the moment replication to another node is interrupted, until a probe has shown
@@ -90,8 +87,8 @@ export interface ServiceRuntime {
    */
   ahead: NodeName | null;
   /**
-   * The other node that last reported that the service runs or may run there. The report may be
-   * older than this daemon.
+   * The peer that most recently reported the service as running or possibly running. The report may
+   * date from before this daemon started.
    */
   holder: NodeName | null;
   /**
@@ -103,7 +100,7 @@ export interface ServiceRuntime {
   startPart: ReadonlySet<ResourceId> | null;
   /** True if the operator has accepted that this start loses data (`--force`). */
   startForced: boolean;
-  /** True if the running stop also stops the standby resources. */
+  /** True if the stop in progress also stops the standby resources. */
   stopAll: boolean;
   planCount: number;
   /**
@@ -114,7 +111,9 @@ export interface ServiceRuntime {
   probe: ServiceProbe | null;
   probeAtMs: number | null;
   probing: boolean;
-  /** True if something has changed since the running probe began. Then another probe follows. */
+  /**
+   * True if something has changed since the current probe began, so that another probe must follow.
+   */
   looksAgain: boolean;
   /**
    * True if an action has ended since the running probe was requested. The result of this probe is
@@ -146,8 +145,8 @@ export interface ServiceRuntime {
    */
   fallback: MonitorAction | null;
   /**
-   * The number of our first heartbeat that announced the state START_READY or FROZEN_START. 0 if
-   * there is none yet.
+   * The sequence number of our first heartbeat that announced START_READY or FROZEN_START. 0 if
+   * none was sent yet.
    */
   readySequence: number;
   /**
@@ -156,8 +155,9 @@ export interface ServiceRuntime {
    */
   toldSequence: number;
   /**
-   * A planned move from this node. `handTo` is the index of the next node + 1, or 0 if there is no
-   * move. `handUntilMs` is the time when this node stops waiting for the next node.
+   * Describes a planned move away from this node. `handTo` is the target node's position in
+   * `nodes`, counted from 1, or 0 if there is no move. `handUntilMs` is when this node stops
+   * waiting for the target.
    */
   handTo: number;
   handUntilMs: number | null;
@@ -167,14 +167,13 @@ export interface ServiceRuntime {
    */
   deferredMs: number | null;
   /**
-   * Since when this node can not start the service for a reason that only concerns this node. Null
-   * if there is no such reason.
+   * When a local problem began to prevent the service from starting on this node. Null if there is
+   * no such problem.
    */
   unableSinceMs: number | null;
   /**
-   * Used to delay the next start after the service was stopped because this node had lost both its
-   * lease and its contact with the peers. It is the last time at which the node had neither. Null
-   * if the service was not stopped for this reason.
+   * The last time at which this node had neither a lease nor contact with its peers. It is only set
+   * if the service was stopped for that reason, and is used to delay the next start.
    */
   rightlessMs: number | null;
   /**
@@ -200,18 +199,19 @@ export interface ServiceRuntime {
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**
-   * After a change, the service's state is sent ahead of the unchanged ones for a few heartbeats.
-   * This is the number of such heartbeats that remain.
+   * After a change, the service has priority over unchanged services in the next few heartbeats.
+   * This counts down those heartbeats.
    */
   announceLeft: number;
   /**
-   * True if the one automatic start that `orchestrate = start` allows is used up. That is so once
-   * the service has run on any node, or an operator has stopped it, since this daemon started.
+   * `orchestrate = start` allows one automatic start each time the daemon starts. True if that
+   * start is no longer allowed, because the service has since run on some node or an operator has
+   * stopped it.
    */
   autostarted: boolean;
 }
 
-/** The running start or stop. */
+/** The start or stop that is in progress. */
 export interface RunningPlan {
   readonly id: string;
   readonly kind: 'start' | 'stop';
@@ -253,9 +253,9 @@ export interface ResourceFault {
 export interface SaidSince {
   readonly state: ServiceState;
   /**
-   * Since when the peer has continuously reported STOPPED, counting only while such a report can be
-   * trusted (`wouldTell`). Once this has lasted long enough, we assume that one of the peer's
-   * regular probes has confirmed the state.
+   * When the peer began to report STOPPED without interruption. Only reports that can be trusted
+   * count (see `wouldTell`). After enough time, we assume that one of the peer's regular probes has
+   * confirmed the state.
    */
   readonly sinceMs: number;
 }
@@ -266,11 +266,11 @@ export interface SaidSince {
  * holds the faults that local probes have found.
  */
 export interface LookRuntime {
-  /** The number of our probe request that some nodes have not answered yet. 0 if there is none. */
+  /** The id of our probe request, while some nodes have not answered it. Otherwise 0. */
   question: number;
   /**
    * `lifts` counts the freezes that have ended here, and `asks` counts our probe requests. Together
-   * they form the number of a request.
+   * they form the id of a request.
    */
   lifts: number;
   asks: number;
@@ -320,7 +320,7 @@ export interface ReachRuntime {
   isOut: boolean;
   /** True if clients can not reach this node because of a fault of a network interface. */
   isCut: boolean;
-  /** Since when this node has reported `unreachable`. Null if it does not. */
+  /** When this node began to report `unreachable`. Null if it does not report that. */
   sinceMs: number | null;
   /**
    * The number of recent failures of the interfaces that clients use. Each failure doubles the time
@@ -330,8 +330,8 @@ export interface ReachRuntime {
   lostMs: number;
   backMs: number;
   /**
-   * For each other node: whether clients can reach it, since when it has reported this, and when
-   * its last report came.
+   * For each peer: whether clients can reach it, when it first reported this, and when its latest
+   * report arrived.
    */
   readonly heard: Map<NodeName, {word: Reach; sinceMs: number; atMs: number}>;
   /**
@@ -343,8 +343,8 @@ export interface ReachRuntime {
   /** True while the service is being moved away because clients can not reach it here. */
   isLeft: boolean;
   /**
-   * `waiting`: why the service stays here although clients can not reach it. `dueMs`: when this
-   * must be checked again without an event.
+   * `waiting`: why the service stays here although clients can not reach it. `dueMs`: when to check
+   * this again, even if no event arrives.
    */
   waiting: Cause | null;
   dueMs: number | null;
@@ -361,18 +361,19 @@ export interface Failures {
   readonly nextMs: number | null;
 }
 
-/** The failed and the refused starts here, and when the next try follows. */
+/** The failed and refused starts on this node, and the time of the next retry. */
 export interface RetryRuntime {
   failures: Failures | null;
   /** What prevented the last start. Null if nothing is known. */
   obstacle: Obstacle | null;
-  /** A start that has just failed. Null again when the failure was recorded. */
+  /** A start that has just failed. Reset to null once the failure has been recorded. */
   ended: EndedStart | null;
   /** True if the service was stopped because another node has taken its disks. */
   isLost: boolean;
   /**
-   * How many other nodes were known to be off at the last start or obstacle check. When one more
-   * node goes off, the start is retried at once, because that node may have held a resource.
+   * How many other nodes were known to be off at the last start or obstacle check. If the number
+   * grows, the start is retried at once, because the node that is now off may have been holding a
+   * resource.
    */
   offCount: number;
 }

@@ -65,11 +65,11 @@ export interface MediumRuntime {
 /** A shutdown of this daemon that is not finished. */
 interface LeaveOrder {
   readonly id: number;
-  /** The daemon ends at this time, even if services still stop. */
+  /** The daemon exits at this time, even if services are still stopping. */
   readonly deadlineMs: number;
   /**
-   * A timeout for waiting while no start or stop is running, for example for the arbiter's
-   * response, ms. When it expires, the daemon exits anyway.
+   * How many ms the shutdown may wait while no start or stop is running, for example for the
+   * arbiter's response. After that, the daemon exits anyway.
    */
   readonly idleMsMax: number;
   /** When the last action ended. Null while actions run. */
@@ -121,8 +121,8 @@ export interface Engine {
   /** True if a peer has asked us to send our service states again, because it is missing some. */
   wanted: boolean;
   /**
-   * The earliest time at which this node may again send all its service states to a node that lacks
-   * some.
+   * The earliest time at which this node may resend all its service states to a peer that is
+   * missing some.
    */
   answerFromMs: number;
   /**
@@ -149,7 +149,7 @@ export interface Engine {
   readonly orders: Map<number, Order>;
   /** Planned moves that are not finished. Each one moves several services together. */
   readonly moves: GroupMove[];
-  /** Drains whose client still waits for the answer. */
+  /** The `ha drain` commands whose clients are still waiting for a response. */
   drains: readonly Drain[];
   facts: NodeFacts;
   /**
@@ -158,13 +158,13 @@ export interface Engine {
    */
   readonly storedFacts: Map<ServiceName, ServiceFacts>;
   leaving: 'no' | 'stopping' | 'keeping' | 'gone';
-  /** How long the other nodes are asked not to take over during maintenance, ms. */
+  /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
   leaveOrder: LeaveOrder | null;
   goodbyesLeft: number;
   /**
-   * The number of our first heartbeat which announces that the daemon ends and its services
-   * continue to run (`--keep`). 0 if there is none.
+   * The sequence number of our first heartbeat that announced a shutdown with `--keep`, which
+   * leaves the services running. 0 if none was sent.
    */
   keepSequence: number;
   readonly watchdog: WatchdogRuntime;
@@ -210,7 +210,7 @@ export interface Engine {
   out: Effect[];
 }
 
-/** A time of the engine as text (RFC 3339). */
+/** Formats an engine time as an RFC 3339 date. */
 export function dateOf(engine: Engine, atMs: number): string {
   return new Date(engine.wallOffsetMs + atMs).toISOString();
 }
@@ -220,8 +220,8 @@ export function claimOf(service: ServiceRuntime, peer: PeerRuntime): PeerClaim |
 }
 
 /**
- * The time since the last sign of life on any link or disk, ms. Null if there was none since this
- * daemon started.
+ * Returns how many ms ago the peer last showed a sign of life on any link or disk. Null if it has
+ * shown none since this daemon started.
  */
 export function heardAgeMs({media, peerView, nowMs}: Engine, peer: PeerRuntime): number | null {
   const ages = media
@@ -275,8 +275,8 @@ export interface Drain {
   readonly staying: readonly string[];
   readonly deadlineMs: number;
   /**
-   * During a move, a service has stopped here but does not run on the next node yet. The drain
-   * waits until this time for the next node to start such a service.
+   * During a move, there is a gap in which a service has stopped here but does not run on the
+   * target node yet. The drain waits until this time for the target to start the service.
    */
   restMs: number;
 }

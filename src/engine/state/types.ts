@@ -128,11 +128,11 @@ export type Input =
       readonly outcome: PlanOutcome;
     }
   | {readonly type: 'probe-result'; readonly service: ServiceName; readonly probe: ServiceProbe}
-  /**
-   * The answer to `look-for-obstacle`: what prevents a start, as text. Null if nothing was found.
-   */
+  /** The response to `look-for-obstacle`: a message that says what prevents a start, or null. */
   | {readonly type: 'obstacle'; readonly service: ServiceName; readonly detail: string | null}
-  /** What became of the previous daemon's actions. After `lingers`, further results may follow. */
+  /**
+   * The fate of the previous daemon's actions. After the state `lingers`, more results may follow.
+   */
   | {
       readonly type: 'leftover';
       readonly service: ServiceName;
@@ -206,7 +206,7 @@ export interface RecordEntry {
     | 'alarm';
   readonly service: ServiceName | null;
   readonly node: NodeName;
-  /** When the engine made this record, ms on its monotonic clock. */
+  /** When the engine created this record, in ms on its monotonic clock. */
   readonly atMs: number;
   readonly cause: Cause;
   /**
@@ -239,7 +239,9 @@ export type Effect =
   | {readonly type: 'persist-service'; readonly service: ServiceName; readonly facts: ServiceFacts}
   | {readonly type: 'persist-node'; readonly facts: NodeFacts}
   | {readonly type: 'send'; readonly link: LinkId; readonly bytes: Uint8Array}
-  /** A valid heartbeat of `node` has come from a new address. Unicast copies are sent there. */
+  /**
+   * A valid heartbeat of `node` came from a new address. Unicast heartbeats now go to that address.
+   */
   | {
       readonly type: 'learn-address';
       readonly link: LinkId;
@@ -266,15 +268,15 @@ export type Effect =
       readonly service: ServiceName;
       readonly refusedBy: readonly ResourceId[];
       /**
-       * True if another node runs the service. The addresses of the service are then up on that
-       * node, which is no obstacle.
+       * True if another node runs the service. It is then normal that the service's addresses are
+       * in use, so this does not count as an obstacle.
        */
       readonly isElsewhere: boolean;
     }
   | {readonly type: 'run-plan'; readonly plan: ActionPlan}
   /** Cancels the running action of the service. A cancelled start of the service is undone. */
   | {readonly type: 'abort-plan'; readonly plan: PlanId; readonly service: ServiceName}
-  /** Reads all received packets, and then gives the input `drained`. */
+  /** Asks the daemon to read all queued packets. The result is the input `drained`. */
   | {readonly type: 'drain'}
   | {
       readonly type: 'notice';

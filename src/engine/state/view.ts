@@ -13,8 +13,8 @@ import type {FreezeInfo} from './saved-state.ts';
 
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**
- * Whether heartbeats arrive in one direction of a link or disk. `unknown` if there is no
- * information yet, or not any more.
+ * Whether heartbeats arrive in one direction of a link or disk. `unknown` if there is no current
+ * information.
  */
 export type Direction = 'up' | 'down' | 'unknown';
 
@@ -105,8 +105,8 @@ export interface LocalInstanceView {
   /** What the service waits for. Null if it does not wait. */
   readonly waiting: Cause | null;
   /**
-   * While the service waits: the time until the engine checks the reason again, at the latest, ms.
-   * Null if no check is scheduled, because only an event can end the wait.
+   * While the service waits: the maximum time in ms until the engine checks the reason again. Null
+   * if no check is scheduled, because only an event can end the wait.
    */
   readonly waitMs: number | null;
   readonly verdicts: readonly VerdictView[];
@@ -163,8 +163,8 @@ export interface ServiceView {
   readonly dropped?: true;
   readonly orchestrate: 'ha' | 'start' | 'no';
   /**
-   * The placement policy, the order of nodes, and relations to other services. Absent for the
-   * default.
+   * Describes the placement policy, the order of nodes, and the relations to other services. Absent
+   * if all of these have their defaults.
    */
   readonly placement?: string;
   readonly nodes: readonly NodeName[];

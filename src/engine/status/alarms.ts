@@ -74,7 +74,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
       ),
     );
   if (engine.storageFault !== null) {
-    const text = `${engine.storageFault}: no service is started, because nothing can be recorded`;
+    const text = `${engine.storageFault}: this node starts no service until it can save its state`;
     standing.set('persist', critical('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
   }
   const {state, detail, config} = engine.watchdog;
@@ -118,9 +118,9 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
 }
 
 /**
- * Returns the alarm about the arbiter, or null. If etcd does not answer, the alarm comes after half
- * of the lease time, because a single lost answer is no reason for an alarm. Any other fault causes
- * the alarm at once.
+ * Returns the arbiter's alarm, or null. If etcd does not respond, the alarm is raised after half of
+ * the lease time, so that a single lost response does not cause one. Any other fault raises the
+ * alarm at once.
  */
 function arbiterAlarm(engine: Engine): Alarm | null {
   const {arbiter, config, nowMs} = engine;
@@ -224,8 +224,8 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 }
 
 /**
- * Tells the failure of a link from a crash of the peer. True if one link has failed and a heartbeat
- * has arrived on another link since then. In a crash, all links go silent together.
+ * Distinguishes a failed link from a crashed peer. True if one link has failed and a heartbeat has
+ * arrived on another link since then. In a crash, all links go silent together.
  */
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);

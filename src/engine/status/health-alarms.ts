@@ -8,10 +8,7 @@ import type {Alarm, AlarmCode} from '../state/alarm.ts';
 interface KindOfAlarm {
   readonly kind: FaultKind;
   readonly code: AlarmCode;
-  /**
-   * The middle part of the alarm's text. The whole text consists of the service's name, this part,
-   * the node, and the faulty resources.
-   */
+  /** The words that describe the fault. The alarm's text is "SERVICE `says` on NODE: RESOURCES". */
   readonly says: string;
   readonly commands: (about: {
     readonly service: string;
@@ -35,7 +32,7 @@ const kinds: readonly KindOfAlarm[] = [
   {
     kind: 'unknown',
     code: 'RESOURCE_UNKNOWN',
-    says: 'gives no clear answer about its state',
+    says: 'has a resource whose state is unknown',
     commands: ({service}) => [`ha status ${service}`, `ha explain ${service}`],
   },
   {

@@ -41,7 +41,7 @@ export function takeoverView(engine: Engine): TakeoverView {
   };
 }
 
-/** Returns the takeover of each service that could be taken over now. */
+/** Describes the possible takeover for each service that could be taken over now. */
 function possibleTakeovers(
   engine: Engine,
   services: readonly ServiceRuntime[],
@@ -63,8 +63,8 @@ function possibleTakeovers(
 }
 
 /**
- * Returns the worst-case duration of a takeover of this service. It includes the rest of the
- * cooldown if the node that runs the service was fenced recently and can not be fenced again yet.
+ * Returns the worst-case duration of a takeover of this service. If the active node was fenced
+ * recently, this includes the wait until it may be fenced again.
  */
 function worstMs(engine: Engine, service: ServiceRuntime, takeover: Takeover): number {
   const last = lastOwner(engine, service);

@@ -1,7 +1,7 @@
 /**
- * Handles one service: decides what must be done in its current state. Only services for which
- * something has changed are handled. If this changes the service, it is handled again, until
- * nothing changes any more.
+ * Evaluates one service: decides what must be done in its current state. A service is only
+ * evaluated if something about it has changed. The evaluation is repeated until it causes no
+ * further change.
  */
 
 import {keepQuestion} from '../../arbitration/question.ts';
@@ -186,7 +186,7 @@ function agreement(
       cause('handed-over', 'the previous node stopped the service and handed it over to this node'),
     );
   if (!alive.some((peer) => isCandidate(engine, service, peer))) {
-    return yes(cause('no-other-candidate', `${names(alive)} is not able to run it`));
+    return yes(cause('no-other-candidate', `${names(alive)} can not run the service`));
   }
   return yes(
     cause('acknowledged', `${names(alive)} has acknowledged that this node will start the service`),
@@ -330,8 +330,7 @@ function wait(service: ServiceRuntime, why: Cause, untilMs: number | null): void
 }
 
 /**
- * The next time at which this service must be handled, even if no event comes. Infinity if there is
- * no such time.
+ * Returns when this service must next be evaluated, even if no event arrives. Infinity if never.
  */
 export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
   const due = Math.min(

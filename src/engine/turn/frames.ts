@@ -17,8 +17,8 @@ import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * After a change, the heartbeat is repeated at these offsets, ms. If the first packet is lost, the
- * peers need not wait for the next regular heartbeat.
+ * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
+ * the peers need not wait for the next regular heartbeat.
  */
 const burstOffsetsMs = [5, 20];
 /**
@@ -28,8 +28,8 @@ const burstOffsetsMs = [5, 20];
  */
 const answerGapMs = 50;
 /**
- * Maximum number of heartbeats in a complete report about our services. This is enough for the
- * largest number of services.
+ * A full report of our service states takes at most this many heartbeats. That is enough for the
+ * maximum number of services.
  */
 const fullFramesMax = 16;
 
@@ -122,8 +122,8 @@ function sendOnLinks(engine: Engine, all: boolean): void {
 
 /**
  * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true.
- * Normally only a network heartbeat counts as having sent a service's state. In a cluster without
- * network links, writing the state to a slot counts instead.
+ * Normally a service's state only counts as sent once it was in a network heartbeat. In a cluster
+ * without network links, a write to a slot counts instead.
  */
 function writeSlots(engine: Engine, now: boolean): void {
   const isAlone = engine.config.links.length === 0;
@@ -145,7 +145,7 @@ function writeSlots(engine: Engine, now: boolean): void {
   }
 }
 
-/** Creates the next heartbeat. Each one has its own number. */
+/** Creates the next heartbeat, with a new sequence number. */
 function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly ServiceClaim[]): Frame {
   const {facts, config} = engine;
   engine.sequence += 1;
@@ -196,9 +196,9 @@ function lacksClaims(engine: Engine): boolean {
 }
 
 /**
- * Selects at most `count` services whose states go into the next heartbeat. Services that have
- * changed come first, and among them those whose change has been sent the fewest times. The
- * remaining room is filled with unchanged services, round-robin.
+ * Selects at most `count` services whose states go into the next heartbeat. Changed services come
+ * first, beginning with the changes that were sent least often. The remaining room is filled with
+ * unchanged services, round-robin.
  */
 function nextToSay(engine: Engine, count: number): readonly ServiceRuntime[] {
   const {services, rotation} = engine;

@@ -13,7 +13,7 @@ import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeFacts, PeerFacts} from '../state/saved-state.ts';
 
-/** The longest maintenance time that is accepted from another node, ms: one day. */
+/** The longest maintenance period that a peer may announce: one day, in ms. */
 export const keepingMsMax = 86_400_000;
 
 export function peerFactsOf(facts: NodeFacts, node: NodeName): PeerFacts | null {

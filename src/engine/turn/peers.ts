@@ -71,16 +71,14 @@ export function onSlot(
 }
 
 /**
- * False if the link was removed by a reload. If it could not be closed, heartbeats may still arrive
- * on it.
+ * False if a reload has removed the link. Heartbeats may still arrive on such a link if closing it
+ * failed.
  */
 function isConfigured({media}: Engine, id: LinkId | DiskId): boolean {
   return media.some((medium) => medium.id === id);
 }
 
-/**
- * Handles a sign of life. It also cancels the confirmation of an operator that the node is dead.
- */
+/** Handles a sign of life from a peer. This also cancels an operator's `ha confirm-dead`. */
 function noteLife(
   engine: Engine,
   peer: PeerRuntime,
@@ -113,8 +111,8 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
 }
 
 /**
- * A heartbeat from another node. `heard` is the number of our last heartbeat that the sender had
- * received, or 0 if there was none.
+ * A heartbeat from a peer. `heard` is the sequence number of the last heartbeat that the peer had
+ * received from us, or 0 if it had received none.
  */
 interface Word {
   readonly frame: Frame;
@@ -163,7 +161,7 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   });
 }
 
-/** Stores the number of our last heartbeat that the other node has received. */
+/** Stores the sequence number of the last heartbeat that the peer has received from us. */
 function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   for (const heard of frame.heard) {
     if (heard.peer !== engine.hash || heard.incarnation !== engine.incarnation) continue;
@@ -211,7 +209,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   }
 }
 
-/** The number of our last heartbeat that the sender had received. 0 if there is none. */
+/** Returns the sequence number of the last heartbeat that the sender received from us, or 0. */
 function heardOf(engine: Engine, frame: Frame): number {
   let most = 0;
   for (const {peer, incarnation, sequence} of frame.heard) {
@@ -249,7 +247,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
       engine.claimsDigest = null;
     }
     if (isNewWord || isNewEpoch || isMoved) persistChanged(engine, service);
-    // A node that is about to start a service waits for our confirmation. So a heartbeat is sent at
+    // A node that is about to start a service waits for our acknowledgement, so send a heartbeat at
     // once.
     if (state === 'START_READY') engine.announce = true;
     if (known?.state !== state) wakeRelated(engine, service.config.name);
@@ -285,11 +283,11 @@ function isLatching(state: ServiceState): state is 'FROZEN_START' | 'STOP_FAILED
 }
 
 /**
- * Determines the state of another node from its links and disks. If it changes, all services are
- * handled again.
+ * Determines a peer's state from its links and disks. If the state changes, all services are
+ * re-evaluated.
  */
 export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
-  // After a stall, no node is judged before all waiting packets were read.
+  // After a stall, do not update a peer's state until all queued packets have been read.
   if (engine.draining) return;
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);

@@ -36,8 +36,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
 }
 
 /**
- * Puts the state that one step has found for its resource into the service's last probe result. So
- * `ha status` shows the progress of an action before the whole service is probed again.
+ * Updates one resource in the service's last probe result with the state that a step has just
+ * found. This lets `ha status` show an action's progress before the whole service is probed again.
  */
 function showSeen(service: ServiceRuntime, seen: ResourceProbe): void {
   if (service.probe === null) return;
@@ -101,7 +101,12 @@ function onRepaired(
   event: ServiceEvent,
 ): void {
   if (outcome.kind === 'done') {
-    notice(engine, 'info', service, cause('restarting-resource', 'the failed resource runs again'));
+    notice(
+      engine,
+      'info',
+      service,
+      cause('restarting-resource', 'the failed resource was restarted'),
+    );
     return;
   }
   const why = cause('resource-failed', `the restart on this node failed: ${outcome.detail}`);

@@ -97,9 +97,9 @@ export function onProbeResult(
 }
 
 /**
- * After a freeze, the peers ask this node to probe the service. Returns true if this probe settles
- * that request: it has found the service down, or this node reports the service as running anyway.
- * In the second case the result does not matter, because no peer starts the service.
+ * After a freeze, the peers ask this node to probe the service. Returns true if this probe answers
+ * their request. It does so if it has found the service down. If this node reports the service as
+ * running, any result will do, because no peer will start the service anyway.
  */
 function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
@@ -237,9 +237,7 @@ function mayStillChange(engine: Engine, service: ServiceRuntime, found: ServiceP
   return !found.verifiable || found.state !== (interrupted.kind === 'start' ? 'up' : 'down');
 }
 
-/**
- * Lists the answer of each resource, for an operator who must find out whether the service is up.
- */
+/** Lists each resource's probe result, to help an operator find out whether the service is up. */
 export function unclearDetail({resources}: ServiceProbe): string {
   const asked = resources.filter(countsAtAll);
   const parts = asked.map(({rid, state, detail}) =>
@@ -249,10 +247,10 @@ export function unclearDetail({resources}: ServiceProbe): string {
 }
 
 /**
- * Determines the state of a service from a probe of its resources. If the resources can not be
- * probed, the last completed action since the boot counts. If there was none, the service is down.
- * If the probe gives no clear answer, for example because some resources are up and some are down,
- * the state is unknown.
+ * Determines a service's state from a probe of its resources. If the resources can not be probed,
+ * the state follows from the last action completed since the boot. Without such an action, the
+ * service is down. If the probe gives no clear result, for example because some resources are up
+ * and some are down, the state is unknown.
  */
 export function believe(
   engine: Engine,
@@ -278,7 +276,10 @@ export function believe(
   if (service.bootId !== engine.bootId) {
     return {
       state: 'down',
-      cause: cause('unverified-reboot', 'this node was rebooted after the last start or stop'),
+      cause: cause(
+        'unverified-reboot',
+        'this node was rebooted after the service was last started or stopped',
+      ),
     };
   }
   if (service.failed === 'stop') {
@@ -286,7 +287,9 @@ export function believe(
     return {state: 'unknown', cause: cause('stop-failed', detail)};
   }
   const started = service.lastAction === 'started';
-  const detail = `the last action since the boot was ${started ? 'a start' : 'a stop'}`;
+  const detail =
+    'the service can not be probed; ' +
+    `its last action since the boot was ${started ? 'a start' : 'a stop'}`;
   return {state: started ? 'up' : 'down', cause: cause('unverified-boot', detail)};
 }
 

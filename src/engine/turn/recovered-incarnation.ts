@@ -12,8 +12,8 @@ import {setNodeFacts} from '../commands/command-freeze.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * Takes a higher incarnation if the other nodes know a higher one than ours, and the daemon with
- * that incarnation has ended. Called at each heartbeat.
+ * Raises our incarnation if the peers remember a higher one for this node, and the daemon that used
+ * it has exited. Called at each heartbeat.
  */
 export function outliveLater(engine: Engine): void {
   const life = engine.peerView.lifeToTake();

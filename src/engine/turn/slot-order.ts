@@ -11,8 +11,8 @@ export class SlotOrder {
   readonly #written = new Map<DiskId, number>();
 
   /**
-   * Returns true if the slot may be written. Returns false if a newer slot for this disk came
-   * first.
+   * Returns true if the slot may be written. False if a newer version of the slot has already been
+   * accepted for this disk.
    */
   take({disk, sequence}: {readonly disk: DiskId; readonly sequence: number}): boolean {
     if (sequence <= (this.#written.get(disk) ?? 0)) return false;

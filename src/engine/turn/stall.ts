@@ -28,8 +28,8 @@ export function detectStall(engine: Engine, nowMs: number): boolean {
 }
 
 /**
- * Call this when all packets were read. The engine continues normally, and the dead times begin
- * again.
+ * Call this after a stall, once all queued packets have been read. The engine resumes normal
+ * operation, and each peer gets a full dead time again.
  */
 export function onDrained(engine: Engine): void {
   if (!engine.draining) return;
@@ -54,8 +54,8 @@ export function isInGrace({nowMs, unfitUntilMs}: Engine): boolean {
 }
 
 /**
- * Ends the grace time as soon as every other node has confirmed a heartbeat from after the stall.
- * Then their current state is known.
+ * Ends the grace time as soon as every peer has acknowledged a heartbeat that we sent after the
+ * stall. At that point, the peers' current state is known.
  */
 export function endGraceEarly(engine: Engine): void {
   if (!isInGrace(engine) || isReviewing(engine)) return;
@@ -67,7 +67,8 @@ export function endGraceEarly(engine: Engine): void {
 }
 
 /**
- * True from a stall until all services were checked. Until then the known state may be outdated.
+ * True after a stall, until all services have been re-evaluated. Until then, the known state may be
+ * outdated.
  */
 export function isReviewing(engine: Engine): boolean {
   return engine.draining || engine.reviewLeft > 0;

@@ -19,9 +19,7 @@ export interface Actor extends Grounds {
   readonly service: ServiceConfig;
   readonly epoch: number;
   readonly log: (line: string) => void;
-  /**
-   * This node's resources that have a process which could not be killed. They never count as down.
-   */
+  /** The local resources that still have an unkillable process. They never count as down. */
   readonly lingering: Lingering;
   /**
    * Optional. Called while waiting for the probe to confirm an action that has reported success.
@@ -31,9 +29,7 @@ export interface Actor extends Grounds {
 
 export type StopLimits = Pick<PlanStep, 'deadlineMs' | 'probeMs'>;
 
-/**
- * The resources that have a process which could not be ended. The keys come from `lingeringKey`.
- */
+/** The resources that still have an unkillable process. The keys come from `lingeringKey`. */
 export interface Lingering {
   has(key: string): boolean;
 }
@@ -43,22 +39,22 @@ export function lingeringKey(service: ServiceConfig, resource: ResourceConfig): 
 }
 
 /**
- * The shortest and the longest pause between two probes while a program is still starting or
- * stopping, ms.
+ * The shortest and the longest pause in ms between two probes while a program is still starting or
+ * stopping.
  */
 const lookMsMin = 10;
 const lookMsMax = 1_000;
-/** A driver call is cancelled this long after its timeout, ms. */
+/** A driver call is cancelled this many ms after its timeout. */
 const overdueMs = 250;
 /**
- * If a driver call has still not returned this long after its maximum duration (`actionMsMax`), the
- * daemon stops waiting for it, ms. This only happens with a bug in the driver.
+ * The daemon stops waiting for a driver call this many ms after the call's maximum duration
+ * (`actionMsMax`). This only happens with a bug in the driver.
  */
 const driverLateMs = 1_000;
 
 /**
  * Starts the resource and then probes it. The result is `done` if the start has succeeded and the
- * probe reports up, or if the start has succeeded and the resource can not be probed. `myTurn` is
+ * probe reports up. If the resource can not be probed, a successful start is enough. `myTurn` is
  * awaited before the probe, so that queued starts of other services can run first.
  */
 export async function startOnce(

@@ -28,8 +28,8 @@ export async function executePlan(execution: Execution): Promise<PlanOutcome> {
 }
 
 /**
- * Minimum timeout for the triggers after a stop, ms. They run even if the last step has used up its
- * own time.
+ * The minimum timeout in ms for the triggers that run after a stop. They run even if the last step
+ * has used up its own timeout.
  */
 const afterStopMsMin = 1_000;
 
@@ -144,8 +144,8 @@ class PlanRun {
   }
 
   /**
-   * Judges the result of one step of a start. Returns null if the start continues, otherwise why it
-   * is undone.
+   * Checks the result of one step of a start. Returns null if the start can continue, or the reason
+   * to roll it back.
    */
   #faultOf(step: PlanStep, outcome: StepOutcome | null): Fault | null {
     if (outcome === null)
@@ -230,9 +230,9 @@ class PlanRun {
   }
 
   /**
-   * Resolves when the resource that step `index` has started may be probed. Normally that is at
-   * once, because the next step waits for the probe. No step waits for the probe of the last
-   * resource, so that probe is delayed while starts of other services are queued.
+   * Resolves when the resource that was started in step `index` may be probed. Normally that is at
+   * once, because the next step waits for the probe. The last resource's probe holds up no step, so
+   * it is delayed while starts of other services are queued.
    */
   #turnToLook(index: number): Promise<void> {
     const {plan, lastLook} = this.#execution;
@@ -288,8 +288,8 @@ class PlanRun {
   }
 
   /**
-   * The `pre_stop` commands share the timeout of the first steps of a stop. Returns the time that
-   * those commands took if this step is in the first stage, and otherwise 0, ms.
+   * Returns how many ms of this step's timeout the `pre_stop` commands have used up. They only
+   * share the timeout of the first stage of a stop, so the result is 0 for later steps.
    */
   #spentMs({stage}: PlanStep): number {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;

@@ -58,15 +58,15 @@ export interface Execution {
   /** Called when a resource was started, and a probe has confirmed this. */
   readonly onSeenUp: (rid: ResourceId, seen: ProbeOutcome) => void;
   /**
-   * Returns the resource's last regular probe if it reported "down" and is still valid. Otherwise
-   * null.
+   * Returns the result of the resource's last regular probe, if that result is "down" and still
+   * valid. Otherwise returns null.
    */
   readonly downAtRest: (rid: ResourceId) => ProbeOutcome | null;
 }
 
 /**
- * Returns the data for an action on the resource, or null if the service does not have the resource
- * any more.
+ * Returns the context for an action on the resource, or null if the resource has been removed from
+ * the service.
  */
 export function actorOf(execution: Execution, step: Pick<PlanStep, 'rid'>): Actor | null {
   const {service, plan, log, driverFor, lingering} = execution;

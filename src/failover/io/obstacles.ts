@@ -14,8 +14,8 @@ export interface ObstacleQuestion {
   readonly service: ServiceConfig;
   readonly refusedBy: readonly ResourceId[];
   /**
-   * True if another node runs the service. The addresses of the service are then up on that node,
-   * which is no obstacle.
+   * True if another node runs the service. It is then normal that the service's addresses are in
+   * use, so this does not count as an obstacle.
    */
   readonly isElsewhere: boolean;
 }

@@ -69,8 +69,8 @@ export class Prober {
   }
 
   /**
-   * Returns the last probe of a resource if it was down and the result is still valid. Otherwise
-   * null.
+   * Returns the result of the resource's last probe, if that result is "down" and still valid.
+   * Otherwise returns null.
    */
   downAtRest(service: ServiceConfig, rid: ResourceId): ProbeOutcome | null {
     return this.#atRest.down(service, rid, performance.now());
@@ -104,8 +104,8 @@ export class Prober {
   }
 
   /**
-   * Ends the running probes. Later requests return `unknown`. Resolves when all processes of probes
-   * have ended.
+   * Cancels the running probes. Later requests return `unknown`. Resolves when all probe processes
+   * have exited.
    */
   async close(): Promise<void> {
     this.#controller.abort();

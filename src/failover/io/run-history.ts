@@ -40,8 +40,9 @@ export class RunHistory {
   }
 
   /**
-   * Records a run that this node or another node reports. If a later run of the task is already
-   * recorded, nothing changes. Nor does a late report of a run's beginning replace its result.
+   * Records a run that this node or a peer reports. The report is ignored if a later run of the
+   * task is already recorded. A report that a run has begun is also ignored if that run's result is
+   * already recorded.
    */
   note(job: string, run: JobRun): void {
     const known = this.#runs.get(job);
@@ -58,8 +59,8 @@ export class RunHistory {
   }
 
   /**
-   * Records a run on this node. This always replaces the previous record of the task. If the clock
-   * was set back, the previous record may have a later time.
+   * Records a run on this node. This always replaces the task's previous record, even if that
+   * record has a later time because the clock was set back.
    */
   renew(job: string, run: JobRun): void {
     this.#runs.delete(job);

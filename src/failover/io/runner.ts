@@ -48,7 +48,7 @@ export interface RunnerOptions {
   readonly leftovers?: RunnerLeftovers;
   /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
   readonly parallelMax?: number;
-  /** How long a start may be parked before its final probe gets priority, ms. Default: 5,000. */
+  /** How many ms a start may be parked before its final probe gets priority. Default: 5,000. */
   readonly lookWaitsMsMax?: number;
   /** Maximum number of waiting actions. Default: twice the maximum number of services. */
   readonly queueMax?: number;
@@ -56,7 +56,8 @@ export interface RunnerOptions {
 
 export interface RunnerLeftovers extends Lingering {
   /**
-   * Resolves after one attempt to kill the actions that the previous daemon left for this service.
+   * Resolves once this daemon has tried to kill the service's actions that the previous daemon left
+   * running.
    */
   settled(service: ServiceName): Promise<void>;
 }
@@ -86,7 +87,7 @@ export interface Runner {
    * if there is no such action, or if it has already ended.
    */
   abort(plan: PlanId): boolean;
-  /** Probes every enabled resource. Never rejects. Its duration has a limit. */
+  /** Probes every enabled resource, with a timeout. Never rejects. */
   probe(service: ServiceConfig): Promise<ServiceProbe>;
   /** Returns what would prevent a start now. Null if no obstacle is found. Never rejects. */
   obstacle(question: ObstacleQuestion): Promise<string | null>;

@@ -1,7 +1,7 @@
 /**
- * Runs tasks and scheduled copies of data when they are due. Checks this at least once a minute,
- * because the clock may have been changed. Right before each run, `heldBack` says whether the task
- * must wait.
+ * Runs tasks and scheduled data transfers when they are due. The schedule is checked at least once
+ * a minute, because the clock may have been changed. Right before each run, `heldBack` says whether
+ * the task must wait.
  */
 
 import {attempt, settled} from '../../drivers/host/faults.ts';
@@ -23,7 +23,7 @@ export interface RunEnd {
 
 export interface SchedulerPorts {
   readonly clock: WallClock;
-  /** ms since 1970. */
+  /** Returns the current time, in ms since 1970. */
   readonly wallMs: () => number;
   /** This node's name. Schedules with `~` use it to pick a different run time on each node. */
   readonly node: string;
@@ -49,11 +49,11 @@ export interface SchedulerPorts {
 const sleepMsMax = 60_000;
 /** How soon a task that must wait is checked again, ms. */
 const heldMs = 5_000;
-/** How late a task may still begin, ms, even if its time window has already ended. */
+/** A task may start up to this many ms after it was due, even if its time window has ended. */
 const lateMsMax = 60_000;
 /**
- * If a task's last run is recorded as more than this far in the future, the record is ignored, ms.
- * The clock must have been wrong when the record was made.
+ * The record of a task's last run is ignored if it lies more than this many ms in the future. The
+ * clock must have been wrong when the record was made.
  */
 const aheadMsMax = 3_600_000;
 

@@ -1,4 +1,6 @@
-/** Resources that may still run after their stop, and why. */
+/**
+ * Lists the resources that may still be running after an attempt to stop them, with the reasons.
+ */
 
 import type {ResourceId} from '../../kernel/ids.ts';
 import {lingeringKey} from './act.ts';
