@@ -37,7 +37,7 @@ export interface Entry {
   readonly goneMs: number | null;
   /**
    * The time when the fault was declared over, or null if it is not over yet. A fault is declared
-   * over only after it has stayed away for a while (`awayMs`).
+   * over only after it has been absent for a while (`awayMs`).
    */
   readonly overMs: number | null;
   /** How often the fault has returned. */
@@ -59,7 +59,7 @@ export const untold: Telling = {
 };
 
 /**
- * The minimum and maximum time that a fault must stay away before it counts as over, ms. The time
+ * How many ms a fault must be absent before it counts as over, as minimum and maximum. The time
  * starts at the minimum, and doubles each time the fault returns.
  */
 const awayMs = [15_000, 900_000] as const;
@@ -68,7 +68,7 @@ const awayMs = [15_000, 900_000] as const;
  * and the other nodes can read which alerts were sent.
  */
 const keptMs = 3_600_000;
-/** How long an undelivered alert is retried after its fault is over, ms. */
+/** An undelivered alert is retried until this many ms after its fault is over. */
 const triedMs = 24 * keptMs;
 const entriesMax = limits.running.alertFaults.most;
 

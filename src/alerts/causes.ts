@@ -23,11 +23,11 @@ export interface Cause {
   readonly proof: readonly string[];
   /** Commands that are safe to type, best first. */
   readonly commands: readonly string[];
-  /** How long the alert is delayed so that the cluster can correct the fault by itself, ms. */
+  /** The alert is delayed by this many ms, to give the cluster time to correct the fault. */
   readonly graceMs: number;
 }
 
-/** The assumed worst-case takeover time if the daemon reports none, ms. */
+/** The worst-case takeover time in ms that is assumed if the daemon reports none. */
 const takeoverMsDefault = 60_000;
 
 /**

@@ -18,7 +18,7 @@ export interface Turn {
 
 /**
  * The nodes take turns to send an alert, so that a second node sends it only if the first has
- * failed to. Each turn lasts for the alert's timeout plus this margin, ms.
+ * failed to. Each turn lasts for the alert's timeout plus this many ms.
  */
 const standInMs = 15_000;
 /** The initial and the maximum delay before a failed alert is retried, ms. */

@@ -33,7 +33,7 @@ export function bodyOf(form: WebhookWay['form'], message: Message, key: string |
   }
 }
 
-/** Returns the body for the form `json`. Templates can use the same fields. */
+/** Returns the request body for the webhook format `json`. Templates can use the same fields. */
 function plain(message: Message): Readonly<Record<string, Json>> {
   const {what, id, ids, cluster, teller, cause, others, sinceMs, nowMs, events} = message;
   return {

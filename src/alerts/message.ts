@@ -1,4 +1,4 @@
-/** The text of an alert: the fault, the proof, the events, and the next command. */
+/** Builds the text of an alert: the fault, its evidence, recent events, and commands to run. */
 
 import {formatAge} from '../kernel/duration.ts';
 import {printable} from '../status/text.ts';

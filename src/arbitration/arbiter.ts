@@ -22,7 +22,10 @@ export interface NodeEntry {
   readonly nonce: number;
 }
 
-/** The entry `member`. It shows that the node uses this arbiter, and how. It does not expire. */
+/**
+ * The entry `member`. It records that the node uses this arbiter, and with which settings. It does
+ * not expire.
+ */
 export interface MemberEntry {
   readonly life: number;
   readonly ttlMs: number;
@@ -117,8 +120,8 @@ export type ArbiterOutcome =
       readonly clusterId: string;
       readonly revision: number;
       /**
-       * The lease's TTL, as the arbiter reported it when it granted or renewed the lease. Null for
-       * other requests.
+       * The TTL that the arbiter reported when granting or renewing the lease. Null for other
+       * requests.
        */
       readonly grantedMs: number | null;
       readonly rows: readonly ArbiterRow[];

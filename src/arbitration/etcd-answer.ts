@@ -27,7 +27,7 @@ export type Judged =
 
 type Refusal = Judged & {readonly ok: false};
 
-/** The gRPC codes that the gateway forwards. */
+/** The gRPC status codes in error responses from etcd's JSON gateway. */
 const codes = {denied: 7, unavailable: 14, unauthenticated: 16} as const;
 /** The HTTP codes for a rejected client. A proxy between this node and etcd may also send them. */
 const refusals: readonly number[] = [401, 403];
@@ -68,8 +68,8 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
     return refused('credentials', detail, 'log-in');
   }
   // This error means that the JSON gateway could not connect to etcd behind it. The gateway uses
-  // etcd's server certificate as its client certificate. So it fails, even with a healthy etcd, if
-  // that certificate is not valid for client authentication.
+  // etcd's server certificate as its client certificate. If that certificate is not valid for
+  // client authentication, the connection fails although etcd is healthy.
   if (code === codes.unavailable && !detail.startsWith('etcdserver:')) {
     const remedy =
       'if etcd runs with --client-cert-auth, ' +
@@ -105,7 +105,7 @@ function judgeText(status: number, text: string): Refusal {
       'it must contain "enable-grpc-gateway: true"';
     return refused('unreachable', `no JSON gateway at /v3 (HTTP 404): ${remedy}`);
   }
-  const what = said === '' ? 'an empty answer' : `the answer is not JSON: ${said}`;
+  const what = said === '' ? 'the response is empty' : `the response is not JSON: ${said}`;
   const fault = refusals.includes(status) ? 'credentials' : 'unreachable';
   return refused(fault, `${what} (HTTP ${status})`);
 }

@@ -167,7 +167,7 @@ function put(
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
-/** Reads the answer to a request of `rangeBody` or `txnBody`. */
+/** Decodes the response to a request that was built by `rangeBody` or `txnBody`. */
 export function readAnswer(context: WireContext, body: unknown): WireResult {
   const header = field(body, 'header');
   const clusterId = textIn(header, 'cluster_id');
@@ -192,8 +192,8 @@ export function readAnswer(context: WireContext, body: unknown): WireResult {
 }
 
 /**
- * True if the response contains as many entries as it announces. An incomplete response is
- * dangerous: a node whose entry is missing would seem to have lost its lease.
+ * True if the number of entries in the response matches its `count` field. An incomplete response
+ * is dangerous: a node whose entry is missing would seem to have lost its lease.
  */
 function isCounted(range: unknown, length: number): boolean {
   if (typeof range !== 'object' || range === null) return false;
@@ -307,7 +307,7 @@ function parsed(text: string): Json | null {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null ? (value as Json) : null;
   } catch {
-    // The text is not JSON, so no version of this program has written it.
+    // The text is not JSON, so it was not written by ha.
     return null;
   }
 }

@@ -44,22 +44,22 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
     const detail = arbiter.present
       ? `${peer.node} holds its lease in ${medium}`
       : `the lease of ${peer.node} in ${medium} has ended, ` +
-        'but this node has not yet registered its takeover there';
+        'but this node has not yet written its takeover claim to the arbiter';
     return {...wait, detail};
   }
   return attested(peer, arbiter.markedMs);
 }
 
 /**
- * Permits the takeover once this node has written its takeover mark in etcd, `markedMs` ago. etcd
- * accepts the mark only after the peer's lease has expired, so the peer must have stopped its
- * services (proof P2). If the peer has a watchdog, the proof rises to P3 after `resetMs`: by then,
- * a peer that failed to stop has been reset.
+ * Permits the takeover after this node has written its takeover mark in etcd. `markedMs` is the age
+ * of the mark. etcd accepts the mark only after the peer's lease has expired, so the peer must have
+ * stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3 after
+ * `resetMs`: by then, a peer that failed to stop has been reset.
  */
 function attested(peer: PeerEvidence, markedMs: number): Part {
   const {medium, resetMs} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const noted = `this node registered its takeover there ${ago} ago`;
+  const noted = `this node wrote its takeover claim ${ago} ago`;
   const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};

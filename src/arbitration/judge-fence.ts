@@ -40,9 +40,9 @@ export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   if (!isTold || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
-    // Fencing is paused because the peer was fenced recently. Say so only if the peer would be
-    // fenced without the pause. Otherwise the operator might fence a peer by hand that must not be
-    // fenced.
+    // Fencing is paused because the peer was fenced recently. Mention the pause only if it is the
+    // sole reason for not fencing. Otherwise the message could lead the operator to fence the peer
+    // manually when that is unsafe.
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;

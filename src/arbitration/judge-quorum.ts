@@ -2,7 +2,7 @@
  * Decides whether the peer has lost quorum, and has therefore stopped its services (rule D22 in
  * docs/safety.md). A node may run services only while a majority of the nodes acknowledges its
  * heartbeats. So if a majority, including this node, has not heard the peer for long enough, the
- * peer must have stopped. This node learns from the other nodes' heartbeats whom they hear.
+ * peer must have stopped. Each node reports in its heartbeats which peers it hears.
  */
 
 import {formatAge} from '../kernel/duration.ts';

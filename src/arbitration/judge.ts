@@ -222,7 +222,7 @@ function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
 }
 
 /**
- * Refuses the takeover of a peer that announced maintenance and has not come back in time. Its
+ * Refuses to take over from a peer that announced maintenance and has not come back in time. Its
  * services may still run.
  */
 function overdue(peer: PeerEvidence): Part {

@@ -1,9 +1,9 @@
 import type {PeerEvidence} from './types.ts';
 
 /**
- * Returns how much longer the peer's services may run because this node acknowledged the peer's
- * last heartbeat, ms. An acknowledgement is a promise not to take over for one dead time, so the
- * peer may run for that long even without a lease. It then needs up to `stopMs` to stop its
+ * Returns for how many more ms the peer's services may still be running. When this node
+ * acknowledged the peer's last heartbeat, it promised not to take over for one dead time. The peer
+ * may run its services for that long even without a lease. It then needs up to `stopMs` to stop its
  * services (rule I13 in docs/safety.md).
  */
 export function restOfPromise(peer: PeerEvidence, stopMs: number): number {

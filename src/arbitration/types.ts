@@ -46,7 +46,7 @@ export interface LinkEvidence {
 
 export interface DiskEvidence {
   readonly medium: string;
-  /** The age of our last successful read and write. Null means never. */
+  /** The time since this node last read and wrote the disk successfully. Null means never. */
   readonly readAgeMs: number | null;
   readonly writeAgeMs: number | null;
   /**
@@ -68,8 +68,8 @@ export interface DiskEvidence {
   readonly waitMs: number;
   readonly deadMs: number;
   /**
-   * The longest time from the moment the peer loses the right to run services until it has stopped
-   * them, or its watchdog has reset it (rules I4 and I5 of docs/safety.md).
+   * Once the peer may no longer run services, it stops them or is reset by its watchdog within this
+   * time (rules I4 and I5 of docs/safety.md).
    */
   readonly stopMs: number;
   /**
@@ -77,7 +77,7 @@ export interface DiskEvidence {
    * half written, or comes from an old image of the disk. Null if the slot is valid.
    */
   readonly fault: string | null;
-  /** The watchdog timeout in the last record of the peer. 0 means none. */
+  /** The watchdog timeout in the peer's last disk heartbeat. 0 means no watchdog. */
   readonly watchdogMs: number;
 }
 
@@ -103,13 +103,13 @@ export interface ArbiterEvidence {
    */
   readonly markedMs: number | null;
   /**
-   * The longest time from the moment the peer loses the right to run services until it has stopped
-   * them, or its watchdog has reset it.
+   * Once the peer may no longer run services, it stops them or is reset by its watchdog within this
+   * time.
    */
   readonly stopMs: number;
   /**
-   * The longest time from the end of the peer's lease until its watchdog resets it, in case it can
-   * not stop its services. 0 if the peer has announced no watchdog.
+   * If the peer fails to stop its services, its watchdog resets it at most this long after its
+   * lease has ended. 0 if the peer has announced no watchdog.
    */
   readonly resetMs: number;
 }
@@ -122,8 +122,8 @@ export interface QuorumEvidence {
   /** The number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * How long each node has not heard the peer. The first value is this node's own. The others come
-   * from the nodes that currently acknowledge this node's heartbeats.
+   * For each node, the time since it last heard the peer. The first value is this node's own. The
+   * others come from the nodes that currently acknowledge this node's heartbeats.
    */
   readonly quietMs: readonly number[];
   /** After this time without contact to a majority, the peer has certainly stopped its services. */

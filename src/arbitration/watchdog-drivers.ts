@@ -70,10 +70,7 @@ export function weaknessOfDriver(driver: DriverNature): string | null {
   );
 }
 
-/**
- * Returns null if this watchdog resets a node that does not feed it. Otherwise returns the reason
- * why it does not.
- */
+/** Returns why this watchdog would not reset the node when it expires. Null if it would. */
 export function resetsNothing(driver: DriverNature): string | null {
   const {action} = driver;
   if (action !== null && !resets.includes(action)) {

@@ -6,13 +6,13 @@
 
 import {weaknessOfDriver, type DriverNature} from './watchdog-drivers.ts';
 
-/** The reports about the watchdog of this node. */
+/** A report to the engine about the state of this node's watchdog. */
 export type WatchdogReport =
   | {
       readonly state: 'armed';
       /**
-       * The time without a feed after which the watchdog resets this node, as read back from the
-       * driver, ms.
+       * The timeout in ms, as the driver reports it. If the watchdog is not fed for this long, it
+       * resets this node.
        */
       readonly timeoutMs: number;
       readonly identity: string;
@@ -42,8 +42,7 @@ export interface WatchdogNature extends DriverNature {
 }
 
 /**
- * The names of drivers that are only a timer of the kernel. If the kernel hangs, they do not reset
- * the node.
+ * Matches the driver names of software watchdogs. They can not reset the node if the kernel hangs.
  */
 const software = /soft/i;
 
@@ -52,7 +51,7 @@ export function gradeWatchdog(nature: WatchdogNature): {
   readonly detail: string;
 } {
   const {identity, isDriver, isVirtual, assume} = nature;
-  const name = identity === '' ? 'the watchdog has no name' : identity;
+  const name = identity === '' ? 'unidentified watchdog' : identity;
   if (!isDriver) {
     const program = 'the configuration trusts an external program to reset this node';
     const detail = `${name}: ${program} (assume = external-watchdog)`;

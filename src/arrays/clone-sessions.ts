@@ -21,8 +21,7 @@ export interface CloneSession {
 }
 
 /**
- * In these states the clone is writable. It has the data that the source had when the clone was
- * activated.
+ * In these states the clone is writable. It holds the source's data as of the clone's activation.
  */
 const activeStates = ['copied', 'copyinprog'];
 /** In these states the clone can be activated. */

@@ -7,7 +7,7 @@ export interface CopyCommand {
   readonly kind: CopyCommandKind;
   /** `local`: the array of this node. `remote`: the array at the other end of the group. */
   readonly at: 'local' | 'remote';
-  /** The words of the command, as typed in the command line of the array. */
+  /** The command and its arguments, in the syntax of the array's CLI. */
   readonly words: readonly string[];
 }
 

@@ -31,7 +31,7 @@ export const copyIntents = [
 ] as const;
 export type CopyIntent = (typeof copyIntents)[number];
 
-/** A group, and the array that has it. */
+/** Identifies a remote copy group by its name and its array. */
 export interface GroupAt {
   readonly array: string;
   readonly group: string;
@@ -51,7 +51,7 @@ export interface CopyOrder {
   readonly others: readonly GroupAt[];
   /** True if an operator has seen which data will be lost, and has accepted the loss. */
   readonly forced: boolean;
-  /** True if the configuration permits a promotion while the arrays do not reach each other. */
+  /** True if the configuration permits a promotion while the links between the arrays are down. */
   readonly autoTakeover: boolean;
   /** True if the replica must be updated before the replication is reversed. */
   readonly finalSync: boolean;
@@ -81,7 +81,7 @@ export type CopyDecision =
   | (CopySentence & {readonly kind: 'done'})
   /** The request is not allowed in the arrays' current state. */
   | (CopySentence & {readonly kind: 'refused'})
-  /** The arrays do not report enough for a decision. */
+  /** The arrays' state is not known well enough to decide. */
   | (CopySentence & {readonly kind: 'unknown'});
 
 /** The reason codes of decisions. docs/arrays.md explains those that need an operator's action. */
@@ -90,10 +90,10 @@ export const copyReasons = {
   'changing': 'the group is being started or stopped; its state will be checked again',
   'copy-stale': 'a volume lacks data that was written on the other array',
   'failover': 'the links between the arrays are down, and an operator chose to fail over anyway',
-  'final-sync': 'the replica gets a last update before replication is reversed',
+  'final-sync': 'ha runs a final sync before it reverses replication',
   'group-missing': 'the array does not have the group',
-  'links-unknown': 'it is not known whether the arrays reach each other',
-  'never-synced': 'a volume has never had a complete copy',
+  'links-unknown': 'the state of the links between the arrays is unknown',
+  'never-synced': 'a volume has never been fully replicated',
   'no-effect': 'the command was sent, but the state of the array has not changed',
   'no-order': 'the links between the arrays are down, so an operator must confirm the failover',
   'no-volumes': 'the group has no volume',
@@ -102,11 +102,11 @@ export const copyReasons = {
   'other-unreadable': 'the other array did not answer, or its answer was not understood',
   'primary': 'the volumes on the local array are already writable',
   'promoted-elsewhere': 'the other array was promoted and has newer data',
-  'reached': 'the group already has the wanted state',
+  'reached': 'the group is already in the requested state',
   'reverse': 'replication is stopped and the replica is complete, so replication will be reversed',
   'roles-conflict': 'the two arrays report contradictory states of the group',
   'split': 'the links between the arrays are down, but this command needs both arrays',
-  'step': 'the next command of the procedure is sent to the array',
+  'step': 'ha sends the array the next command that the requested operation needs',
   'stopped-before': 'replication was already stopped, so the other array may have newer data',
   'syncing': 'the array is still copying data; ha waits and checks again',
   'target-unknown': 'the group replicates to an array that this service does not use',

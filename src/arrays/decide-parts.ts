@@ -62,8 +62,8 @@ export function nodeOf(group: CopyGroup, {others}: CopyOrder): string {
 }
 
 /**
- * Returns the array command that copies the data of the promoted array over that of the other
- * array. It is only for messages that advise the operator: ha never sends this command itself.
+ * Returns the array command that overwrites the other array with the promoted array's data. It is
+ * only for messages that advise the operator: ha never sends this command itself.
  */
 export function recoverLine({array, group}: GroupAt): string {
   return `setrcopygroup recover -f -waittask ${group} on ${array}`;
@@ -96,7 +96,7 @@ export function partnerOf(
   return {at, role: remote.group.role.known!, status: remote.group.status.known!};
 }
 
-/** Says which data is lost if the service continues with the copy on this side. */
+/** Says which data is lost if the service continues with the local replica. */
 export function lossText(group: CopyGroup, nowMs: number): string {
   const times = group.volumes.map(({lastSync}) => lastSync);
   const volumes = oldestOf(times);

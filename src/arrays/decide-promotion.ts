@@ -30,8 +30,8 @@ export function decidePromotion(sight: CopySight, order: CopyOrder, known: Known
 }
 
 /**
- * Decides a start when the local volumes are already writable, so that no command is needed. The
- * start may still be refused if the other array is writable too, because it may have newer data.
+ * Decides whether the service may start when the local volumes are already writable. No command is
+ * needed. If the other array is writable too, it may have newer data, so the start may be refused.
  */
 function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const {here, service} = order;

@@ -1,6 +1,6 @@
 /**
  * Decides the next step for an SRDF/S device group. The group's state is read again before every
- * command. In a state that this file does not list, every action is refused.
+ * command. If the group is in a state that is not handled here, every action is refused.
  */
 
 import type {CopyIntent} from './copy-types.ts';
@@ -11,7 +11,7 @@ export interface SrdfOrder {
   readonly service: string;
   /** True if an operator has seen which data will be lost, and has accepted the loss. */
   readonly forced: boolean;
-  /** The commands that this run has sent and the array has reported as successful. */
+  /** The commands that have succeeded so far for this request. */
   readonly ran: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export type SrdfDecision =
 /** Returns the next step: send a command, wait, or finish with a result. */
 export function decideSrdf(sight: SrdfSight, order: SrdfOrder): SrdfDecision {
   const {side, state, writable} = sight;
-  if (side === null) return refuse('neither of type RDF1 nor RDF2');
+  if (side === null) return refuse('not an SRDF group: its type is neither RDF1 nor RDF2');
   const decision = tables[order.intent]({side, state, writable, word: wordOf(sight)}, order);
   if (decision.kind !== 'run' || !order.ran.includes(decision.words.join(' '))) return decision;
   // Prevents an endless loop if the array reports success but its state does not change.
@@ -62,8 +62,8 @@ const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
   refuse(`${side}, ${state}: "${intent}" is not possible in this state`);
 
 /**
- * Decides a service start on R1, the sending array. Its devices are writable unless R2 was
- * promoted. So no command is needed: the start is either allowed or refused.
+ * Decides whether the service may start on R1, the sending array. Its devices are writable unless
+ * R2 was promoted. So no command is needed: the start is either allowed or refused.
  */
 function startFirst(known: Known): SrdfDecision {
   const {word, state, writable} = known;

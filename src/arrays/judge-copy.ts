@@ -1,7 +1,8 @@
 /**
- * Judges the status of a replicated group. The messages have the wording of OpenSVC, because
- * operators and their scripts search for it. The status is `down` if the array reports that the
- * group does not exist, or reports an unknown status or role. Any other fault gives `warn`.
+ * Judges the status of a replicated group. The messages are the same as OpenSVC's, because
+ * operators and their scripts search for these texts. The status is `down` if the array reports
+ * that the group does not exist, or reports an unknown status or role. Any other fault gives
+ * `warn`.
  */
 
 import type {GroupSight} from './copy-types.ts';
@@ -68,8 +69,8 @@ function volumeLines(
 }
 
 /**
- * Returns a warning if the time of the last sync is too old or unreadable. The warning contains
- * this time as the array printed it.
+ * Returns a warning if the last sync is too old, or its timestamp is unreadable. The warning quotes
+ * the array's timestamp.
  */
 function ageText(last: ArrayTime, expected: CopyExpectation, nowMs: number): string | null {
   if (expected.delayMs === null || last.kind === 'none') return null;

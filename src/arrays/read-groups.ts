@@ -70,7 +70,7 @@ function csvRow(line: string): Row | null {
   const fields = parseCsvLine(line)?.map((field) => field.trim()) ?? null;
   if (fields === null) return null;
   if (fields[0] === 'Name' || fields[1] === 'LocalVV') return {kind: 'heading'};
-  // The line of a volume begins with an empty column.
+  // A line that describes a volume begins with an empty column.
   return fields[0] === ''
     ? rowOf('volume', fields.slice(1), {least: 5, most: 6})
     : rowOf('group', withOptions(fields), {least: 5, most: 6});
@@ -134,9 +134,9 @@ function gather(rows: readonly Row[]): Read<readonly CopyGroup[]> {
         row.kind === 'odd' ? row.why : `volume ${row.fields[0]} is listed without a group`;
       const own: Draft | undefined = open ?? groups.at(-1);
       if (own !== undefined) own.fault ??= why;
-      // No group is open, so a group's header line may be missing from the output. That could be
-      // the very group a caller looks for. Add a placeholder without a name, so that the caller
-      // gets "unreadable" instead of "no such group".
+      // This line belongs to no group, so a group's header line may be missing from the output.
+      // That could be the very group a caller looks for. Add a placeholder without a name, so that
+      // the caller gets "unreadable" instead of "no such group".
       if (open === null) begin([], why);
     }
     if (groups.length > groupsMax) return err(`the array lists more than ${groupsMax} groups`);

@@ -78,9 +78,8 @@ export function wordOf<Known extends string>(list: readonly Known[], text: strin
 }
 
 /**
- * The status of a replication path that is not in use. If a primary array replicates a group to two
- * secondary arrays, there is also a standby path between the two secondaries. It has this status as
- * long as the primary works.
+ * The status of an unused standby path. If a primary array replicates a group to two secondary
+ * arrays, such a path connects the two secondaries. The path stays unused while the primary works.
  */
 export const standbyStatus = 'Backup';
 

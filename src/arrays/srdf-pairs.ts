@@ -1,7 +1,7 @@
 /**
- * What Solutions Enabler reports about a device group with SRDF/S: the side of this array, and the
- * state of the pairs. If the pairs have different states, `state` is `mixed`, and every start or
- * command is refused.
+ * Parses what Solutions Enabler reports about an SRDF/S device group: whether the local array is R1
+ * or R2, and the state of the device pairs. If the pairs have different states, `state` is `mixed`,
+ * and every start or command is refused.
  */
 
 import {err, ok, type Result} from '../kernel/result.ts';

@@ -1,5 +1,5 @@
 /**
- * Finds elements in the output of Solutions Enabler (`-output xml_e`) by the names on their path.
+ * Finds elements in Solutions Enabler's XML output (`-output xml_e`), given a path of tag names.
  */
 
 import type {XmlElement} from '../kernel/xml.ts';

@@ -9,10 +9,7 @@ import type {Message} from '../message.ts';
 import {sendMail} from './mail.ts';
 import {postHook} from './webhook.ts';
 
-/**
- * Extra time that a delivery gets after its configured timeout, ms. If it has not finished by then,
- * it counts as failed.
- */
+/** A delivery counts as failed if it is still running this many ms after its configured timeout. */
 const beyondMs = 5_000;
 const answerCharsMax = 300;
 

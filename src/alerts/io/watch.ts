@@ -25,16 +25,16 @@ export interface WatchPorts {
 }
 
 /**
- * Up to this many services or nodes with the same fault get one alert each. If there are more, one
- * alert covers all of them.
+ * If more than this many services or nodes have the same fault, they share one alert. Otherwise
+ * each gets its own.
  */
 const singlyMax = 3;
-/** An alert lists recent events. The list begins this long before the fault began or ended, ms. */
+/** An alert lists the events from this many ms before the fault began or ended. */
 const beforeMs = 60_000;
 
 export class Watch {
   readonly #ports: WatchPorts;
-  /** The deliveries that are running, by the name of the alert. */
+  /** The deliveries in progress. The key is the name of the alert section. */
   readonly #busy = new Map<string, Promise<void>>();
   #alerts: readonly AlertConfig[] = [];
   #book: readonly Entry[] | null = null;
@@ -60,7 +60,7 @@ export class Watch {
   async look(): Promise<void> {
     this.#book ??= resume(await readBook(this.#ports.state));
     const view = await this.#ports.daemon.view();
-    // If the daemon does not answer, no fault begins or ends.
+    // If the daemon does not answer, the list of faults stays as it is.
     const causes = view === null ? null : causesOf(view);
     if (view === null || causes === null) return;
     const nowMs = this.#ports.nowMs();

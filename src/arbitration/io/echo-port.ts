@@ -13,8 +13,8 @@ export interface Answer {
 
 export interface EchoPort {
   /**
-   * Sends a request without waiting for the answer. `sequence` has 16 bits. Returns null, or why
-   * the request could not be sent.
+   * Sends a request without waiting for the answer. `sequence` has 16 bits. Returns null if the
+   * request was sent, otherwise an error message.
    */
   ask(target: string, sequence: number): string | null;
   /** Returns the answers that have arrived since the last call. */
@@ -24,7 +24,7 @@ export interface EchoPort {
 
 /**
  * The maximum number of packets that one call of `take` reads. Without this limit, a flood of
- * foreign packets could block the event loop.
+ * unrelated ICMP packets could block the event loop.
  */
 const packetsMax = 256;
 

@@ -65,7 +65,10 @@ export class HttpClient {
     return exchange(question, agents);
   }
 
-  /** Reads the password again for each log-in. Null if no password is configured. */
+  /**
+   * Reads the password from its file. It is not cached between logins. Null if no password is
+   * configured.
+   */
   async password(): Promise<Secret | null> {
     const {password} = this.#files;
     return password === null ? null : readForeignSecret(password);
@@ -147,7 +150,7 @@ function open(
     response.on('data', (part: Buffer) => {
       bytes += part.length;
       parts.push(part);
-      if (bytes > answerBytesMax) end(unusable(`the answer has more than ${answerBytesMax} bytes`));
+      if (bytes > answerBytesMax) end(unusable(`the response exceeds ${answerBytesMax} bytes`));
     });
     response.on('error', (error) => end(faultOf(error)));
     response.on('end', () => {

@@ -1,7 +1,7 @@
 /**
- * Sends a request to one etcd member, with the token of a user if one is configured. A token
- * becomes invalid when it expires, when the member restarts, and when the users change. Then the
- * session logs in again, within the same deadline.
+ * Sends requests to one etcd member. If an etcd user is configured, each request carries a login
+ * token. The token becomes invalid when it expires, the member restarts, or an etcd user is
+ * changed. The session then logs in again, within the request's deadline.
  */
 
 import type {ArbiterFiles} from '../../config/types.ts';
@@ -22,7 +22,7 @@ export interface Request {
 
 interface Target {
   readonly endpoint: string;
-  /** The deadline of the request, on the clock `nowMs`. */
+  /** The request's deadline, as a time on the monotonic clock. */
   readonly endMs: number;
 }
 

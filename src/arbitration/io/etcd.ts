@@ -57,7 +57,7 @@ export class EtcdArbiter {
     };
   }
 
-  /** Always returns an answer, within the deadline of the configuration. */
+  /** Sends a request to etcd. Returns the result or an error within the configured timeout. */
   async ask(id: number, question: ArbiterQuestion): Promise<ArbiterAnswer> {
     const issuedMs = this.#options.nowMs();
     const untilMs = issuedMs + this.#options.config.timeoutMs;

@@ -1,7 +1,7 @@
 /**
  * Pings each of this node's targets once per interval. After each interval it reports the replies
- * that have arrived. A reply is dated with the time of its request, so a delayed reply does not
- * make a target look recently reachable.
+ * that have arrived. A reply gets the timestamp of its request, so a delayed reply does not make a
+ * target look recently reachable.
  */
 
 import type {PingConfig} from '../../config/types.ts';
@@ -10,7 +10,7 @@ import {openEcho, programPort, type EchoPort} from './echo-port.ts';
 
 export interface PingRound {
   readonly answers: readonly {readonly target: string; readonly askedMs: number}[];
-  /** Why the request to a target could not be sent. Null if all requests of the round were sent. */
+  /** The error message if a ping could not be sent in this interval. Null if all were sent. */
   readonly fault: string | null;
 }
 

@@ -27,7 +27,7 @@ export interface WatchdogOrder {
   readonly assume: WatchdogNature['assume'];
 }
 
-/** The longest time for opening or closing the device, ms. */
+/** The timeout for opening or closing the device, in ms. */
 const callMsMax = 3_000;
 /**
  * The watchdog is reported as failed after this many failed feeds in a row. There are four feeds
@@ -184,8 +184,8 @@ function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null 
 }
 
 /**
- * Waits at most `ms` for `work`. On a timeout, calls `late` and rejects. `work` keeps running after
- * the timeout, so `late` lets the caller arrange a cleanup for when `work` finishes.
+ * Waits at most `ms` for `work`. On a timeout, calls `late` and rejects. The timeout does not
+ * cancel `work`. The caller can use `late` to schedule a cleanup.
  */
 function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Promise<Value> {
   return new Promise((resolve, reject) => {
@@ -205,8 +205,8 @@ function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Pro
 }
 
 /**
- * Disarms a watchdog whose open call finished after the timeout. Opening armed it and nobody will
- * feed it, so it would otherwise reset this node.
+ * Disarms a watchdog whose open call succeeded after it had already timed out. The open call has
+ * armed the watchdog, but nothing will feed it. If it stayed armed, it would reset this node.
  */
 function releaseLate(device: WatchdogDevice): void {
   device.release().catch(ignore);

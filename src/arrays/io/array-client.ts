@@ -23,7 +23,7 @@ export interface ArrayAccessor {
   close(): void;
 }
 
-/** Maximum number of commands that wait for one array. */
+/** Maximum number of queued commands per array. */
 export const arrayQueueMax = 64;
 /** Maximum number of tries while an array has no free session. */
 const triesMax = 10;

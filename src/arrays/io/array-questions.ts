@@ -46,7 +46,7 @@ interface Kept {
 
 /**
  * Creates the query functions for one array. Normally `only` is null, and the array is asked for
- * all its groups. Behind a proxy that may be forbidden, so `only` can limit the query to one group.
+ * all its groups. A proxy may forbid such a query, so `only` can name a single group to ask for.
  */
 export function arrayQuestions(
   accessor: ArrayAccessor,
@@ -97,7 +97,7 @@ export function arrayQuestions(
   };
 }
 
-/** Sends a query and returns its output. What a successful query prints on stderr is ignored. */
+/** Sends a query and returns its output. If the query succeeds, its stderr is ignored. */
 async function textOf(
   accessor: ArrayAccessor,
   words: readonly string[],

@@ -1,5 +1,6 @@
 /**
- * The result of one command to an array. It is the same for ssh, the array's client and a proxy.
+ * The result of one command to an array. All access methods (ssh, the vendor's CLI client, a proxy)
+ * return this type.
  */
 
 export type ArrayReply =

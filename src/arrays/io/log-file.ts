@@ -10,7 +10,7 @@ import {rename} from 'node:fs/promises';
 
 export const logBytesMax = 32 * 1_024 * 1_024;
 const waitingBytesMax = 1_024 * 1_024;
-/** The log contains who sent which command, so only its owner and group may read it. */
+/** The log shows who sent which command, so only the file's owner and group may read it. */
 const mode = 0o640;
 
 export class LogFile {
@@ -27,9 +27,7 @@ export class LogFile {
    */
   #said = '';
 
-  /**
-   * Opens the file. Throws if this fails, because the proxy forwards nothing that it cannot log.
-   */
+  /** Opens the file. Throws if this fails, because the proxy must not run without its logs. */
   constructor(
     path: string,
     complain: (text: string) => void,

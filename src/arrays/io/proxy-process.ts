@@ -1,7 +1,7 @@
 /**
- * Runs `ha proxy` from start to end. The steps that need root come first: the process reads its
- * private key and opens the port. Then it changes to the configured user and opens the logs.
- * Requests of clients are read only after all these steps.
+ * The main function of `ha proxy`. The steps that need root come first: the process reads its
+ * private key and opens the port. Then it changes to the configured user and opens the logs. Client
+ * requests are read only after all these steps.
  */
 
 import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
@@ -85,7 +85,7 @@ async function open(
   if (isRoot && user === null) {
     return err(
       'the proxy was started as root, but has no unprivileged user to switch to: ' +
-        'write "user = NAME" in [proxy]',
+        'add "user = NAME" to the section [proxy]',
     );
   }
   const groups = isRoot ? await groupsOf(user!) : [];

@@ -15,16 +15,14 @@ import {linkStateOf} from '../read-links.ts';
 import type {ArrayReply} from './attempt.ts';
 import {lastLineOf, type ArrayQuestions} from './array-questions.ts';
 
-/**
- * Finds the array that has a group. Returns null if the configuration has no array of that name.
- */
+/** Returns the connection to a group's array. Null if that array is not configured. */
 export type ArrayFinder = (at: GroupAt) => ArrayQuestions | null;
 
 export interface Reconciliation {
   readonly order: Omit<CopyOrder, 'ran' | 'nowMs'>;
   readonly arrays: ArrayFinder;
   readonly wallMs: () => number;
-  /** The time limit of the whole run, ms. */
+  /** The timeout for the whole operation, in ms. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   readonly log: (line: string) => void;

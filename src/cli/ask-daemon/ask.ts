@@ -18,7 +18,7 @@ import type {SeenView, ViewQuestion} from '../terminal/seen-view.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * A request times out if the daemon sends nothing for this long, ms. There is one limit for the
+ * A request times out if the daemon sends nothing for this many ms. There is one limit for the
  * local daemon, which normally answers in milliseconds, and one for the daemon of another node.
  */
 const localSilenceMs = 5_000;
@@ -42,7 +42,7 @@ export type Question = Request extends infer Each
 export interface AskOptions {
   readonly onProgress?: (text: string, share?: number | null) => void;
   readonly onEvent?: (record: unknown) => void;
-  /** The request fails if the daemon sends nothing for this long, ms. Null for no limit. */
+  /** The request fails if the daemon sends nothing for this many ms. Null for no limit. */
   readonly silenceMs?: number | null;
   readonly signal?: AbortSignal;
 }
@@ -128,7 +128,7 @@ export function nodeFlag({flags}: Pick<Invocation, 'flags'>): NodeName | null {
   return typeof name === 'string' && name !== '' ? (name as NodeName) : null;
 }
 
-/** Returns the status in an answer, or null if the daemon refused. */
+/** Extracts the cluster status from a response. Null if the daemon refused the request. */
 export function viewOf(end: CallEnd): DaemonView | null {
   const data = end.data as Partial<DaemonView> | null;
   const whole = typeof data === 'object' && data !== null && Array.isArray(data.services);
@@ -141,7 +141,7 @@ async function refuse(world: World, end: CallEnd): Promise<Failed> {
   return end.exit === exitCodes.done ? exitCodes.failed : end.exit;
 }
 
-/** Prints on stderr why the daemon did not answer and what to type. Returns the exit code. */
+/** Prints on stderr why the daemon did not answer, and how to fix that. Returns the exit code. */
 export async function explainFailure(
   {paths, world}: {readonly paths: Paths; readonly world: World},
   error: HaError,

@@ -19,10 +19,7 @@ import {confirm} from './confirm.ts';
  */
 const lossMs = 120_000;
 
-/**
- * True if the service runs nowhere now, and `node` is at another site than the node that ran the
- * service last.
- */
+/** True if the service is down, and it last ran at a different site from that of `node`. */
 export function changesSite(service: ServiceView, node: NodeName): boolean {
   const {drpnodes = [], instances, owner} = service;
   if (drpnodes.length === 0 || owner !== null) return false;
@@ -73,7 +70,7 @@ export async function confirmSite(
     return drpnodes.includes(other) !== isThere && seen !== undefined && !isPresent(seen);
   });
   const lines = [
-    ...ages.map((text) => `the copy on ${node}, ${text}`),
+    ...ages.map((text) => `replica on ${node} of ${text}`),
     ...silent.map(
       (other) =>
         `${other} does not answer: any data that exists ` +

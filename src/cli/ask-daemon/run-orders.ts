@@ -42,8 +42,8 @@ export interface Step {
    */
   readonly toldByStart?: boolean;
   /**
-   * True if it is no error that the node does not have the service in its configuration. For
-   * example, there is no need to freeze a service on a node that would never start it.
+   * If true, the step does not fail on a node where the service is not configured. For example,
+   * there is no need to freeze a service on a node that would never start it.
    */
   readonly mayLack?: boolean;
 }
@@ -65,8 +65,8 @@ interface StepEnd {
 export type Afterword = (failed: readonly Step[]) => string;
 
 /**
- * Cleanup steps are still sent after Ctrl-C, but with this short timeout, ms. It is long enough for
- * a live node to accept the request.
+ * The timeout in ms for cleanup steps, which are still sent after Ctrl-C. It is just long enough
+ * for a live node to accept the request.
  */
 const restMs = 1_000;
 
@@ -186,7 +186,7 @@ function hintsAfter(
   return {hints: [`ha explain ${command.service}`]};
 }
 
-/** Prints results on stdout. Prints errors on stderr, with the command to type. */
+/** Prints results on stdout. Prints errors on stderr, with a suggested next command. */
 function say({world}: Invocation, step: Step, end: StepEnd & {readonly alone: boolean}): void {
   const text = end.text === '' ? 'done' : printableLines(end.text);
   if (end.exit === exitCodes.done || end.exit === exitCodes.running) {

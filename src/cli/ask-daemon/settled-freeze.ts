@@ -52,8 +52,8 @@ function isUnderWay(service: ServiceView): boolean {
 }
 
 /**
- * Returns a warning that names the services that are down now and will stay down during the freeze.
- * It also says how to let them start first. Empty if no service is down.
+ * Returns a warning about services that are down now, because the freeze will keep them down. The
+ * warning says how to let them start first. Empty if no service is down.
  */
 export function downWhileFrozen(view: DaemonView, reach: Reach, target: string): string {
   const names = concerned(view, reach)

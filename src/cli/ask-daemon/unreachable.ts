@@ -1,4 +1,4 @@
-/** Says why the daemon does not answer, and what to type. */
+/** Explains why the daemon does not answer, and suggests commands to fix that. */
 
 import {statSync} from 'node:fs';
 import {controlSocketPath} from '../../control/paths.ts';
@@ -15,7 +15,7 @@ export interface Unreachable {
   readonly error: HaError;
 }
 
-/** The reason, the commands to type, and the exit code. */
+/** Returns the error message, the suggested commands and the exit code. */
 export function unreachable(failure: Unreachable): {
   readonly text: string;
   readonly commands: readonly string[];
@@ -83,8 +83,8 @@ function firstStep({conf}: Paths): string {
 }
 
 /**
- * Returns the user's command line with `sudo` in front. A non-default run directory (`run`,
- * otherwise null) is appended as `--run`, because sudo would drop the variable HA_RUN.
+ * Returns the user's command line with `sudo` in front. `run` is the run directory, or null for the
+ * default one. It is appended as `--run`, because sudo drops the variable HA_RUN.
  */
 export function asRoot({programName, args}: Unreachable['world'], run: string | null): string {
   const isSaid = args.some((one) => one === '--run' || one.startsWith('--run='));

@@ -15,8 +15,8 @@ import {colourOf} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * How often the line is redrawn, ms: often enough to look live, but without flicker over a slow
- * connection.
+ * The interval between redraws, in ms. It is short enough to look live, and long enough to avoid
+ * flicker over a slow connection.
  */
 const redrawMs = 250;
 /** How often the daemon is polled for the progress, ms. */
@@ -71,7 +71,7 @@ export class WaitLine {
       this.#world.stderr.write(`${this.#title}: ${printable(text)}\n`);
   }
 
-  /** Prints a line of the service's log above the line that is redrawn. */
+  /** Prints a line of the service's log above the progress line. */
   log(record: unknown): void {
     if (!this.#showsLog || !isLogRecord(record)) return;
     const colour = colourOf(this.#world, this.#world.stderr);

@@ -30,7 +30,7 @@ export type Operand =
 export interface CommandSpec extends NamedCommand {
   readonly aliases?: readonly string[];
   readonly group: (typeof groups)[number];
-  /** Describes the command in the overview of the help. It is one line of at most 54 characters. */
+  /** The command's description in `ha help`: one line of at most 54 characters. */
   readonly summary: string;
   readonly operands: readonly Operand[];
   /** How many of the operands are required. The remaining ones are optional. */

@@ -4,7 +4,7 @@ import type {Flags} from './parse.ts';
 import type {Paths} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
 
-/** The information about a command that its usage errors show. */
+/** The parts of a command's definition that are needed to print a usage error. */
 export interface NamedCommand {
   readonly name: string;
   /** Example command lines, each with its effect. The most useful one comes first. */

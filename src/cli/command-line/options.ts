@@ -10,7 +10,7 @@ interface OptionSpec {
    */
   readonly takes: 'nothing' | 'value' | 'values' | 'maybe';
   readonly short?: string;
-  /** Name of the value in the help, for example DIR. */
+  /** The placeholder for the option's value in the help, such as DIR. */
   readonly value?: string;
   /** The explanation in the help, in one line. */
   readonly help: string;
@@ -38,7 +38,10 @@ export const options = {
   'force': {takes: 'nothing', help: 'override a safety check; docs/commands.md says which'},
   'yes': {takes: 'nothing', short: 'y', help: 'do not ask for confirmation; needed in scripts'},
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
-  'all': {takes: 'nothing', help: 'show all; freeze: whole cluster; drill: all faults'},
+  'all': {
+    takes: 'nothing',
+    help: 'show everything; with freeze, the whole cluster; with drill, every fault',
+  },
   'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
   'settled': {takes: 'nothing', help: 'wait for running starts and takeovers before freezing'},

@@ -8,6 +8,6 @@ import type {World} from '../terminal/process-context.ts';
 export function misuse(world: World, command: NamedCommand, text: string): number {
   const example = command.examples[0]?.[0] ?? `ha ${command.name}`;
   world.stderr.write(`ha ${command.name}: ${printable(text)}\n`);
-  world.stderr.write(`Write, for example: ${example}\nMore: ha help ${command.name}\n`);
+  world.stderr.write(`Example: ${example}\nMore: ha help ${command.name}\n`);
   return exitCodes.usage;
 }

@@ -35,8 +35,8 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       ['ha status', 'is everything in order?'],
       ['ha status web', 'show web and its resources on each node'],
-      ['ha status --json', 'the state as JSON, for programs'],
-      ['ha status --check', 'one line and exit code for Nagios'],
+      ['ha status --json', 'print the state as JSON, for scripts'],
+      ['ha status --check', 'act as a Nagios plugin: print one line, and set the exit code'],
     ],
     load: async () => (await import('../verbs/status.ts')).status,
   },
@@ -61,7 +61,7 @@ export const commands: readonly CommandSpec[] = [
     options: look,
     examples: [
       ['ha hb', 'which link is down?'],
-      ['ha hb -s', "OpenHA's format (-a and -r edit OpenHA's monitor file)"],
+      ['ha hb -s', "show the links in OpenHA's format; -a and -r add and remove a link"],
     ],
     load: async () => (await import('../verbs/hb.ts')).hb,
   },
@@ -108,7 +108,7 @@ export const commands: readonly CommandSpec[] = [
     options: look,
     examples: [
       ['ha schedule', 'all services'],
-      ['ha schedule web', 'one service'],
+      ['ha schedule web', 'show only the schedule of web'],
     ],
     load: async () => (await import('../verbs/schedule.ts')).schedule,
   },
@@ -219,9 +219,9 @@ export const commands: readonly CommandSpec[] = [
       ['ha dr test web --at 2h', 'mount a clone of the data as it was two hours ago'],
       ['ha dr test web --end', 'delete the clone'],
       ['ha dr failover web --to dr1', 'move web to dr1; asks first if data would be lost'],
-      ['ha dr failback web', 'overwrite the data on the other nodes with that of the active node'],
+      ['ha dr failback web', "copy the active node's data to the other nodes, overwriting theirs"],
       ['ha dr setup-user | sh', 'create an account, so that ZFS replication needs no root login'],
-      ['ha dr check-user', 'test that account'],
+      ['ha dr check-user', 'test the account that ha dr setup-user created'],
       ['ha dr adopt saveconfig.json', 'print [share#N] sections for existing iSCSI disks'],
     ],
     load: async () => (await import('../verbs/dr.ts')).dr,
@@ -236,7 +236,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha takeover web',
-        'take web over; exits with 106 without enough proof that its old node has stopped it',
+        'start web here if its old node is proven to have stopped it; else exit with 106',
       ],
     ],
     load: change('takeover'),
@@ -308,7 +308,7 @@ export const commands: readonly CommandSpec[] = [
     operands: ['SVC'],
     needed: 1,
     options: freezing,
-    examples: [['ha freeze-start web', 'web runs, without automatic actions']],
+    examples: [['ha freeze-start web', 'start web, and pause automatic actions for it']],
     load: maintain('freezeStart'),
   },
   {

@@ -14,7 +14,7 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [...base, 'nodes', 'iface', 'disk', 'yes'],
     examples: [
-      ['ha init', 'asks for the settings; never overwrites a file'],
+      ['ha init', 'ask for the settings and create the files; existing files are not overwritten'],
       [
         'ha init --nodes node1,node2 --iface eth0,eth1',
         'ask only for the remaining settings; add --yes to skip all questions',
@@ -80,8 +80,11 @@ export const setupCommands: readonly CommandSpec[] = [
         'ha import opensvc --dry-run',
         'show the files that would be written, and what would work differently',
       ],
-      ['ha import opensvc', 'from /etc/opensvc; never overwrites a file'],
-      ['ha import keepalived --nodes node1,node2', 'from /etc/keepalived/keepalived.conf'],
+      [
+        'ha import opensvc',
+        'convert the files in /etc/opensvc; existing files are not overwritten',
+      ],
+      ['ha import keepalived --nodes node1,node2', 'convert /etc/keepalived/keepalived.conf'],
     ],
     load: async () => (await import('../verbs/import.ts')).importFrom,
   },
@@ -231,8 +234,8 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'dry-run'],
     examples: [
       ['ha hook install --dry-run', 'show the files that would be installed'],
-      ['ha hook hast split-brain disk1', 'called by hastd'],
-      ['ha hook carp 1@em0 MASTER', 'called by devd: triggers a probe'],
+      ['ha hook hast split-brain disk1', 'report a split brain of disk1; hastd runs this command'],
+      ['ha hook carp 1@em0 MASTER', 'report a CARP state change; devd runs this command'],
     ],
     load: async () => (await import('../verbs/hook.ts')).hook,
   },
@@ -291,7 +294,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha simulate --seeds 1000', 'simulate 1000 runs of ten minutes each, with random faults'],
       ['ha simulate --dense --seeds 1000', 'simulate 1000 runs with three times as many faults'],
       ['ha simulate --from 7 --seeds 1', 'repeat only the run with seed 7'],
-      ['ha simulate --save seed.txt', 'save a failing seed'],
+      ['ha simulate --save seed.txt', 'if a run fails, save it to seed.txt'],
       ['ha simulate night.txt', 'simulate your own scenario'],
     ],
     load: async () => (await import('../verbs/simulate.ts')).simulate,

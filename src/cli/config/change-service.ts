@@ -24,8 +24,8 @@ export async function changeService(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Returns the text with the changes of `--kw`. If there is an error, prints it and returns the exit
- * code.
+ * Applies the `--kw` options to the file's text, and returns the new text. If there is an error,
+ * prints it and returns the exit code.
  */
 export function withKeys(
   invocation: Invocation,

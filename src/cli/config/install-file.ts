@@ -40,7 +40,7 @@ export async function accepts(
   return errors.length === 0;
 }
 
-/** Replaces the file if the new text brings no new errors, and tells the daemon. */
+/** Replaces the file if the new text adds no errors, and tells the daemon to reload. */
 export async function install(
   invocation: Invocation,
   opened: ServiceFile,
@@ -53,7 +53,7 @@ export async function install(
   return installAccepted(invocation, opened, text);
 }
 
-/** Replaces the file with a text that `accepts` has accepted, and tells the daemon. */
+/** Writes a text that `accepts` has already checked, and tells the daemon to reload. */
 export async function installAccepted(
   invocation: Invocation,
   opened: ServiceFile,

@@ -1,7 +1,7 @@
 /**
  * Finds ZFS pools that two hosts could import at the same time. ZFS prevents this only if the hosts
- * have different host ids, so an equal or missing id is a fault. The sources are the daemon's
- * HOST_ID alarms, the id of this host, and the id of the last user in each pool's label.
+ * have different host ids, so an equal or missing id is a fault. The check uses the daemon's
+ * HOST_ID alarms, this host's id, and the host id that is stored in each pool's label.
  */
 
 import {poolsOn} from '../../config/pools.ts';

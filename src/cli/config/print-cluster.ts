@@ -75,9 +75,8 @@ function configText(config: ClusterConfig): string {
 }
 
 /**
- * Makes the quorum's field `policy` print as `no_quorum`, its name in the files. Fields are
- * normally renamed by the table `words`, but there `policy` already stands for a service's
- * `placement`.
+ * Renames the quorum's field `policy` to its configuration key, `no_quorum`. The table `words` can
+ * not do this, because it already maps `policy` to `placement`.
  */
 function quorumWords(quorum: QuorumConfig | null): object | null {
   if (quorum === null) return null;

@@ -1,4 +1,7 @@
-/** `ha config print SVC`, `get` and `validate`. They write nothing and ask no daemon. */
+/**
+ * Implements `ha config print SVC`, `get` and `validate`. These commands only read files, and need
+ * no daemon.
+ */
 
 import {findKey, type KeyPath} from '../../config/edit-ini.ts';
 import {silent} from '../../config/findings.ts';

@@ -20,7 +20,7 @@ import {liveScreen, plainScreen, type Screen} from './screen.ts';
 import {story} from './steps.ts';
 import {World} from './world.ts';
 
-/** Rows and columns that the picture needs; a smaller terminal gets plain lines. */
+/** The minimum terminal size for the live display. A smaller terminal gets plain lines. */
 const rowsMin = 24;
 const columnsMin = 80;
 const logLines = 8;

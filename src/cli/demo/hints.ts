@@ -14,7 +14,7 @@ export function hints(paths: DemoPaths, url: string): readonly string[] {
   return [
     'Now try it yourself. In another terminal, choose a node:',
     `  . ${paths.of(first).environment}`,
-    'and then, for example (the same with node2):',
+    'Then try these commands (they also work on node2):',
     '  ha status                        is everything in order?',
     '  ha explain web                   why is web on its node?',
     `  ha switch web --to ${second}         move web to ${second}`,

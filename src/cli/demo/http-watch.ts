@@ -16,7 +16,7 @@ const bodyBytesMax = 256;
 export interface HttpSeen {
   /** The node that answered the last request, or null if nobody did. */
   readonly node: string | null;
-  /** How long `node` has had its current value, in ms. */
+  /** The time since the field `node` last changed, in ms. */
   readonly ageMs: number;
   /**
    * Longest time without an answer since the last call of `mark`, in ms. 0 if every request was

@@ -41,7 +41,7 @@ export interface NodePaths {
 }
 
 /**
- * The size of the file that stands for the shared disk. It has room for the heartbeats of both
+ * The size of the file that simulates the shared disk. It has room for the heartbeats of both
  * nodes.
  */
 const diskBytes = 1_024 * 1_024;

@@ -1,4 +1,4 @@
-/** One node of the demo: the process of its daemon, and requests to this daemon. */
+/** One node of the demo. Runs the node's daemon, and sends requests to it. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {call} from '../../control/io/client.ts';

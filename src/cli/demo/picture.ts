@@ -130,7 +130,7 @@ export function wrap(text: string, width: number, indent: string): readonly stri
   return line === '' ? lines : [...lines, indent + line];
 }
 
-/** Describes a node in one line, for output without a picture. */
+/** Describes a node in one line, for use when there is no live display. */
 export function summary(sight: Sight, name: DemoNodeName): string {
   const node = sight.nodes[name];
   return [daemonText(node), serviceText(node), waitText(node) === '' ? '' : 'waits for proof']

@@ -1,4 +1,4 @@
-/** Prints the demo. A terminal is redrawn in place, and any other output gets lines. */
+/** Shows the demo: as a live display on a terminal, otherwise as plain lines. */
 
 import {formatAge} from '../../kernel/duration.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';

@@ -1,6 +1,6 @@
 /**
- * One observation of the demo: the process table, the answers to the client, and the status of both
- * nodes.
+ * One observation of the demo: the process table, the responses that the HTTP client got, and the
+ * status of both nodes.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';

@@ -59,7 +59,7 @@ export const story: readonly Step[] = [
     title: 'ha unfreeze web on node1: it starts there',
     why:
       'node1 may start the service, because node2 is alive and does not run it. ' +
-      'node1 first waits in START_READY, in case a preferred node wants to start it.',
+      'node1 first waits in START_READY, in case a preferred node claims the service.',
     act: (world) => world.ha('node1', ['unfreeze', 'web', '--node', 'node1']),
     expected: [
       passedThrough('node1', 'START_READY'),

@@ -66,9 +66,8 @@ export class World {
   }
 
   /**
-   * Returns the demo's processes, found by their command lines. If a daemon that is known to run is
-   * missing, the process table is read a second time: a command line is briefly empty during an
-   * exec.
+   * Returns the demo's processes, found by their command lines. A command line is briefly empty
+   * during an exec. So if a running daemon is not found, the process table is read again.
    */
   async #processes(): Promise<readonly ProcessLine[]> {
     const table = await processesNaming(this.#paths.directory);

@@ -1,7 +1,4 @@
-/**
- * Checks whether the account that receives ZFS copies on this host has exactly the rights that it
- * needs.
- */
+/** Checks that this host's account for incoming ZFS replication has exactly the rights it needs. */
 
 import type {RunResult} from '../../drivers/host/run.ts';
 import {readGrants, rightsFault} from '../../zfs/rights.ts';

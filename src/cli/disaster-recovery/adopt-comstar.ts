@@ -19,7 +19,8 @@ type Kind = 'LU Name' | 'Host Group' | 'Target Group' | 'View Entry' | 'target';
 type Printed = Readonly<Record<Kind, Block[]>>;
 
 /**
- * Returns a section for each disk and each of its targets. Null if the text is not from COMSTAR.
+ * Returns a [share#N] section for each combination of disk and target. Null if the text is not from
+ * COMSTAR.
  */
 export function disksOfComstar(text: string, tell: Tell): readonly ServedDisk[] | null {
   if (!/^LU Name: /m.test(text)) return null;
@@ -106,7 +107,7 @@ function diskOf(
   if (target !== undefined && valueOf(target, 'auth').startsWith('chap')) {
     tell(
       target.line,
-      'the clients of this target log in with CHAP: write the keys "chap_user" and "chap_file"',
+      'the clients of this target log in with CHAP: add the keys "chap_user" and "chap_file"',
     );
   }
   return {

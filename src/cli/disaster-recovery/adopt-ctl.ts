@@ -36,7 +36,7 @@ function clausesOf(text: string): readonly Clause[] {
   let isOpen = false;
   for (const [token, quoted] of text.matchAll(/#.*|"([^"\n]*)"|[{};\n]|[^\s"{};#]+|"/g)) {
     const inside = stack.at(-1)!;
-    if (token === '"') throw new AdoptFault(line, 'expected a closing ", found none');
+    if (token === '"') throw new AdoptFault(line, 'a string on this line has no closing quote');
     if (token === '{') {
       const last = inside.inner.at(-1);
       if (last === undefined) throw new AdoptFault(line, 'this { has no keyword before it');

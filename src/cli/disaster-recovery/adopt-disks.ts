@@ -1,7 +1,7 @@
 /**
  * `ha dr adopt FILE` reads the configuration of another iSCSI server, and prints a section
- * [share#N] for each of its disks. The disks keep the identity that their clients know. The other
- * server is not changed.
+ * [share#N] for each of its disks. The disks keep their identifiers, so that clients recognize
+ * them. The other server is not changed.
  */
 
 import {readFile} from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Reads the disks of a saveconfig.json of targetcli. */
+/** Reads the disk definitions from targetcli's saveconfig.json. */
 
 import type {ServedDisk} from './adopt-text.ts';
 
@@ -38,7 +38,7 @@ export function disksOfLio(text: string): readonly ServedDisk[] | null {
   try {
     saved = JSON.parse(text) as Partial<Saved>;
   } catch {
-    return null; // The text is not JSON, so it is no saveconfig.json.
+    return null; // The text is not JSON, so it is not a saveconfig.json.
   }
   const {storage_objects: objects, targets} = saved;
   if (!Array.isArray(objects) || !Array.isArray(targets)) return null;

@@ -59,9 +59,9 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
 }
 
 /**
- * Returns shell commands that rewrite a file of SSH keys with `lines`. A node that did not report
- * its keys must not lose its access. So `silent` has a grep pattern for each such node, and the old
- * lines that match are carried over.
+ * Returns shell commands that rewrite a file of SSH keys with `lines`. Nodes that did not report
+ * their keys keep their old lines, so that they do not lose access. `silent` has a grep pattern for
+ * the lines of each such node.
  */
 function replaced(
   path: string,

@@ -1,6 +1,6 @@
 /**
- * Finds out from the service files which nodes send ZFS copies to which. Options can have per-node
- * values, so the files are evaluated once for each sender, as that sender would read them.
+ * Finds the senders and receivers of ZFS replication in the service files. Options can have
+ * per-node values, so the files are evaluated once for each sender, as that sender would read them.
  */
 
 import type {ClusterConfig} from '../../config/types.ts';

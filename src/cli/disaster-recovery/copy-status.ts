@@ -32,8 +32,8 @@ export async function drStatus(invocation: Invocation, name: string | null): Pro
   const lags = rows.flatMap(rowsOf);
   if (flags['json'] === true) printJson(world, lags);
   else if (lags.length === 0) {
-    const whose = name === null ? 'No service has copies' : `${name} has no copies`;
-    printLines(world, [[`${whose}: write [sync#1] into the service file.`]]);
+    const whose = name === null ? 'No service is replicated' : `${name} is not replicated`;
+    printLines(world, [[`${whose}. To replicate, add a [sync#1] section to the service file.`]]);
   } else printLines(world, lines(lags));
   if (stale !== null) return exitCodes.unreachable;
   if (flags['json'] !== true && lags.length > 0) {

@@ -46,8 +46,8 @@ export async function serve({world}: Invocation, names: string): Promise<number>
     return exitCodes.failed;
   }
   const ended = await world.runAtTerminal([found.path, ...rest]);
-  // Pass the exit code of `zfs` on to the sender. From code 2, the sender learns that our version
-  // of ZFS does not support one of the options that it used.
+  // Pass the exit code of `zfs` on to the sender. Code 2 tells the sender that this host's ZFS
+  // version does not support one of the options.
   const [, code] = /exit code (\d+)$/.exec(ended ?? 'exit code 0') ?? [];
   return code === undefined ? exitCodes.failed : Number(code);
 }
@@ -62,8 +62,9 @@ function withProfile({platform}: World, words: readonly string[]): readonly stri
 
 /**
  * Keeps the sender from choosing mount points on this host, by refusing a `zfs receive` without `-x
- * mountpoint`. Returns the error message, or null if the command is allowed. A ZFS that is too old
- * to support `-x` is exempt. It is recognized by not knowing `receive_resume_token`.
+ * mountpoint`. Returns the error message, or null if the command is allowed. The rule does not
+ * apply to ZFS versions that are too old for `-x`. These are detected by their lack of the property
+ * `receive_resume_token`.
  */
 async function strayProperties(words: readonly string[], ask: Ask): Promise<string | null> {
   if (!takesAllProperties(words)) return null;

@@ -1,7 +1,7 @@
 /**
- * `ha dr setup-user` prints a shell script for this node. The script prepares ZFS copies that need
- * no root login at the receiver. It contains the public SSH keys of the other nodes, which are
- * requested from their daemons. `ha dr check-user` tests the result.
+ * `ha dr setup-user` prints a shell script for this node. The script sets up ZFS replication so
+ * that senders need not log in as root. It contains the public SSH keys of the other nodes, which
+ * are requested from their daemons. `ha dr check-user` tests the result.
  */
 
 import {hostname} from 'node:os';
@@ -35,7 +35,7 @@ export async function setupUser(
   const senders = await sendersTo(own, {config, paths});
   if (receivers.length === 0 && senders.length === 0) {
     world.stderr.write(
-      `ha: ${own} neither sends nor receives ZFS copies. To configure them, write a section ` +
+      `ha: ${own} neither sends nor receives ZFS replicas. To set this up, add a section ` +
         '[sync#N] with ' +
         'type = zfs\n',
     );
@@ -81,7 +81,7 @@ const checkMs = 60_000;
 async function check({world}: Invocation, receivers: readonly CopyPartner[]): Promise<number> {
   if (receivers.length === 0) {
     world.stderr.write(
-      'ha: this node sends no ZFS copies: run this command where the service runs\n',
+      'ha: this node sends no ZFS replicas: run this command on the node that runs the service\n',
     );
     return exitCodes.noSuch;
   }

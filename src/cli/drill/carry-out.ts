@@ -84,7 +84,7 @@ export async function carryOut(
   if (plan.dark !== null && !(await isCut(lookout, plan.dark, say))) {
     lookout.end();
     world.stderr.write(
-      `ha: ${plan.dark} still answers, so its power was not cut: the drill was not started\n`,
+      `ha: ${plan.dark} still answers, so its power was not cut. The drill is cancelled.\n`,
     );
     return exitCodes.failed;
   }

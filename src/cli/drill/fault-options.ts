@@ -30,7 +30,7 @@ export const faultOptions = {
 export type FaultOption = keyof typeof faultOptions;
 
 const faultsMax = limits.running.faults.most;
-/** The longest accepted time. More than a day is probably a typing error. */
+/** The limit for a fault's start time and duration. More than a day is probably a typing error. */
 const timeMsMax = 86_400_000;
 /** `--cut all` cuts every link. */
 const all = 'all';

@@ -111,7 +111,7 @@ export class Lookout {
   }
 
   /**
-   * True if the node hears all the peers again that it heard before the fault. The drill waits for
+   * True if the node again hears every peer that it heard before the fault. The drill waits for
    * this, because the next drill would be refused while links are still recovering.
    */
   #isWhole(node: NodeName, before: ReadonlySet<NodeName>): boolean {

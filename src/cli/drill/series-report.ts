@@ -51,7 +51,7 @@ function verdictOf(report: DrillReport): string {
   const left = countOf(report, 'left out');
   return [
     `${countOf(report, 'as forecast')} of ${entries.length} ` +
-      'faults were tested and had the forecast result.',
+      'faults were tested and went as forecast.',
     ...(left === 0
       ? []
       : [

@@ -1,6 +1,6 @@
 /**
- * `ha drill --all` causes one fault after the other. It first simulates each fault, and skips those
- * after which a service would stay down or run on two nodes. After each fault it waits until the
+ * `ha drill --all` causes one fault after the other. Each fault is simulated first. It is skipped
+ * if it would leave a service down or running on two nodes. After each fault it waits until the
  * cluster has recovered. If a result differs from the simulation, the drill ends.
  */
 
@@ -29,8 +29,7 @@ import {standingOf} from './standing.ts';
 import {fateOf, isWell, judgeDrill} from './verdict.ts';
 
 /**
- * How long to wait at most until the cluster has recovered from a fault, ms. A takeover normally
- * takes less time.
+ * The timeout in ms for the cluster to recover from a fault. A takeover normally takes less time.
  */
 const recoverMs = 180_000;
 const stepMs = 500;
@@ -136,7 +135,7 @@ export async function drillAll(
   }
   const warning =
     `This causes ${plural(played.length, 'real fault')} on the cluster ${view.cluster}, ` +
-    'one by one. Ctrl-C ends the drill at any time: a fault that has begun ends by itself.';
+    'one by one. You can press Ctrl-C at any time. The current fault then ends as planned.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const beganMs = world.wallMs();
@@ -192,7 +191,7 @@ async function series(
   return {entries: done, stopped: typeof last === 'string' ? last : null};
 }
 
-const interrupted = 'An operator ended the drill. A fault that had begun ends by itself.';
+const interrupted = 'An operator ended the drill. Any fault still in progress ends as planned.';
 
 function whyStopped({title, result}: Entry): string {
   if (result === 'interrupted') return interrupted;

@@ -1,5 +1,6 @@
 /**
- * Decides whether a new node may join, and which files it gets. This runs on a node of the cluster.
+ * Decides whether a new node may join, and which files it gets. This code runs on the inviting
+ * node.
  */
 
 import {readFile, stat} from 'node:fs/promises';
@@ -33,10 +34,10 @@ export async function whyNoCluster(invocation: Invocation): Promise<string | nul
   const {files, config, findings} = await loadConfiguration(invocation.paths);
   if (config !== null) return null;
   if (!files.texts.has(clusterFile) && !files.texts.has('nodes')) {
-    return `There is no configuration in ${invocation.paths.conf} yet. Type first: ha init`;
+    return `There is no configuration in ${invocation.paths.conf} yet. To create one: ha init`;
   }
   const first = findings.find(({severity}) => severity === 'error');
-  return `The configuration has errors: ${first?.message ?? 'see ha check'}. Type first: ha check`;
+  return `The configuration has errors: ${first?.message ?? 'see ha check'}. For details: ha check`;
 }
 
 /**
@@ -51,9 +52,9 @@ export async function admit(
 ): Promise<Admitted | string> {
   const loaded = await loadConfiguration(paths);
   if (loaded.config === null)
-    return `the configuration of ${own} has errors; type on ${own}: ha check`;
+    return `the configuration of ${own} has errors; to list them, run ha check on ${own}`;
   if (guest.node === own) {
-    const hint = 'Type on the new machine: hostnamectl hostname NAME';
+    const hint = 'To rename the new machine, run there: hostnamectl hostname NAME';
     return `both machines are called ${own}, but each node needs its own name. ${hint}`;
   }
   const isKnown = loaded.config.nodes.some((name) => name === guest.node);
@@ -106,8 +107,8 @@ async function withGuest(
 }
 
 /**
- * Returns the files of the cluster, and the files to which cluster.conf refers, such as password
- * files.
+ * Returns the files to send to the new node: the configuration, and the files that cluster.conf
+ * refers to, such as password files.
  */
 async function filesFor(
   conf: string,

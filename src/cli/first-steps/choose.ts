@@ -1,6 +1,6 @@
 /**
  * Decides what `ha init` writes. At a terminal it asks for the settings that the options do not
- * give. Enter accepts the answer in brackets.
+ * give. Pressing Enter accepts the default, which is shown in brackets.
  */
 
 import type {InitialChoice} from '../../config/initial.ts';
@@ -18,7 +18,7 @@ export interface Circumstances {
   readonly openha: {readonly nodes: readonly string[] | null; readonly monitor: boolean};
 }
 
-/** After this number of wrong answers the command ends. */
+/** The command gives up after this many invalid answers. */
 const triesMax = 5;
 const interfacePattern = /^[^\s/:@,]{1,15}$/;
 
@@ -87,7 +87,7 @@ function questionsOf({ownName, openha}: Circumstances, sight: Sight): readonly Q
 
 function nodesQuestion(ownName: string, {neighbours}: Sight): Question {
   const others = neighbours.filter((name) => name !== ownName);
-  const seen = others.length === 0 ? '' : `Found in the network: ${others.join(' ')}\n`;
+  const seen = others.length === 0 ? '' : `Hosts seen on the network: ${others.join(' ')}\n`;
   return {
     option: 'nodes',
     about: `List the nodes. Use the name that "uname -n" prints on each of them.\n${seen}`,
@@ -154,7 +154,7 @@ export function wordsOf(text: unknown): readonly string[] | null {
 export function faultOfNodes(nodes: readonly string[]): string | null {
   const wrong = nodes.find((name) => !isName(name));
   if (wrong !== undefined)
-    return `--nodes expected names as uname -n prints them, found "${wrong}"`;
+    return `--nodes: "${wrong}" is not a valid node name; use the output of uname -n`;
   if (new Set(nodes).size !== nodes.length) return '--nodes lists a node twice';
   if (nodes.length === 0) return '--nodes needs at least one name';
   if (nodes.length > nodesMax)

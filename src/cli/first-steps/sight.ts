@@ -10,7 +10,7 @@ import {emptyDisks} from './empty-disk.ts';
 
 export interface Sight {
   readonly interfaces: readonly {readonly name: string; readonly address: string}[];
-  /** Paths of disks without content. */
+  /** The paths of the empty disks. */
   readonly disks: readonly string[];
   /** Names of machines that have recently communicated with this one. */
   readonly neighbours: readonly string[];

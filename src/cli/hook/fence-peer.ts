@@ -16,13 +16,16 @@ import {misuse} from '../command-line/usage.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * The daemon counts as dead if it sends nothing for this long, ms. A live daemon sends a message
+ * The daemon counts as dead if it sends nothing for this many ms. A live daemon sends a message
  * every half second while it determines the peer's state.
  */
 const silenceMs = 20_000;
-/** A little less than the 10 minutes that `drbdadm` waits for this command, in ms. */
+/**
+ * The total timeout, in ms. It is a little less than the 10 minutes after which `drbdadm` stops
+ * waiting for this command.
+ */
 const answerMsMax = 9.5 * 60_000;
-/** Pause before a daemon that does not answer is asked again, in ms. */
+/** The delay before a retry if the daemon does not answer, in ms. */
 const againMs = 1_000;
 const roleMs = 5_000;
 const loggerMs = 2_000;

@@ -1,6 +1,6 @@
 /**
- * The hook files through which other programs run `ha hook`, and where they are installed. We never
- * overwrite a file that somebody else wrote: it may belong to another cluster manager.
+ * Lists the hook files and their installation paths. These files make other programs run `ha hook`.
+ * We never overwrite a file that somebody else wrote: it may belong to another cluster manager.
  */
 
 import {lstatSync, readFileSync} from 'node:fs';

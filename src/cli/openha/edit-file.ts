@@ -1,7 +1,7 @@
 /**
  * Changes one line in one of OpenHA's files. The new file is written beside the old one and then
- * renamed, so that no reader sees half a file. Then the daemon is told to reload. If no daemon
- * runs, the next one reads the new file.
+ * renamed, so that no reader sees half a file. Then the daemon is told to reload. If the daemon is
+ * not running, it reads the new file when it starts.
  */
 
 import {isUtf8} from 'node:buffer';
@@ -57,8 +57,8 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
 }
 
 /**
- * Returns the configuration errors that the change would add, so that the caller can reject a
- * change after which the daemon would not start. Changes to the file `monitor` are not checked. `hb
+ * Returns the configuration errors that the change would add. The caller rejects such a change,
+ * because the daemon would not start with it. Changes to the file `monitor` are not checked. `hb
  * -a` builds that file one line at a time, so it is invalid until every node has a line.
  */
 async function errorsBy(

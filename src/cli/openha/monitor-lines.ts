@@ -1,7 +1,6 @@
 /**
  * Returns the lines that `hb -s` prints, one for each node and link. They have the same order as in
- * OpenHA's file `monitor`. Without this file, the links of the first node come first, then those of
- * the next one.
+ * OpenHA's file `monitor`. If there is no such file, the lines are grouped by node.
  */
 
 import {readMonitor} from '../../config/openha-lines.ts';

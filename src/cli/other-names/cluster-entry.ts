@@ -56,6 +56,6 @@ export async function isManaged(
   const about = {at, node: view.node, service: name, rid: null} as const;
   const line = logLine({kind: 'log', level: 'info', ...about, text: managed});
   world.stdout.write(toText([line], {colour: false}));
-  world.stderr.write(`With the cluster manager, type: ha ${verb} ${printable(name)}\n`);
+  world.stderr.write(`To do this through the cluster manager: ha ${verb} ${printable(name)}\n`);
   return true;
 }

@@ -32,7 +32,7 @@ const verbs: Readonly<Record<string, readonly [command: string, ...words: string
 };
 
 export const opensvcVerbs: readonly string[] = Object.keys(verbs);
-/** First words of actions that consist of two words. */
+/** The words that begin a two-word action, such as `print config`. */
 const firstWords = new Set(['print', 'edit', 'validate']);
 
 export interface OwnLine {

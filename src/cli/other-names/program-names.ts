@@ -29,15 +29,15 @@ export async function runAs(world: World): Promise<number> {
   return runServiceVerb(world, programName, args);
 }
 
-/** Reads `svcmgr -s SVC VERB ...`. The option may stand anywhere in the line. */
+/** Reads `svcmgr -s SVC VERB ...`. The option `-s` may appear anywhere on the command line. */
 function runSvcmgr(world: World): Promise<number> {
   const {args} = world;
   const at = args.findIndex((word) => /^(?:-s|--service|--svc)(?:=|$)/.test(word));
   const inline = at < 0 ? undefined : args[at]!.split('=')[1];
   const service = at < 0 ? undefined : (inline ?? args[at + 1]);
   if (service === undefined || service === '') {
-    world.stderr.write('svcmgr: name a service with -s\n');
-    world.stderr.write('Write, for example: svcmgr -s web print status\n');
+    world.stderr.write('svcmgr: no service was given: add -s SERVICE\n');
+    world.stderr.write('Example: svcmgr -s web print status\n');
     return Promise.resolve(exitCodes.usage);
   }
   return runServiceVerb(world, service, args.toSpliced(at, inline === undefined ? 2 : 1));
@@ -79,8 +79,8 @@ async function runServiceVerb(
 }
 
 /**
- * Moves options that stand before the action to the end of the line. OpenSVC accepts such options:
- * `--rid fs#1 start`.
+ * Moves leading options to the end of the command line. OpenSVC allows options before the action,
+ * as in `--rid fs#1 start`.
  */
 function actionFirst(args: readonly string[]): readonly string[] {
   const at = Math.max(0, commandIndex(args));

@@ -42,7 +42,7 @@ export async function stonith(world: World, name: string): Promise<number> {
   }
   if (silent.length === 0) {
     world.stdout.write(
-      `${printable(world.programName)}: no silent node to switch off: nothing to do\n`,
+      `${printable(world.programName)}: nothing to do: there is no silent node to fence\n`,
     );
     return exitCodes.done;
   }
@@ -60,8 +60,8 @@ function mayRun(one: InstanceView): boolean {
 }
 
 /**
- * True if the named node is no obstacle to starting the service here: it is the local node, it is
- * known to be off, or it is silent and so will be fenced by this command.
+ * True if the named node does not block a local start of the service. This holds for the local
+ * node, for a node that is known to be off, and for a silent node, which this command will fence.
  */
 function isSettled({nodes}: EngineView, name: string): boolean {
   const node = nodes.find((one) => one.name === name);

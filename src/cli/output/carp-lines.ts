@@ -20,7 +20,7 @@ interface Said {
 
 export class CarpReport {
   /**
-   * True if something was wrong: two hosts answered at the same time, or a packet had a wrong
+   * True if something was wrong: two hosts were master at the same time, or a packet had a wrong
    * signature. `ha carp watch` then exits with an error code.
    */
   hasFault = false;
@@ -66,7 +66,7 @@ export class CarpReport {
     return [...this.#listener.dropped.keys()].flatMap((fault) => {
       if (this.#dropped.has(fault)) return [];
       this.#dropped.add(fault);
-      return [`dropped: a packet that ${carpFaults[fault]}`];
+      return [`dropped a packet that ${carpFaults[fault]}`];
     });
   }
 
@@ -87,7 +87,7 @@ export class CarpReport {
 
 function twoMasters(masters: readonly Advertiser[]): string {
   const names = masters.map(named).join(' and ');
-  return `TWO MASTERS: ${names} answer at the same time`;
+  return `TWO MASTERS: ${names} advertise as master at the same time`;
 }
 
 function named({from, advbase, advskew, isSigned}: Advertiser): string {

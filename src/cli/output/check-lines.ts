@@ -1,6 +1,6 @@
 /**
- * The output of `ha check`: the result, the worst findings, and what to type. With --all it also
- * shows every timing rule.
+ * The output of `ha check`: the result, the worst findings, and the next commands to run. With
+ * --all it also shows every timing rule.
  */
 
 import type {Inequality, RuleStatus} from '../../config/inequalities.ts';
@@ -14,10 +14,10 @@ import {blank, dim, paragraph, strong} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';
 
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
-  A: 'fencing proves that a node is off, and a watchdog guards each node',
+  A: 'fencing proves that a node is off, and every node has a watchdog',
   B: 'fencing or a watchdog proves that a node has stopped',
   C: 'a takeover trusts that the silent node has stopped its services in time',
-  D: 'a takeover relies on silence alone, or needs an operator',
+  D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
 /**
@@ -73,7 +73,7 @@ export function serviceLines(
     one.proofNeeded,
     one.proof,
     one.source,
-    one.worstMs === null ? {text: 'never by itself', tone: 'warn'} : formatDuration(one.worstMs),
+    one.worstMs === null ? {text: 'not automatic', tone: 'warn'} : formatDuration(one.worstMs),
   ]);
   const left = services.length - ordered.length;
   const more = left === 0 ? [] : [[dim(`and ${left} more: ha check --all`)]];

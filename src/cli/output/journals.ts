@@ -1,4 +1,4 @@
-/** Reads the journals of all nodes that answer, for the events in `ha monitor`. */
+/** Collects the events that `ha monitor` shows, from the journals of all reachable nodes. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {isEventRecord, type EventRecord} from '../../status/events.ts';

@@ -1,6 +1,6 @@
 /**
- * The overview of `ha status` as lines. The modules that describe faults are loaded only if there
- * is a fault.
+ * Formats the overview that `ha status` prints. The modules that describe faults are loaded only if
+ * there is a fault.
  */
 
 import {isQuiet} from '../../status/headline.ts';

@@ -1,4 +1,7 @@
-/** `ha timeline` as text: what happens to a service in each fault, and one fault step by step. */
+/**
+ * Formats the output of `ha timeline`: a table of each fault's effect on a service, and the steps
+ * that follow a single fault.
+ */
 
 import type {Takeover} from '../../config/takeover.ts';
 import type {ServiceGrade} from '../../config/timeline.ts';
@@ -35,7 +38,7 @@ export function takeoverLines(takeovers: readonly Takeover[]): readonly Line[] {
     takeover.proof,
     takeover.source,
     takeover.worstMs === null
-      ? {text: 'never by itself', tone: 'warn'}
+      ? {text: 'not automatic', tone: 'warn'}
       : formatDuration(takeover.worstMs),
   ]);
   const parts = takeovers.flatMap((takeover) =>
