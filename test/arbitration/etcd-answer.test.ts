@@ -57,7 +57,7 @@ describe('an answer of the JSON gateway', () => {
     ],
     ['a page', 502, '<html>\n<body>', {fault: 'unreachable', detail: /<html> \(HTTP 502\)/}],
     ['a page that asks who is there', 401, 'Login\n', {fault: 'credentials', detail: /Login/}],
-    ['nothing', 200, '', {fault: 'unreachable', detail: 'an empty answer (HTTP 200)'}],
+    ['nothing', 200, '', {fault: 'unreachable', detail: 'the response is empty (HTTP 200)'}],
     ['a number', 200, '7', {fault: 'unreachable', detail: /not JSON: 7/}],
     ['an error without a word', 500, {}, {fault: 'unreachable', detail: 'HTTP 500'}],
     [

@@ -77,11 +77,7 @@ describe('a watchdog', () => {
       {options: null, identity: 'iamt_wdt'},
       'P2: iamt_wdt: the watchdog only raises an alarm, and does not reset the node',
     ],
-    [
-      'without a name',
-      {identity: ''},
-      'P2: the watchdog has no name: it may be a software watchdog',
-    ],
+    ['without a name', {identity: ''}, 'P2: unidentified watchdog: it may be a software watchdog'],
     ['behind a FIFO', {isDriver: false}, 'P2: iTCO_wdt: this is not a kernel watchdog device'],
     [
       'that the operator runs',

@@ -429,7 +429,7 @@ View Entry: 0
   });
 
   test.each([
-    [ctl.replace('"SN0001"', '"SN0001'), 12, 'expected a closing "'],
+    [ctl.replace('"SN0001"', '"SN0001'), 12, 'a string on this line has no closing quote'],
     [ctl.replace('lun 4 shared', 'lun 4 other'), 19, 'the lun "other" is not defined in this file'],
     [ctl.replace('auth-group ag0\n', 'auth-group ag1\n'), 8, 'the auth-group "ag1" is not defined'],
     [ctl.slice(0, -3), 16, 'this block has no closing }'],

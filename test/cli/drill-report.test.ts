@@ -34,7 +34,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const text = reportText(report);
   expect(text).toContain('NOT PASSED');
   expect(text).toContain(
-    '1 of 3 faults were tested and had the forecast result.\nThe drill ended early: "the',
+    '1 of 3 faults were tested and went as forecast.\nThe drill ended early: "the',
   );
   expect(text).toContain('otherwise: the daemon of node2 dies\n  forecast  web: stays on node1\n');
   expect(text).toContain('not made: node2 hangs');

@@ -349,7 +349,7 @@ describe('under the name of a service', () => {
       const daemon = await serve(place, seen(state));
       expect(await place.ha([], {programName})).toEqual({
         exit: 0,
-        stdout: `${programName}: no silent node to switch off: nothing to do\n`,
+        stdout: `${programName}: nothing to do: there is no silent node to fence\n`,
         stderr: '',
       });
       expect(orders(daemon)).toEqual([]);
@@ -446,7 +446,7 @@ describe('under the name of a service', () => {
       stdout: expect.stringMatching(
         /^\d\d:\d\d:\d\d INFO {4}P26\.OPENSVC\.COM {9}a cluster manager controls this service: /,
       ),
-      stderr: 'With the cluster manager, type: ha stop p26.opensvc.com\n',
+      stderr: 'To do this through the cluster manager: ha stop p26.opensvc.com\n',
     });
     expect(orders(daemon)).toEqual([]);
     const forced = await place.ha(['stop', '--cluster'], {programName: 'p26.opensvc.com'});

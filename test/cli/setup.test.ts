@@ -63,7 +63,7 @@ describe('ha init', () => {
   test.each([
     ['a,a', '--nodes lists a node twice'],
     [',', '--nodes needs at least one name'],
-    ['a,../b', '--nodes expected names as uname -n prints them, found "../b"'],
+    ['a,../b', '--nodes: "../b" is not a valid node name; use the output of uname -n'],
     ['a,b,c,d,e,f,g,h,i', '--nodes lists 9 nodes, but a cluster can have at most 8'],
   ])('refuses the nodes "%s"', async (nodes, expected) => {
     const {exit, stderr} = await new Place().ha(['init', '--nodes', nodes]);
@@ -344,7 +344,7 @@ test('ha version names both sides', async () => {
   const why = 'no daemon listens on /tmp/ha/ha.sock';
   const {stdout} = await place.ha(['version']);
   expect(stdout).toMatch(/^ha \d/);
-  expect(stdout).toContain(`\nversion of the daemon not known: ${why}\n`);
+  expect(stdout).toContain(`\ndaemon version unknown: ${why}\n`);
   expect(JSON.parse((await place.ha(['version', '--json'])).stdout)).toMatchObject({
     daemon: null,
     why,

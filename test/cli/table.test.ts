@@ -114,7 +114,8 @@ describe('help', () => {
         --dry-run             show what would be done, and do nothing
         --for TIME            end automatically after this time, such as 2h
         --why TEXT            your reason for the action; ha status shows it
-        --all                 show all; freeze: whole cluster; drill: all faults
+        --all                 show everything; with freeze, the whole cluster; with
+                              drill, every fault
         -y, --yes             do not ask for confirmation; needed in scripts
         --settled             wait for running starts and takeovers before freezing
 
@@ -159,10 +160,7 @@ describe('help', () => {
       ['swich'],
       'ha: no command is called "swich". Did you mean "switch"?\nAll commands: ha help\n',
     ],
-    [
-      ['stop'],
-      'ha stop: missing operand: SVC\nWrite, for example: ha stop web\nMore: ha help stop\n',
-    ],
+    [['stop'], 'ha stop: missing operand: SVC\nExample: ha stop web\nMore: ha help stop\n'],
     [['status', '--frobnicate'], "ha status: Unknown option '--frobnicate'\n"],
     [['status', 'a', 'b'], 'ha status: extra operand "b"; this command takes SVC\n'],
     [['\u001b[2J'], 'ha: no command is called "\\x1b[2J"\n'],

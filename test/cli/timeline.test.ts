@@ -11,7 +11,7 @@ describe('ha timeline', () => {
       none       P0     P2   carrier on our links  12s
       address    P1     P2   carrier on our links  12s
       exclusive  P2     P2   disk lease            15.009s
-      data       P3     P2   none                  never by itself
+      data       P3     P2   none                  not automatic
 
       made of
       none       silence on hb#3                                  11s
@@ -56,7 +56,7 @@ describe('ha timeline', () => {
       n/a    node1 loses the network to its clients
 
       moves: node1 loses power, or its kernel dies
-        0ms                node1  off, with all its services
+        0ms                node1  is off, so all its services are down
         0ms                node2  refuse: the other node is alive
         3.948s to 5.053s   node2  refuse: the other node still writes heartbeats to
                                   the shared disk

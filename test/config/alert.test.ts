@@ -40,7 +40,7 @@ test.each([
 test('a wrong sender is reported at its own line', () => {
   const {findings} = parse(conf('mail = root\nfrom = <ha>\n'));
   expect(findings).toMatchObject([
-    {message: expect.stringMatching(/^the key "from" expected an address/)},
+    {message: expect.stringMatching(/^the key "from" must be an address/)},
   ]);
 });
 

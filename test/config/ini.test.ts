@@ -110,7 +110,7 @@ empty =
       `
       "x.conf:0: error HA_CONF_TOO_MANY
         the file has too many lines: 20000 (limit: 10000)
-        -> Use fewer."
+        -> Reduce the number of entries."
     `,
     );
     const many = Array.from({length: 600}, (_, index) => `[s${index}]\nx=${index}\n`).join('');

@@ -22,7 +22,7 @@ describe('the limits', () => {
     expect(render(findings)).toMatchInlineSnapshot(`
       "services:1025: error HA_CONF_TOO_MANY
         too many services: 1025 (limit: 1024)
-        -> Use fewer."
+        -> Reduce the number of entries."
     `);
     const web = {name: 'x', script: '/x', primary: 'node1', secondary: 'node2', check: '/bin/true'};
     expect(addService(lines(1_024), web)).toMatchObject({error: {code: 'HA_CONF_TOO_MANY'}});
@@ -44,7 +44,7 @@ describe('the limits', () => {
     expect(render(findings)).toMatchInlineSnapshot(`
       "web.d:0: error HA_CONF_TOO_MANY
         too many launchers: 129 (limit: 128)
-        -> Use fewer."
+        -> Reduce the number of entries."
     `);
   });
 

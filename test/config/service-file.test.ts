@@ -408,14 +408,14 @@ nodes@node1 = node1
     expect(complaints(`${head}[app#1]\nstart = yes\n`)).toMatchInlineSnapshot(
       `
       "web.conf:3: error HA_CONF_MISSING_KEY
-        [app#1] expected the key "script", found none
+        [app#1] lacks the key "script"
         -> Write script = /path."
     `,
     );
     expect(complaints(`${head}[app#1]\n`)).toMatchInlineSnapshot(
       `
       "web.conf:3: error HA_CONF_NO_START
-        [app#1] expected the key "script" or "start", or the folder /etc/ha/web.d
+        [app#1] needs the key "script" or "start", or the folder /etc/ha/web.d
         -> Write script = PATH and start = true, or start = COMMAND."
     `,
     );

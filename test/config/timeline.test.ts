@@ -85,7 +85,7 @@ mode@node3 = off
       return inequalities.filter((one) => !one.holds).map(({id, remedy}) => `${id} ${remedy}`);
     };
     expect(broken('11s')).toEqual([
-      'I4 While no other node answers, one slow lease renewal would make ha stop the service. ' +
+      'I4 If no peer is reachable, one slow lease renewal would make ha stop the service. ' +
         'Write lease = 14s.',
     ]);
     expect(broken('14s')).toEqual([]);

@@ -190,7 +190,7 @@ describe('launchers', () => {
     const many = Array.from({length: 257}, (_, index) => folder.file(`web.d/f${index}`, ''));
     await Promise.all(many);
     const full = await act(appResource({launchers}), 'stop');
-    expect(full.detail).toMatch(/expected at most 256 launchers, found 257$/);
+    expect(full.detail).toMatch(/the folder has 257 entries, but at most 256 are allowed$/);
   });
 
   test('on a file system of the service are down where that is not mounted', async () => {
@@ -246,7 +246,7 @@ describe('launchers', () => {
     const outcome = await act(appResource({launchers}), 'start');
     expect(outcome).toMatchObject({
       kind: 'done',
-      detail: `${launchers}: no S launcher: nothing to do`,
+      detail: `${launchers} has no start script (S*): nothing to do`,
     });
   });
 

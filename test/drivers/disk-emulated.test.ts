@@ -230,7 +230,7 @@ describe.skipIf(!canEmulate)('an array', {timeout: 60_000}, () => {
     const [start, down] = await host.drive(conf, {}, 'start md#1', 'probe md#1');
     expect(start).toMatchObject({kind: 'failed', untouched: true});
     expect(start?.detail).toBe(
-      `${uuid} lacks 1 of its members: reconnect the missing disks, ` +
+      `array ${uuid} is missing 1 of its disks: reconnect the missing disks, ` +
         'or set degraded = yes to start without them',
     );
     expect(down?.state).toBe('down');

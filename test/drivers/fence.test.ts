@@ -205,11 +205,11 @@ describe('an agent whose word is no proof', () => {
   test.each([
     ['cuts off from the disks', says(cutting), /continues to run/],
     ['has no status', says(powerSwitch.replace('status', 'list')), /no action that reports/],
-    ['says nothing', ':', /gives no valid metadata: expected <resource-agent>, found none/],
+    ['says nothing', ':', /returned invalid metadata: expected <resource-agent>, found none/],
     ['speaks beside', `${says(powerSwitch)} >&2`, /output, only on standard error/],
-    ['breaks off', says(powerSwitch.slice(0, 60)), /gives no valid metadata: /],
-    ['floods', 'yes "<resource-agent>" | head -c 2000000', /gives no valid metadata: /],
-    ['hangs', 'exec sleep 60', /action=metadata timed out/],
+    ['breaks off', says(powerSwitch.slice(0, 60)), /returned invalid metadata: /],
+    ['floods', 'yes "<resource-agent>" | head -c 2000000', /returned invalid metadata: /],
+    ['hangs', 'exec sleep 60', /no metadata: the query timed out/],
     ['fails', 'echo "no module" >&2; exit 7', /ended with exit code 7 \("no module"\)/],
   ])('because it %s is not told to do anything', async (what, body, why) => {
     const name = what.replaceAll(' ', '-');
@@ -315,7 +315,7 @@ describe('a look at the power', () => {
     const found = await look(await agent('looked', obeys, secret));
     expect(found.state).toBe('off');
     expect(found.lines).toEqual([
-      expect.stringMatching(/^power of node2, .*looked status: exit code 2 .*: off$/),
+      expect.stringMatching(/^power check of node2: .*looked status: exit code 2 .*: off$/),
     ]);
     expect(await folder.read('looked.said')).toBe(`ip=10.0.0.9\npasswd=${secret}\naction=status\n`);
   });

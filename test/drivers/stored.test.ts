@@ -214,6 +214,6 @@ describe.skipIf(!canRunImages)('podman', {timeout: 120_000}, () => {
   test('is not called with a variable that would change podman itself', async () => {
     await folder.file('configs/web/TMPDIR', folder.path);
     const one = first(`[container#1]\n${image()}`, 'configs_environment = web/*\n');
-    expect((await one.start()).detail).toContain('TMPDIR would also change docker or podman');
+    expect((await one.start()).detail).toContain('TMPDIR would affect docker or podman');
   });
 });

@@ -112,7 +112,9 @@ describe('an order to start', () => {
     desk.command({verb: 'stop', service: web, select});
     desk.take();
     desk.runUntil(600_000);
-    expect(replies(desk)).toEqual(['reply 75: the command for a part of web is still in progress']);
+    expect(replies(desk)).toEqual([
+      'reply 75: the command on selected resources of web is still in progress',
+    ]);
   });
 });
 

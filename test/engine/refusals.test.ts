@@ -132,7 +132,7 @@ it('a node can be confirmed dead as soon as it is silent', () => {
     return replies(desk!);
   };
   expect(confirm()).toEqual([
-    'reply 107: node2 was heard a short time ago. ' +
+    'reply 107: node2 has sent a heartbeat recently. ' +
       'If it is off, wait until ha status shows it as silent, then repeat this command',
   ]);
   desk!.runUntil(desk!.nowMs + 10_000);

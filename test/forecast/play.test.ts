@@ -114,8 +114,8 @@ describe('the forecast of a fault', () => {
                           must have stopped the service",
         "7946 to 15017 node2 starts web, after it has recorded the decision",
         "It starts on node2 after 7.946s to 15.017s and also runs on node1 if a stop takes",
-        "longer than 4s. Its stop_timeout allows 5m. Set a lower stop_timeout, or a lease of",
-        "at least twice the stop_timeout.",
+        "longer than 4s. A stop may take up to 5m. Set a lower stop_timeout, or a lease of at",
+        "least twice the stop_timeout.",
       ]
     `);
   });

@@ -85,8 +85,8 @@ describe('the bad days of a configuration', () => {
           "      data stays down until an operator types "ha confirm-dead".",
         ],
         [
-          "split: A node loses its links and its disk, while neither its fencing nor its",
-          "       watchdog resets it: data may run twice.",
+          "split: A node loses its links and its disk, while both fencing and its watchdog",
+          "       fail: data may run twice.",
         ],
       ]
     `);

@@ -87,7 +87,7 @@ mnt_opt = noatime
     accepted(result);
     const said = notesOf(result, 'missing');
     expect(said).toContain('ha.cf:11: serial: ha has no serial heartbeat: use a second');
-    expect(said).toContain('haresources:3: MailTo: write an [alert#N]');
+    expect(said).toContain('haresources:3: MailTo: add an [alert#N] section instead');
   });
 
   it('names unknown words, and resources that Pacemaker had', async () => {
@@ -139,7 +139,7 @@ mnt_opt = noatime
     const result = await read('node node1 node2\nuuidfrom nodename\n');
     const report = {imported: result, written: [], findings: [], conf: '/etc/ha', isDry: false};
     expect(JSON.stringify(importLines(report))).toContain(
-      'uuidfrom (ha.cf:2): settings of the old daemon',
+      'uuidfrom (ha.cf:2): these settings only concern the old heartbeat daemon',
     );
   });
 

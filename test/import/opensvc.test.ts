@@ -148,7 +148,7 @@ describe('a service', () => {
     expect(imported.services.map(({service, entries}) => [service, entries.length])).toEqual([
       ['two', 1],
     ]);
-    for (const what of ['"a b"', 'two.env is not', 'dir: its file is a folder']) {
+    for (const what of ['"a b"', 'two.env is ignored', 'dir: its file is a folder']) {
       expect(textsOf(imported)).toContain(what);
     }
   });
@@ -172,7 +172,9 @@ describe('a service', () => {
     for (const what of ['test/svc/web: ', 'root/vol: 1 object', 'web.d/old: not a regular file']) {
       expect(said).toContain(what);
     }
-    expect(said).toContain('test-web: test-web.d is a link, but not to a folder');
+    expect(said).toContain(
+      'test-web: test-web.d is a symbolic link that does not point to a folder',
+    );
     // It was switched off.
     const launcher = second?.entries.find(({path}) => path === 'web.d/S10web');
     expect(launcher!.mode & 0o111).toBe(0);
@@ -281,7 +283,7 @@ describe('values of the store', () => {
   it('are left to ha check if the import can not tell their names', async () => {
     const imported = await read(folderOf({'shop.conf': user('A={nodename}')}));
     expect(textsOf(imported)).toContain(
-      'shop uses values from the store of OpenSVC, but the import can not tell which ones. ' +
+      'shop uses OpenSVC secrets or configs, but the import can not tell which ones. ' +
         'Type "ha check" to see which files you must create in secrets/ or configs/',
     );
   });

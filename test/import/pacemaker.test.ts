@@ -260,8 +260,8 @@ describe('a level of fencing', () => {
     expect(result.cluster).toContain('# [fence#node1.3]\n# agent = fence_apc2\n');
     expect(notesOf(result, 'changed')).toContain(
       'cluster.conf [fence#node1.2], cluster.conf [fence#node1.3]: Pacemaker uses apc1 and apc2 ' +
-        'together: the node is off only if all of them are off. Write one section with one ' +
-        'command and one status that cover all outlets.',
+        'together: the node is off only if all of them are off. Replace them with one section ' +
+        'whose "command" and "status" cover all power outlets.',
     );
     // No level applies to the other node, so each of its devices is enough.
     expect(fencesIn(result).filter((one) => one.includes('node2'))).toHaveLength(3);

@@ -17,7 +17,7 @@ test('the tenth fence device of a node is named', async () => {
   const result = await imported(readPacemaker, {old: `${devices}node node1\nnode node2\n`});
   expect(result.cluster.match(/^\[fence#/gm)).toHaveLength(9);
   expect(notesOf(result, 'missing')).toBe(
-    'old:10: f10 does not fence node2: a node can have at most 9 fence devices',
+    'old:10: f10 was not imported for node2: a node can have at most 9 fence devices',
   );
   accepted(result);
 });

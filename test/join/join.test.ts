@@ -283,7 +283,7 @@ describe('ha join', () => {
     expect(await place.ha(['join', '-oProxyCommand=x'])).toMatchObject({exit: 2});
     expect(await place.ha(['join', here, 'x', '--port', '0'])).toMatchObject({exit: 2});
     const {exit, stderr} = await place.ha(['invite', '--yes']);
-    expect([exit, stderr]).toEqual([78, expect.stringContaining('Type first: ha init')]);
+    expect([exit, stderr]).toEqual([78, expect.stringContaining('To create one: ha init')]);
   });
 
   it('asks for the code again after a typing error, and then for the reason', async () => {

@@ -36,7 +36,7 @@ describe('the reader of XML', () => {
         'line 1: unknown XML entity, or an ampersand that is not escaped',
       );
     }
-    expect(fault('<a x="&y;"/>')).toBe('line 1: <a> x contains an unknown entity');
+    expect(fault('<a x="&y;"/>')).toBe('line 1: <a> has an unknown entity in the attribute x');
   });
 
   test('passes over what stands beside the element', () => {
@@ -49,7 +49,7 @@ describe('the reader of XML', () => {
     ['<a>\n<b>\n</a>', 'line 3: expected </b>, found </a>'],
     ['</a>', 'line 1: </a> has no start tag'],
     ['<a/><b/>', 'line 1: expected one root element, found <b> after it'],
-    ['<a x="1" x="2"/>', 'line 1: <a> has x twice'],
+    ['<a x="1" x="2"/>', 'line 1: <a> has the attribute x twice'],
     ['<a x=1/>', 'line 1: malformed or unsupported XML markup'],
     ['<a', 'line 1: malformed or unsupported XML markup'],
     ['<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>', 'line 1: malformed or unsupported XML markup'],

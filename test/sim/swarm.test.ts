@@ -72,17 +72,15 @@ describe('the swarm', () => {
     const violation = runSchedule(drawSchedule(1, {nodes: 3}), {step: echo, limits});
     expect(violation?.rule).toBe('X1');
     expect(violation?.text).toMatch(
-      /^no progress at \d+ ms: 5001 steps in one second; the last turns: \d+ x node\d packet/,
+      /^no progress at \d+ ms: 5001 steps in one second; recent inputs: \d+ x node\d packet/,
     );
   });
 
   it('ends a run that has too many steps or timers', () => {
     const endOf = (limits: Partial<PaceLimits>): string =>
       runSchedule(drawSchedule(1, {nodes: 2}), {limits: {...paceLimits, ...limits}})?.text ?? '';
-    expect(endOf({stepsPerRun: 5_000})).toMatch(
-      /: 5001 steps in a run; the last turns: \d+ x node/,
-    );
-    expect(endOf({timers: 5})).toMatch(/: \d+ timers wait; the last turns/);
+    expect(endOf({stepsPerRun: 5_000})).toMatch(/: 5001 steps in a run; recent inputs: \d+ x node/);
+    expect(endOf({timers: 5})).toMatch(/: \d+ timers are pending; recent inputs/);
   });
 
   it('says where an assertion failed', () => {

@@ -167,9 +167,8 @@ describe('explain', () => {
     // What must be true stands before the command that believes it.
     const wanted =
       '  try     Only if node2 has no power. Check its power button, its console or its\n' +
-      '          management port. If it still runs a service, that service will run\n' +
-      '          twice. If it has power, start its daemon there instead: systemctl\n' +
-      '          start ha.\n' +
+      '          management port. If node2 still runs a service, that service will run\n' +
+      '          twice. If node2 has power, run "systemctl start ha" on it instead.\n' +
       '          ha confirm-dead node2 --i-have-checked\n';
     expect(text(view)).toContain(wanted);
   });
@@ -177,7 +176,7 @@ describe('explain', () => {
   test('of a dead daemon begins with what brings it back', () => {
     expect(text(healthy(), {stale}).split('\n').slice(0, 4)).toMatchInlineSnapshot(`
       [
-        "   No daemon listens on /run/ha/control.sock. What follows is 4 min old.",
+        "   No daemon listens on /run/ha/control.sock. The status below is 4 min old.",
         "   -> systemctl start ha",
         "",
         "web runs on node1; class exclusive, epoch 3",

@@ -192,7 +192,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a daemon that has just started',
     healthy({joining: true, services: [service('web', {instances: [own('UNKNOWN')]})]}),
-    'JOINING - this node waits for heartbeats from the others',
+    'JOINING - this node is waiting for heartbeats from its peers',
     1,
   ],
   [

@@ -201,7 +201,7 @@ describe('the metrics', () => {
       # TYPE ha_service_epoch gauge
       ha_service_epoch{service="web"} 3
       ha_service_epoch{service="db"} 3
-      # HELP ha_link_up 1 if a heartbeat link works in the direction rx or tx; absent if unknown.
+      # HELP ha_link_up 1 if a heartbeat link works in the given direction (rx or tx); absent if unknown.
       # TYPE ha_link_up gauge
       ha_link_up{link="hb#1",node="node2",direction="rx"} 1
       ha_link_up{link="hb#1",node="node2",direction="tx"} 1
@@ -222,7 +222,7 @@ describe('the metrics', () => {
       ha_takeover_worst_seconds 18.6
       # HELP ha_copy_age_seconds Age of the replicated data on a node; absent if no replica is known.
       # TYPE ha_copy_age_seconds gauge
-      # HELP ha_copy_dataset_age_seconds Age of one dataset of a replica; only the 15 oldest and the newest one are listed.
+      # HELP ha_copy_dataset_age_seconds Age of one dataset of a replica; lists only the 15 oldest datasets and the newest one.
       # TYPE ha_copy_dataset_age_seconds gauge
       # HELP ha_alarm 1 for each active alarm, by code and severity.
       # TYPE ha_alarm gauge

@@ -180,7 +180,7 @@ describe('the overview', () => {
     const text = toText(overview(healthy(), {stale, all: false, abnormal: null}), {colour: false});
     expect(text).toMatchInlineSnapshot(`
       "cluster blue: UNKNOWN - no answer from the daemon on node1; the last status is from 4 min ago
-         No daemon listens on /run/ha/control.sock. What follows is 4 min old.
+         No daemon listens on /run/ha/control.sock. The status below is 4 min old.
          -> systemctl start ha
 
       service   node1 (here)   node2
@@ -201,7 +201,7 @@ describe('the overview', () => {
     expect(text.split('\n').slice(0, 6)).toMatchInlineSnapshot(`
       [
         "cluster blue: [31;1mUNKNOWN[0m[31;1m - no answer from the daemon on node1; the last status is from 4 min ago[0m",
-        "   [31;1mNo daemon listens on /run/ha/control.sock. What follows is 4 min old.[0m",
+        "   [31;1mNo daemon listens on /run/ha/control.sock. The status below is 4 min old.[0m",
         "   -> systemctl start ha",
         "",
         "[2mservice[0m[2m   [0m[2mnode1 (here)[0m[2m   [0m[2mnode2[0m",
@@ -240,7 +240,7 @@ describe('the overview', () => {
          -> ha clear web
 
       !! db is STOP_FAILED on node2 (61 s)
-         It may still run there, so no other node starts it until this is resolved.
+         db may still run there, so no other node starts it until this is resolved.
          -> ha explain db
          -> ha stop db --node node2
       "
@@ -373,9 +373,8 @@ describe('a cluster that nobody would take over from by itself', () => {
   const freeze = {by: 'root', why: '', since: '', untilMs: null, until: null};
 
   test('says so, and where to read what is missing', () => {
-    expect(page(healthy({takeover})).split('\n').slice(-7).join('\n')).toMatchInlineSnapshot(`
-      "!  no service would be taken over automatically if the node that runs it failed
-         now
+    expect(page(healthy({takeover})).split('\n').slice(-6).join('\n')).toMatchInlineSnapshot(`
+      "!  no service would be taken over automatically after a node failure
          The other nodes would have no proof that the failed node is off, so an
          operator would have to confirm the takeover.
          -> ha check

@@ -125,7 +125,7 @@ describe('md', () => {
     await machine.sh('mdadm --zero-superblock /dev/vdc');
     const [start, down] = await machine.drive(conf, {}, 'start md#1', 'probe md#1');
     expect(start).toMatchObject({kind: 'failed', untouched: true});
-    expect(start?.detail).toContain('lacks 1 of its members: reconnect the missing disks');
+    expect(start?.detail).toContain('is missing 1 of its disks: reconnect the missing disks');
     expect(down?.state).toBe('down');
     const [, seen] = await machine.drive(`${conf}degraded = yes\n`, {}, 'start md#1', 'probe md#1');
     expect(seen?.state).toBe('up');

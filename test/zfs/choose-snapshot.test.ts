@@ -18,7 +18,11 @@ test.each([
   ['2026-11-20T13:30Z', 'b.late'],
   ['1h', 'b.late'],
   ['b.', '2 snapshots with "b." in the name'],
-  ['x', 'no snapshot with "x" in the name: the latest snapshots are\n  a.early'],
+  [
+    'x',
+    'no snapshot with "x" in the name, but exactly one must match; ' +
+      'the latest snapshots are\n  a.early',
+  ],
   ['5h', 'there is no snapshot from 5h or earlier'],
 ])('%j is %s', (at, expected) => {
   const chosen = chooseSnapshot(points, at, noonMs + 2 * hourMs);

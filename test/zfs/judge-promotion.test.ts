@@ -17,7 +17,7 @@ const facts: PromotionFacts = {
 };
 
 test.each<[string, Partial<PromotionFacts>, boolean, string]>([
-  ['nobody said so', {}, false, 'in the last 10 min is missing. To keep everything: start web'],
+  ['nobody said so', {}, false, 'in the last 10 min is missing. To keep all data, start web'],
   ['it was ordered', {forced: true}, true, 'the operator has accepted this loss'],
   ['the site allows it', {allowed: true}, true, 'auto_takeover allows this loss'],
   [

@@ -4,7 +4,8 @@
  * - Marking a silent peer as dead, before taking over from it. The manual calls such a mark a
  *   "takeover claim". The marked peer can not get a new lease while it runs a service (see
  *   `mayAcquire`).
- * | Only one request is pending at a time. A timeout is never taken as proof of anything.
+ *
+ * Only one request is pending at a time. A timeout is never taken as proof of anything.
  */
 
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';

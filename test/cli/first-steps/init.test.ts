@@ -57,7 +57,7 @@ describe('the questions of ha init', () => {
     expect(flags).toEqual({nodes: 'node1', iface: 'eth0 eth1', disk: shared});
     expect(shown.replace(shared, 'DISK')).toMatchInlineSnapshot(`
       "List the nodes. Use the name that "uname -n" prints on each of them.
-      Found in the network: node2
+      Hosts seen on the network: node2
       Nodes [node1]: 
       Interfaces for heartbeats. Use at least two, on different switches.
         eth0  192.0.2.1

@@ -120,7 +120,9 @@ describe('the limits', () => {
     );
     const {read} = readerOf(`[env]\n${lines.join('\n')}\nk19 = 12345678\n`);
     expect(read('env', 'k10')).toHaveLength(8 * 512);
-    expect(read('env', 'k0')).toMatch(/^\d+ HA_CONF_VALUE_TOO_LONG: k\d+ expected at most 8192/);
+    expect(read('env', 'k0')).toMatch(
+      /^\d+ HA_CONF_VALUE_TOO_LONG: k\d+ expands to more than 8192/,
+    );
   });
 
   it('end a chain that is too long', () => {

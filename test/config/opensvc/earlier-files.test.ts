@@ -81,8 +81,8 @@ describe('an address', () => {
     ]);
     const unknown = findings.filter(({code}) => code === 'HA_CONF_UNKNOWN_KEY');
     expect(unknown.map(({severity, message}) => `${severity}: ${message}`)).toEqual([
-      'warning: "name" has no effect, because the section has the key "ipname"',
-      'warning: "dev" has no effect, because the section has the key "ipdev"',
+      'warning: "name" is ignored: it is another name for "ipname", which the section already sets',
+      'warning: "dev" is ignored: it is another name for "ipdev", which the section already sets',
     ]);
   });
 
@@ -91,7 +91,7 @@ describe('an address', () => {
     const {service, findings} = readService(`${head}ipdev = eth0\n${ip}`);
     expect(service?.resources).toMatchObject([{device: 'eth0'}]);
     expect(findings.map(({message}) => message)).toEqual([
-      '"dev" has no effect, because [DEFAULT] has the key "ipdev"',
+      '"dev" is ignored: it is another name for "ipdev", which [DEFAULT] already sets',
     ]);
   });
 

@@ -364,7 +364,7 @@ describe('a section of OpenSVC', () => {
 describe('a type that is not supported', () => {
   it.each([
     ['[container#1]\ntype = kvm', 'Write [app#N] with start = virsh start NAME'],
-    ['[ip#1]\ntype = route\nipname = 192.0.2.7\nipdev = eth0', 'Write the route as post_start'],
+    ['[ip#1]\ntype = route\nipname = 192.0.2.7\nipdev = eth0', 'Add the route in the [ip#N]'],
     ['[sync#1]\ntype = s3', 'Write a [task#N]'],
   ])('in %s is refused with what to write instead', (section, hint) => {
     const {service, findings} = readService(`${head}${app}${section}\n`);

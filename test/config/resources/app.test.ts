@@ -86,7 +86,7 @@ limit_vmem = 1g
       kill: 'tree',
       runAs: {user: 'www', group: null},
     });
-    expect(complaint('type = simple\n')).toContain('expected start = /path/program');
+    expect(complaint('type = simple\n')).toContain('needs start = /path/program');
     expect(resource('type = simple\nscript = web\nstart = 10\ncheck = yes\n')).toMatchObject({
       start: ['/etc/ha/web.d/web', 'start'],
       check: ['/etc/ha/web.d/web', 'status'],

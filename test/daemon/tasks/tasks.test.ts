@@ -89,7 +89,7 @@ describe('a task', {timeout: 90_000}, () => {
     const stopped = await node1.ask({...request, node: null, actor: 'test'});
     expect(stopped).toMatchObject({
       exit: 1,
-      text: 'app does not run on node1, or is starting or stopping',
+      text: 'app is not running on node1, or is being started or stopped',
     });
   });
 

@@ -66,7 +66,7 @@ describe('CARP of the kernel', () => {
     expect(await act('node2', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'start')).toMatchObject({
       kind: 'done',
-      detail: '10.0.0.10 is MASTER as vhid 1 on em0, advskew 1',
+      detail: '10.0.0.10 is MASTER for vhid 1 on em0, advskew 1',
     });
     expect([(await probe('node1')).state, (await probe('node2')).state]).toEqual(['down', 'up']);
     await act('node2', 'stop');
@@ -85,7 +85,7 @@ describe('CARP of the kernel', () => {
     expect(seen.state).toBe('down');
     expect(seen.adrift).toBeUndefined();
     expect(seen.detail).toContain(
-      'is MASTER as vhid 1 on em0, advskew 254: the service is stopped here, ' +
+      'is MASTER for vhid 1 on em0, advskew 254: the service is stopped here, ' +
         'but no other host answers',
     );
   });

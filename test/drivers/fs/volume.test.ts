@@ -50,7 +50,7 @@ describe.skipIf(!canEmulate)('the start of a volume', {timeout: 120_000}, () => 
     expect(await ownerOf(reached)).toBe(before);
     expect(start).toMatchObject({
       kind: 'failed',
-      detail: `${folder.path}/volume/${link}: expected a folder, found a link`,
+      detail: `${folder.path}/volume/${link} must be a folder, but is a symbolic link`,
     });
   });
 });

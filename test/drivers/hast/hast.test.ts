@@ -218,7 +218,7 @@ describe('a split brain', () => {
     expect(seen).not.toHaveProperty('adrift');
     expect(seen.detail).toContain(
       'both copies of d2 were written while the nodes were disconnected. ' +
-        'Type only on the node whose data',
+        'On the node whose data you want to discard, and only there, type',
     );
     expect(seen.detail).toContain(
       'hastctl role init d2; hastctl create d2; hastctl role secondary d2',

@@ -211,7 +211,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(
       [...host.emulator.properties.keys()].filter((name) => /target|param/.test(name)),
     ).toEqual([]);
-    expect(await host.start(host.own)).toContain('no way to set a secret automatically');
+    expect(await host.start(host.own)).toContain('no way to set a CHAP secret from a file');
   });
 
   test('by the kernel of Linux: nothing of it is left', async () => {

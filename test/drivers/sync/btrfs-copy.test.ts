@@ -118,7 +118,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is not final if a part of the service may still write', async () => {
     await drive('node1', 1, start);
     const handed = await drive('node1', 1, stop, {stillRuns: true});
-    expect(handed.detail).toMatch(/^node2 may miss the last changes, because the service did/);
+    expect(handed.detail).toMatch(/^node2 may lack the last changes, because the service did/);
     await pair.at('node1', 'echo late >>srv/web/file');
     expect(await drive('node2', 2, start)).toMatchObject({kind: 'failed', untouched: true});
     // Once all of it has ended, the next stop sends the rest.
@@ -159,7 +159,9 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     );
     const refused = await drive('node2', 6, start);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain('start web where it ran last, then ha switch web');
+    expect(refused.detail).toContain(
+      'start web on the node where it last ran, then run: ha switch web',
+    );
     expect(await drive('node1', 7, start)).toMatchObject({kind: 'done'});
     expect((await drive('node1', 7, stop)).detail).toBe('node2 has all data');
     expect(await drive('node2', 8, start)).toMatchObject({kind: 'done'});
@@ -192,6 +194,8 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await pair.at('node2', 'ls .ha/web.sync.1/received')).toMatch(/^\S+\.e1\.whole\n$/);
     await pair.at('node1', 'btrfs subvolume create srv/web/inner');
     const refused = await drive('node1', 1, ['copy sync#1 node2']);
-    expect(refused.detail).toMatch(/^the subvolume srv\/web\/inner would be missing in the copy/);
+    expect(refused.detail).toMatch(
+      /^the subvolume srv\/web\/inner would be missing from the replica/,
+    );
   });
 });

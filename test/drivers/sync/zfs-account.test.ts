@@ -47,8 +47,8 @@ test('an account has the rights that copies need, and in the end no others', asy
     );
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(await faults()).toEqual([
-      'dr/site/a: the account still has rights on all of dr/site; ' +
-        'only the first transfer needed them',
+      'dr/site/a: the account still has rights on all datasets below dr/site, ' +
+        'but needed them only for the first transfer',
     ]);
     await setUp();
     expect(await faults()).toEqual([]);

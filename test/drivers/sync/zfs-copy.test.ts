@@ -197,7 +197,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const origin = originOf(zfsCopy, zfsCopy, false);
     await driver.start(origin, rig.context());
     const handed = await driver.stop(origin, rig.context({stillRuns: true}));
-    expect(handed.detail).toMatch(/^node2 may miss the last changes, because the service did/);
+    expect(handed.detail).toMatch(/^node2 may lack the last changes, because the service did/);
     expect(rig.target().properties['ha:final']).toBe('0');
     // The application can still write here.
     expect(rig.source().properties).toMatchObject({'readonly': 'off', 'ha:run': '7'});

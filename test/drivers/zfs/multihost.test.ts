@@ -85,7 +85,7 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
     expect(refused).toMatchObject({
       kind: 'failed',
       untouched: true,
-      detail: 'tank is imported on node1, which writes to it now: export it there first',
+      detail: 'tank is imported and in use on node1: export it there first',
     });
     expect(await folder.read('world.calls')).toBe('node2: zpool import -o cachefile=none tank\n');
   });

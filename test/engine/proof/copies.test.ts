@@ -183,7 +183,7 @@ describe('a copy that was cut off since the last look', () => {
     expect(starts(one)[0]).not.toHaveProperty('behind');
     one.finish('done');
     talk(one, two, 1_000);
-    expect(one.take()).toContain('reply 1: web was not started by node2 and runs here again');
+    expect(one.take()).toContain('reply 1: web did not start on node2, so it runs here again');
   });
 });
 

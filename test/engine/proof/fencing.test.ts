@@ -102,9 +102,7 @@ describe('a verified off', () => {
     talk(one, again, one.nowMs + 400);
     answer(one, true);
     expect(fenceOf(one)?.state).toBe('none');
-    expect(did(one).at(-1)).toMatch(
-      /^reply 1: node2 was switched off, but has started again since/,
-    );
+    expect(did(one).at(-1)).toMatch(/^reply 1: node2 was switched off, but has since restarted/);
   });
 
   test('is over when the node has started again', () => {

@@ -162,10 +162,10 @@ describe('an order about a part', () => {
     const {desk, replies} = running({a: {}, b: {}});
     desk.command({verb: 'stop', service: web, select: part('b')});
     desk.command({verb: 'stop', service: web, select: part('a')});
-    expect(replies()).toEqual(['109: web: a stop of b is running']);
+    expect(replies()).toEqual(['109: web: a stop of b is in progress']);
     desk.command({verb: 'stop', service: web});
     desk.command({verb: 'start', service: web, select: part('a')});
-    expect(replies()).toEqual(['109: web: a stop is running']);
+    expect(replies()).toEqual(['109: web: a stop is in progress']);
   });
 
   it('that names nothing is refused', () => {

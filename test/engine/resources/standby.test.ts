@@ -132,7 +132,7 @@ describe('what is standby', () => {
     expect(desk.effects).toContainEqual({type: 'abort-plan', plan: id, service: web});
     expect(plans()).toEqual(['stop s']);
     expect(replies()).toEqual([
-      '1: web: the start of s was cancelled, because a stop of s follows',
+      '1: web: the start of s was cancelled, because s will be stopped next',
     ]);
     desk.finish('done');
     see('');
@@ -146,7 +146,9 @@ describe('what is standby', () => {
     desk.command({verb: 'stop', service: web, force: true});
     expect(desk.effects.some(({type}) => type === 'abort-plan')).toBe(false);
     expect(plans()).toEqual(['stop a', 'stop s']);
-    expect(replies()).toEqual(['75: web: the stop of a is still running, and a stop of s follows']);
+    expect(replies()).toEqual([
+      '75: web: the stop of a is still running, and s will be stopped next',
+    ]);
   });
 
   it('gives way to the start of the service', () => {

@@ -123,7 +123,7 @@ describe('a device that cannot be used', () => {
   });
 
   test.each([
-    ['/dev/zero', 'it is neither a disk nor a file'],
+    ['/dev/zero', 'the path is not a disk or a regular file'],
     [directory, `EISDIR: illegal operation on a directory, open '${directory}'`],
   ])('%s', async (path, text) => {
     const one = open(node1, diskOf(path));

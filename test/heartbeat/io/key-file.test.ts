@@ -102,7 +102,7 @@ describe('secret.key', () => {
     [
       'three keys',
       `1 ${hex}\n2 ${hex}\n3 ${hex}\n`,
-      'HA_KEY_FORMAT: secret.key: expected at most 2 keys, found 3',
+      'HA_KEY_FORMAT: secret.key has 3 keys, but at most 2 are allowed',
     ],
   ])('is refused with %s', (_, content, message) => {
     const parsed = parseKeyFile(content, 'secret.key');

@@ -182,7 +182,7 @@ describe('a link', () => {
     });
     one.link.send(new Uint8Array(70_000));
     await until('the fault is told', () => one.link.fault !== null);
-    expect(one.link.fault).toBe('nothing can be sent: EMSGSIZE');
+    expect(one.link.fault).toBe('can not send heartbeats: EMSGSIZE');
     one.link.send(bytes('x'));
     await until('the fault is gone', () => one.link.fault === null);
     expect(one.link.stats.sendErrorCount).toBe(1);
