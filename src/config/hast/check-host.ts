@@ -23,10 +23,10 @@ function checkDisk(disk: HastDisk, facts: HostFacts, report: Report): void {
   if (text === undefined) return;
   const tell = ({line, message, hint}: HastFault): void => {
     const place = {file: disk.conf, line};
-    report('HA_CONF_HAST_FILE', place, `${disk.rid} ${message}`, hint);
+    report('HA_CONF_HAST_FILE', place, `${disk.rid}: ${message}`, hint);
   };
   if (typeof text !== 'string') {
-    tell({line: 0, message: `needs this file, but it can not be read: ${text.failure}`});
+    tell({line: 0, message: `this file can not be read: ${text.failure}`});
     return;
   }
   const read = parseHastConf(text);

@@ -30,7 +30,7 @@ export function resourceOn(
   if (section === undefined) {
     const known = conf.resources.map((one) => one.resource).join(' ') || 'none';
     const hint = `The resources in this file are: ${known}.`;
-    return {line: 1, message: `needs the resource ${resource}, which is not in this file`, hint};
+    return {line: 1, message: `this file has no resource ${resource}`, hint};
   }
   const own = section.ends.filter(({node}) => names.includes(node) || isUuid(node, names));
   const [end] = own;

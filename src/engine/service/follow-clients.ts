@@ -123,19 +123,21 @@ function heldBy(engine: Engine, service: ServiceRuntime): string | null {
     return `takeover = manual, so only an operator can move it: ha switch ${name}`;
   if (orchestrate !== 'ha')
     return `orchestrate = ${orchestrate}, so only an operator can move it: ha switch ${name}`;
-  if (facts.frozen !== null || facts.clusterFrozen !== null) return 'this node is frozen';
+  if (facts.frozen !== null) return 'this node is frozen';
+  if (facts.clusterFrozen !== null) return 'the cluster is frozen';
   if (storageFault !== null) return storageFault;
-  if (leaving !== 'no' || nowMs < unfitUntilMs || isBusy(engine, service)) {
-    return 'another action is running';
-  }
+  if (leaving !== 'no') return 'this daemon is shutting down';
+  if (nowMs < unfitUntilMs) return 'this daemon has just resumed after a stall';
+  if (service.freeze !== null) return `${name} is frozen`;
+  if (isBusy(engine, service)) return 'another action is running';
   if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
   return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;
 }
 
 function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
-  const {plan, side, ordered, handTo, leftover, freezeAfterStart, freeze, dual} = service;
+  const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
   const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
   const isActive = plan !== null || side !== null || ordered !== null || leftover !== null;
-  const isChanging = freezeAfterStart !== null || freeze !== null || dual || handTo !== 0;
+  const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
   return isAsked || isActive || isChanging || moves.length > 0;
 }

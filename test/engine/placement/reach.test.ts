@@ -199,6 +199,11 @@ describe('a service whose clients do not reach it', () => {
   it.each<readonly [string, (both: Two) => void, string]>([
     ['this node is frozen', ({one}) => freezeNode(one), 'this node is frozen'],
     [
+      'the cluster is frozen',
+      ({one}) => void one.command({verb: 'freeze', scope: {kind: 'cluster'}, freeze}),
+      'the cluster is frozen',
+    ],
+    [
       'the other one is drained',
       ({two: to}) => void to.command({verb: 'drain', freeze}),
       'drained',
