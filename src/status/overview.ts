@@ -85,7 +85,7 @@ function watchdogLines(view: DaemonView): readonly Line[] {
  */
 export function staleLines(stale: Stale): readonly Line[] {
   return [
-    ...paragraph(`${stale.why} The status below is ${formatAge(stale.ageMs)} old.`, 3, 'bad'),
+    ...paragraph(`${stale.why} This status is ${formatAge(stale.ageMs)} old.`, 3, 'bad'),
     ...stale.commands.map((command): Line => ['   -> ', command]),
   ];
 }

@@ -149,10 +149,10 @@ describe('without the daemon', () => {
 
   test.each([
     [['status'], 'cluster blue: UNKNOWN - no answer from the daemon on node1; the last status'],
-    [['status', 'web'], 'The status below is 4 min old.'],
+    [['status', 'web'], 'This status is 4 min old.'],
     [['status', '-c'], 'web node1=STARTED node2=STOPPED'],
     [['hb'], 'heard 4 min ago'],
-    [['explain', 'web'], 'The status below is 4 min old.'],
+    [['explain', 'web'], 'This status is 4 min old.'],
   ])('%j shows the last known state with its age and ends with 3', async (line, expected) => {
     const place = new Place();
     leaveView(place, healthy());

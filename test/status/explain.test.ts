@@ -176,7 +176,7 @@ describe('explain', () => {
   test('of a dead daemon begins with what brings it back', () => {
     expect(text(healthy(), {stale}).split('\n').slice(0, 4)).toMatchInlineSnapshot(`
       [
-        "   No daemon listens on /run/ha/control.sock. The status below is 4 min old.",
+        "   No daemon listens on /run/ha/control.sock. This status is 4 min old.",
         "   -> systemctl start ha",
         "",
         "web runs on node1; class exclusive, epoch 3",

@@ -180,7 +180,7 @@ describe('the overview', () => {
     const text = toText(overview(healthy(), {stale, all: false, abnormal: null}), {colour: false});
     expect(text).toMatchInlineSnapshot(`
       "cluster blue: UNKNOWN - no answer from the daemon on node1; the last status is from 4 min ago
-         No daemon listens on /run/ha/control.sock. The status below is 4 min old.
+         No daemon listens on /run/ha/control.sock. This status is 4 min old.
          -> systemctl start ha
 
       service   node1 (here)   node2
@@ -201,7 +201,7 @@ describe('the overview', () => {
     expect(text.split('\n').slice(0, 6)).toMatchInlineSnapshot(`
       [
         "cluster blue: [31;1mUNKNOWN[0m[31;1m - no answer from the daemon on node1; the last status is from 4 min ago[0m",
-        "   [31;1mNo daemon listens on /run/ha/control.sock. The status below is 4 min old.[0m",
+        "   [31;1mNo daemon listens on /run/ha/control.sock. This status is 4 min old.[0m",
         "   -> systemctl start ha",
         "",
         "[2mservice[0m[2m   [0m[2mnode1 (here)[0m[2m   [0m[2mnode2[0m",

@@ -219,7 +219,7 @@ describe('the page of a service', () => {
     const view = healthy({media: []});
     const text = toText(servicePage(view, view.services[0]!, stale), {colour: false});
     expect(text).toMatchInlineSnapshot(`
-      "   No daemon listens on /run/ha/control.sock. The status below is 4 min old.
+      "   No daemon listens on /run/ha/control.sock. This status is 4 min old.
          -> systemctl start ha
 
       web

@@ -75,7 +75,7 @@ describe('the questions of ha init', () => {
     const {flags, shown} = await ask(['node2', 'node1 ../b', 'node1, node2'], {});
     expect(flags).toEqual({nodes: 'node1, node2'});
     expect(shown).toContain('This machine, node1, must be one of the nodes.');
-    expect(shown).toContain('found "../b"');
+    expect(shown).toContain('"../b" is not a valid node name');
   });
 
   it('take "none" for the disk, but not for the interfaces', async () => {
