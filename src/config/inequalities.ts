@@ -207,7 +207,7 @@ export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): num
 }
 
 /**
- * For how many ms the node `owner` may still run its services after losing the right to do so.
+ * Returns how many ms services can keep running on `owner` after it has lost the right to run them.
  * After this time, the node has stopped them or its watchdog has reset it.
  */
 export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {

@@ -27,7 +27,7 @@ export interface QuorumSource {
   readonly place: Place;
 }
 
-/** Returns the settings for the majority. Null if services do not depend on a majority. */
+/** Returns the quorum settings, or null if services do not need quorum. */
 export function readQuorum(
   {policy, config, place}: QuorumSource,
   report: Report,

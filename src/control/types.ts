@@ -90,7 +90,7 @@ export type Request =
       readonly limit: number;
       readonly follow: boolean;
     })
-  /** Runs a task on the node where its service runs. `end` contains the result. */
+  /** Runs a task on the node where its service runs. The response ends with the result. */
   | (RequestBase & {
       readonly op: 'run-task';
       readonly service: ServiceName;
@@ -186,8 +186,7 @@ export type Request =
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
    * Asks a peer for the checksums of its service files, one per service. `seen` is a digest of the
-   * sender's checksums. If it shows that the sender's files have changed, the peer soon starts its
-   * own comparison.
+   * sender's checksums. If `seen` has changed, the peer soon compares its files with the sender's.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */

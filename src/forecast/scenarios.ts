@@ -117,7 +117,7 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
   const failing = isFenced
     ? 'both fencing and its watchdog fail'
     : 'its watchdog fails (it is broken, or a virtual machine is paused)';
-  const title = `a node loses its links and ${mainstay(config)}, while ${failing}`;
+  const title = `a node loses its links and ${mainstay(config)}; at the same time, ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
   return [{kind: 'split', title, condition: null, remedy}];
 }

@@ -218,7 +218,7 @@ export class PeerView {
    * if no timeout is pending.
    */
   nextDueMs(nowMs: number): number | null {
-    // Only a heartbeat or a stall changes these times, and both reset the stored result.
+    // `#dueMs` caches the next timeout. Only a heartbeat or a stall changes it, and both reset it.
     if (nowMs >= this.#dueMs) this.#dueMs = this.#findDueMs(nowMs);
     return this.#dueMs === Infinity ? null : this.#dueMs;
   }

@@ -131,9 +131,9 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
     if (keep !== 'all') longestMs = Math.max(longestMs, ms);
     endMs += Number(times) * ms;
     const needed = Math.ceil(endMs / ms);
-    // A rule counts its periods from now, so it needs `needed` periods to reach the oldest time
-    // that this step covers. With periods of minutes, that number can exceed `countMax` even in a
-    // valid grid. Cap the number in that case.
+    // A rule counts back from now. `needed` is the number of periods from now to the oldest time of
+    // this step. For periods in minutes, a valid grid can need more than `countMax`. Then use
+    // `countMax`, or the step's own count if that is larger.
     const count = isMinutes ? Math.min(needed, Math.max(Number(times), countMax)) : needed;
     const name = meaning === 'months' ? span.replace(/m$/, 'mon') : span;
     return {text: `${count} of ${name}`, period: {unit: 'span', ms}, count, all: keep === 'all'};

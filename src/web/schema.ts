@@ -237,7 +237,7 @@ const service = object({
   }),
 }).meta({id: 'Service'});
 
-/** A problem that `ha status` lists below the links. */
+/** A problem that `ha status` reports below the heartbeat links. */
 const trouble = object({
   severity: z.enum(['critical', 'warning', 'note']),
   subject: z.string().nullable(),

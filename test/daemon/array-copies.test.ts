@@ -181,7 +181,7 @@ describe('clones within an array', () => {
     const back = {service: both, verb: 'restore'} as const;
     const used = new Desk({restless: () => nodeName('node2')});
     expect(await used.run({...back, force: true})).toContain(
-      'node2, but must be stopped before the restore',
+      'node2. It must be stopped before the restore',
     );
     const stopped = new Desk();
     expect(await stopped.run(back)).toBe(

@@ -68,7 +68,7 @@ export function exposedDevices({service, section, get, isSought}: Disk): string 
 /** Returns the hint for a reference to devices that are not known until the disk is up. */
 export function devicesHint(type: string | null): string {
   if (type === 'drbd') {
-    return 'Write the device that drbdadm sh-dev prints for the resource, such as /dev/drbd0.';
+    return 'Use the device path that "drbdadm sh-dev RESOURCE" prints, such as /dev/drbd0.';
   }
   return type === 'loop'
     ? 'Write the path of the image file itself, and remove the section of the loop device.'

@@ -132,8 +132,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
 
 /**
  * Runs the safety check on the program in `argv` and on its wrapper in `before`, if any. Returns
- * what to spawn: the path of the wrapper, or else of the program, and the complete argument list
- * including argv[0].
+ * the path to spawn and all arguments, including argv[0]. The path is the wrapper's if there is
+ * one, and otherwise the program's.
  */
 async function checkBoth({
   argv,

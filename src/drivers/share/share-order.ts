@@ -58,7 +58,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /failed to open '[^']*\/wwn\/(?:vendor|product)_id'/,
-    'setting vendor and product needs Linux 5.2 or newer',
+    'the keys "vendor" and "product" need Linux 5.2 or newer',
   ],
 ];
 

@@ -337,8 +337,8 @@ function noteMarkAgainstUs(engine: Engine): void {
 
 /**
  * Handles a failed request, and schedules a retry. Normally our lease stays valid until it expires
- * by our own clock. But the lease is dropped at once after the fault `foreign`, which means, for
- * example, that the response came from a different etcd cluster.
+ * by our own clock. If the fault is `foreign`, we drop the lease at once. One cause of that fault
+ * is a response from a different etcd cluster.
  */
 function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;

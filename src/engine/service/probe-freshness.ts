@@ -275,8 +275,8 @@ export function awaitedLook(
     return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
   }
   const way =
-    `check on ${peer.name}, and if ${name} does not run there, type: ha clear ${name} ` +
-    '--confirm-stopped';
+    `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
+    `ha clear ${name} --confirm-stopped`;
   const why = cause('peer-state-unknown', `${detail}; ${way}`);
   return {...refusal, cause: why, waitMs: null};
 }

@@ -30,7 +30,7 @@ const metaWays: ReadonlyMap<string, string> = new Map([
     'multiple-active',
     'ha raises an alarm if a service runs twice; ha explain then says what to do',
   ],
-  ['maintenance', 'set orchestrate = no in the service, and remove it after the maintenance'],
+  ['maintenance', 'set orchestrate = no in the service; remove that line after the maintenance'],
   [
     'remote-node',
     'ha has no guest nodes: install understudy in the guest and make it a full cluster node',

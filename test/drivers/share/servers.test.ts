@@ -266,7 +266,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     const {folder, own, port, start} = await hostWith('lio', names, make);
     const device = await folder.file('lun0', 'x'.repeat(512));
     expect(await start({...own, portals: [`127.0.0.1:${port}`], device})).toMatch(
-      /^failed: .*: setting vendor and product needs Linux 5\.2 or newer/,
+      /^failed: .*: the keys "vendor" and "product" need Linux 5\.2 or newer/,
     );
   });
 });

@@ -203,7 +203,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
 
     const file = '/run/ha/trial/web/sync.1/in/file';
     const began = await trial('begin', 'sync#1');
-    expect(began.detail).toContain('can now be read and written in:\n  /run/ha/trial/web/sync.1\n');
+    expect(began.detail).toContain('is available at:\n  /run/ha/trial/web/sync.1\n');
     expect(await node2.run('cat', file)).toBe('two\n');
     await node2.run('sh', '-c', `echo mine >${file}`);
     await write('v/in/file', 'three');

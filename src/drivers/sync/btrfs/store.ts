@@ -110,8 +110,8 @@ export async function lookAt(
   }
   const {subvolumes, points} = readSubvolumes(list.stdout, folder);
   const {run, common} = readLinks(links.stdout);
-  // The link `run` may be missing if replication was configured while the service was running. The
-  // epoch then comes from the last snapshot that this node has taken.
+  // The symlink named `run` can be missing if replication was configured while the service was
+  // running. The epoch then comes from the last snapshot that this node has taken.
   const sent = points.findLast(({isReceived}) => !isReceived);
   return {top: mountPoint, folder, subvolumes, points, run: run ?? sent?.epoch ?? null, common};
 }

@@ -140,7 +140,7 @@ async function begin(
   }
   const time = new Date(point.createdMs).toISOString();
   const lines = [
-    `the data of ${origin} from ${time} can now be read and written in:`,
+    `a writable copy of ${origin}, as of ${time}, is available at:`,
     ...shown,
     ...luns,
   ];
