@@ -127,7 +127,7 @@ const service = table({
 const running = table({
   orders: {most: 256, of: 'commands in progress', beyond: busy},
   clients: {most: 64, of: '`ha` commands connected to one daemon at the same time', beyond: busy},
-  followers: {most: 32, of: 'commands that follow events (`ha events -f`)', beyond: busy},
+  followers: {most: 32, of: '`ha events -f` commands running at the same time', beyond: busy},
   requests: {most: 16, of: 'requests in progress on one connection to the socket', beyond: busy},
   requestBytes: {
     most: 64 * kib,
@@ -147,7 +147,7 @@ const running = table({
   },
   events: {
     most: 10_000,
-    of: 'records that one `ha events` shows (`--limit`)',
+    of: 'records shown by one `ha events` command (`--limit`)',
     beyond: 'Refused with exit code 2.',
   },
   socketPathBytes: {
@@ -169,7 +169,7 @@ const running = table({
   },
   alertNotes: {
     most: 200,
-    of: 'sent alerts that the nodes report to each other to avoid duplicates',
+    of: 'alerts that the nodes report to each other as already sent, to avoid duplicates',
     beyond: 'The oldest alerts may be sent twice.',
   },
   webTokens: {most: 100, of: 'tokens in `web-tokens`', beyond: 'No token is accepted.'},
@@ -197,7 +197,7 @@ const running = table({
   },
   webFollowers: {
     most: 128,
-    of: 'clients that follow the events over HTTP',
+    of: 'HTTP clients connected to the event stream',
     beyond: 'Refused with status 503.',
   },
   outputBytes: {
@@ -208,18 +208,18 @@ const running = table({
   },
   journalFiles: {
     most: 8,
-    of: 'files of the journal, each of about 8 MiB',
+    of: 'journal files, about 8 MiB each',
     beyond: 'The oldest is removed.',
   },
   frameBytes: {
     most: 1_200,
     unit: 'bytes',
-    of: 'a heartbeat on the network',
+    of: 'size of a network heartbeat',
     beyond: 'It is dropped and counted as `oversized`.',
   },
   faults: {
     most: 32,
-    of: 'faults of one `ha simulate` or `ha drill`',
+    of: 'faults in one run of `ha simulate` or `ha drill`',
     beyond: 'Refused.',
   },
 });

@@ -10,7 +10,7 @@ export const reasons = {
   'placed-here': 'the placement policy prefers this node',
   'no-other-candidate': 'no other node can run the service',
   'acknowledged': 'all other nodes that could run the service have agreed that this node starts it',
-  'handed-over': 'the previous node has stopped the service and handed it over to this node',
+  'handed-over': 'the node that ran the service has stopped it and handed it over to this node',
   'clean-leave': 'the other node shut down cleanly, after its services had stopped',
   'disk-lease-expired':
     'the disk lease of the other node has expired, so that node must have stopped the service',
@@ -51,16 +51,16 @@ export const reasons = {
     'this node can not read or write the shared disk, so it can not check the disk lease',
   'ping-unanswered': 'the ping targets do not answer, so this node may be cut off from the network',
   'quorum-granted':
-    'a majority of the nodes lost contact with the other node long enough ago to allow a takeover',
+    'the other node has been out of contact with a majority for long enough to allow a takeover',
   'quorum-wait':
-    'the other node may only just have lost quorum, so its services may still be running',
-  'no-quorum': 'this node has no majority: too few nodes answer it',
+    'the other node might have lost quorum only moments ago, so its services might still run',
+  'no-quorum': 'this node has no majority: it is in contact with too few nodes',
   'arbiter-wait': 'the other node may still hold its lease in the arbiter',
   'arbiter-unreachable': 'the arbiter does not answer, so no lease can be checked or renewed',
   'arbiter-no-member':
     'the other node never had a lease in this arbiter, so the arbiter can not prove that it ' +
     'has stopped',
-  'arbiter-back': 'the arbiter answers again, and this node holds its lease there',
+  'arbiter-back': 'the arbiter is reachable again, and this node holds a lease in it',
   'arbiter-lost': 'this node has no lease in the arbiter',
   'no-right':
     'to run the service, this node needs either a valid lease or contact with all other nodes',
@@ -100,7 +100,7 @@ export const reasons = {
   'damping':
     'this node took the service over recently; to prevent flapping, the next takeover is delayed',
   'hand-over-pending':
-    'the service was stopped to move it to another node, which has not started it yet',
+    'the service was stopped for a move, and the target node has not started it yet',
   'drill': 'this fault is part of a drill',
   'config-refused': 'the new configuration was refused; the daemon continues with the old one',
   'config-partial': 'a part of this daemon could not apply the new configuration',
@@ -119,7 +119,8 @@ export const reasons = {
   'reservation-lost':
     "another machine has reserved the service's disks, or removed this node's reservation",
   'clients-elsewhere': 'the service moves because clients can reach another node, but not this one',
-  'higher-epoch': 'another node also runs the service and has precedence, so that node keeps it',
+  'higher-epoch':
+    'the service also runs on another node, which has precedence and keeps running it',
   'dual-active': 'the service runs on two nodes at once',
   'resource-failed': 'a resource is down and has reached its restart limit',
   'monitor-none':
@@ -152,9 +153,9 @@ export const reasons = {
   'copy-running':
     'progress report: data is being copied to another node (not saved in the journal)',
   'copy-ended':
-    'progress report: copying data to another node has ended (not saved in the journal)',
-  'start-done': 'the service was started, and no probe has found it down',
-  'stop-done': 'the service was stopped, and no probe has found it up',
+    'progress report: a data transfer to another node has ended (not saved in the journal)',
+  'start-done': 'the service was started, and no probe has found it stopped since',
+  'stop-done': 'the service was stopped, and no probe has found it running since',
   'start-failed-clean': 'a resource failed to start, and the start was undone',
   'not-possible-now':
     'the service can not start now; nothing was changed, and the start is retried later',
@@ -166,7 +167,7 @@ export const reasons = {
   'outcome-unknown': 'an action ended without a clear result',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's probes have not given a clear result yet",
-  'left-running': 'a start or stop that the previous daemon began may still be running',
+  'left-running': 'a start or stop from before the daemon restarted might still be in progress',
   'cleared': 'an operator cleared the failure',
   'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',
   'declared':

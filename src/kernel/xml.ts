@@ -103,7 +103,7 @@ class Reader {
   }
 
   #begin(name: string, text: string, isEmpty: boolean): string | null {
-    if (this.root !== null) return `expected one root element, found <${name}> after it`;
+    if (this.root !== null) return `the document has a second root element, <${name}>`;
     this.#elements += 1;
     if (this.#elements > elementsMax) return `expected at most ${elementsMax} elements`;
     if (this.#open.length >= depthMax) return `expected at most ${depthMax} nested elements`;

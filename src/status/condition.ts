@@ -10,27 +10,28 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha confirm-dead (?<node>\S+)/,
     ({node}) =>
-      `Only if ${node} has no power. Check its power button, its console or its management port. ` +
+      `Run the next command only if ${node} has no power. Check its power button, its console ` +
+      'or its management port. ' +
       `If ${node} still runs a service, that service will run twice. ` +
       `If ${node} has power, run "systemctl start ha" on it instead.`,
   ],
   [
     /^ha takeover (?<service>\S+) --yes/,
     ({service}) =>
-      `Only if ${service} runs on no other node. Check its processes and mounts on the other ` +
-      `nodes. If ${service} is still running anywhere, it will run twice.`,
+      `Run the next command only if ${service} runs on no other node. Check its processes and ` +
+      `mounts on the other nodes. If ${service} is still running anywhere, it will run twice.`,
   ],
   [
     /^ha clear (?<service>\S+) --confirm-stopped/,
     ({service}) =>
-      `Only if no part of ${service} runs on the node where its stop failed. Check its ` +
-      'processes, mounts and addresses there.',
+      `Run the next command only if no part of ${service} runs on the node where its stop ` +
+      'failed. Check its processes, mounts and addresses there.',
   ],
   [
     /^ha start (?<service>\S+) --force/,
     ({service}) =>
-      `Only if ${service} runs on no other node, and the other node's copy of the data is lost ` +
-      'for good. Changes that were not replicated from that copy will be lost.',
+      `Run the next command only if ${service} runs on no other node, and the other node's copy ` +
+      'of the data is lost for good. Changes that were not replicated from that copy will be lost.',
   ],
   [
     /^ha fence (?<node>\S+) --yes/,

@@ -43,7 +43,7 @@ export interface Explanation {
 
 /** What proof a takeover needs, for each service class. */
 const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
-  none: 'needs no proof (P0): it is enough that the failed node sends no heartbeats',
+  none: 'needs no proof (P0): missing heartbeats are enough for a takeover',
   address: 'needs P1: working network links on the node that takes over',
   exclusive: 'needs P2: an expired lease, a clean shutdown, fencing or confirm-dead',
   data:

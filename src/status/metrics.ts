@@ -109,7 +109,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_link_age_seconds',
     type: 'gauge',
-    help: 'Age of the last valid heartbeat of a node on a link; absent if there was none.',
+    help: 'Age of the last valid heartbeat, per node and link; absent if there was none.',
     samples: ({media}) =>
       media.flatMap((medium) =>
         medium.peers.flatMap(({node, ageMs}) =>
@@ -183,7 +183,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_stalls_total',
     type: 'counter',
-    help: 'Number of times that the daemon was blocked since it started.',
+    help: 'Number of stalls of the daemon since it started.',
     samples: ({stalls}) => one(stalls.count),
   },
   {

@@ -67,7 +67,7 @@ const reading: Json = {
     query(
       'standby',
       'string',
-      'If set, checks whether the service is stopped here and this node could start it',
+      'If set, checks instead that the service is stopped on this node and could start there',
     ),
   ]),
   '/node': check('Whether this node can run services', []),

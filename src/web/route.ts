@@ -113,7 +113,7 @@ function eventsRoute(query: URLSearchParams, {accept, lastEvent}: Asked): Route 
     return bad(`"limit": expected a number from 1 to ${most}`);
   // When a browser connects again, it sends the sequence number of the last event that it received.
   const since = numberIn(/^\d+$/.test(lastEvent) ? lastEvent : query.get('since'), 0);
-  if (since === null) return bad('"since": expected the number of an event');
+  if (since === null) return bad('"since" must be the sequence number of an event');
   const isStream = accept.includes('text/event-stream');
   if (isStream && node !== null) return bad('"node" can not be combined with text/event-stream');
   const question = {kind: 'events', service, node, since, limit} as const;

@@ -143,7 +143,7 @@ function strangers({from, to}: Names, snapshotCount: number): string {
   const aside = commandLine(['zfs', 'rename', to, `${to}.old`]);
   return (
     `${to} exists on the receiver, but is not a copy of ${from}: it has ${has}. ` +
-    'Nothing was overwritten. To make room for a new copy, type on the receiver: ' +
+    'Nothing was overwritten. To make room for a new copy, run this on the receiver: ' +
     `"${aside}"`
   );
 }
@@ -158,6 +158,6 @@ function ahead({from, to}: Names, common: Point, newer: readonly Point[]): strin
   return (
     `${to} has ${names.join(' ')}${more}, which ${from} does not have: a snapshot was ` +
     'taken on the receiver, or the source was rolled back. To discard everything after ' +
-    `the last common snapshot, type on the receiver: "${back}"`
+    `the last common snapshot, run this on the receiver: "${back}"`
   );
 }

@@ -69,7 +69,8 @@ export function rightsFault(
     ...copyRights.filter((right) => !has(right)),
     ...(exists ? [] : makerRights.filter((right) => !mayMake(right))),
   ];
-  if (lacks.length > 0) return `the account lacks the rights ${[...new Set(lacks)].join(',')}`;
+  if (lacks.length > 0)
+    return `the account lacks these ZFS permissions: ${[...new Set(lacks)].join(',')}`;
   const wide = onCopy.find((one) => one.dataset !== dataset && one.below.size > 0);
   if (!exists || wide === undefined) return null;
   return (

@@ -53,7 +53,8 @@ const rules: readonly Rule[] = [
   {
     pattern: /no longer exists|no longer the same snapshot|resume token is corrupt/,
     kind: 'stale',
-    remedy: 'the interrupted transfer can not be resumed; it will be discarded and sent again',
+    remedy:
+      'the interrupted transfer can not be resumed; its data will be discarded and sent again',
   },
   {
     pattern: /partially-complete state/,
@@ -88,7 +89,7 @@ const rules: readonly Rule[] = [
   {
     pattern: /out of space|quota exceeded/,
     kind: 'full',
-    remedy: 'the pool or quota on NODE is full: make room there',
+    remedy: 'the pool or quota on NODE is full: free some space there',
   },
   {
     pattern: /(?:dataset|pool) is busy/,
@@ -110,7 +111,7 @@ const rules: readonly Rule[] = [
   {
     pattern: /permission denied|insufficient privileges/i,
     kind: 'rights',
-    remedy: 'the account on NODE lacks rights on DST: grant them with "zfs allow" there',
+    remedy: 'the account on NODE lacks permissions for DST: grant them with "zfs allow" there',
   },
   {
     pattern: /connect to host|could not resolve|timeout, server|send disconnect/i,

@@ -117,8 +117,7 @@ function parseRange(text: string, isExclusion: boolean): Result<TimeRange, Sched
   }
   if (isExclusion && (isSpread || interval !== undefined)) {
     return err(
-      'an exclusion (an entry that starts with "!") can not contain "~" or "@", ' +
-        `found ${shown(text)}`,
+      `"~" and "@" are not allowed in an entry that starts with "!", found ${shown(text)}`,
     );
   }
   const {beginS, endS} = ends;

@@ -34,7 +34,7 @@ export class StallBarrier implements Observer {
     for (const effect of effects) {
       if (effect.type !== 'run-plan') continue;
       const {id, service} = effect.plan;
-      const text = `action ${id} was issued after a pause, before waiting packets were read`;
+      const text = `action ${id} was issued after a pause, before the queued packets were read`;
       this.#report({rule: 'S4', node, service, text});
     }
   }
@@ -49,7 +49,7 @@ export class StallBarrier implements Observer {
     if (!this.#barred.has(node)) return;
     const text =
       `after a pause, the daemon began action ${plan.id} before it ` +
-      'had read the waiting packets';
+      'had read the queued packets';
     this.#report({rule: 'S4', node, service: plan.service, text});
   }
 }

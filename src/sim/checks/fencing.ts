@@ -50,7 +50,7 @@ export class FenceFirst implements Observer {
     if (this.#ordered.delete(`${node}/${over}/${attempt}`)) return;
     this.#fail(
       node,
-      `the fence agent for ${over} is called before the decision to fence was saved`,
+      `the fence agent for ${over} was called before the decision to fence was saved`,
     );
   }
 

@@ -57,7 +57,7 @@ export class LeaseMonotony implements Observer {
       service: call.plan.service,
       text:
         `start ${call.plan.id} came too early: ${holder} is still allowed to run the service ` +
-        `for ${Math.round(restMs)} ms`,
+        `for another ${Math.round(restMs)} ms`,
     });
   }
 }

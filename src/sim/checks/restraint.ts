@@ -126,7 +126,7 @@ export class Restraint implements Observer {
     // The factor 0.998 below tolerates clock drift.
     const {dampingMs} = this.#ledger.world.config.timing;
     if (!isMove || sinceMs >= dampingMs * 0.998) return;
-    const text = `the service was taken over again after only ${Math.round(sinceMs)} ms`;
+    const text = `the service was taken over twice within ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});
   }
 

@@ -194,7 +194,7 @@ export class Front {
     {request, response}: Talk,
   ): Promise<void> {
     if (this.#streams.isFull) {
-      send(response, fault(503, 'too many clients are reading the events'));
+      send(response, fault(503, 'too many clients are connected to the event stream'));
       return;
     }
     const headers = {'content-type': 'text/event-stream', 'cache-control': 'no-store'};

@@ -59,7 +59,7 @@ function LagBars({trace, nowMs}: {readonly trace: LagTrace; readonly nowMs: numb
       class="lag"
       viewBox={`0 0 ${stepsMax * 4} ${height}`}
       role="img"
-      aria-label={`Age of the copy in the last ${since}`}
+      aria-label={`Replication lag during the last ${since}`}
     >
       {steps.map(({fromMs, worstMs}, index) => {
         const size = worstMs === null ? 0 : Math.max(1.5, (worstMs / topMs) * height);
