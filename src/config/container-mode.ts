@@ -41,7 +41,7 @@ export function withModeContainer(
   const message =
     'mode = lxc is read as [container#0] with type = lxc; ' +
     'ha does not run the launchers in /svc/etc/init.d of the container';
-  const hint = 'Let the container start its programs itself.';
+  const hint = 'Configure the container to start its own programs.';
   report('HA_CONF_VALUE_REPLACED', mode, message, hint);
   const written = document.sections.find(isDefaults)!.entries.filter(({key}) => key === 'vm_name');
   const names = written.some(({scope}) => scope === null)
@@ -60,7 +60,7 @@ export function withModeContainer(
 function leftToContainer(section: IniSection, report: Report): IniSection {
   const {file, line, name} = section;
   const message =
-    `with mode = lxc the container sets the address of [${name}]; ` +
+    `with mode = lxc, the container must set the address of [${name}]; ` +
     'ha does not monitor this address, and does not check whether another host uses it';
   report(
     'HA_CONF_VALUE_REPLACED',
@@ -84,15 +84,16 @@ export function lacksContainer(document: IniDocument, report: Report): boolean {
   const word = wordOf(mode);
   if (otherModes.includes(word)) {
     const own = instead['container']![word]!;
-    const hint = `Remove "mode". Remove each [ip#N] whose address the guest sets itself. ${own}`;
+    const hint = `Remove "mode". Remove each [ip#N] whose address is set by the guest. ${own}`;
     report('HA_CONF_RESOURCE_UNSUPPORTED', mode, `mode = ${word} is not supported`, hint);
     return true;
   }
   if (word !== 'lxc') return false;
   const message = 'mode = lxc needs a section [container#0] if the service has applications';
   const hint =
-    'Write [container#0] with type = lxc, and encap = yes in each [app#N] that runs inside. ' +
-    'Remove each [ip#N] that the container sets itself.';
+    'Add a [container#0] section with type = lxc. ' +
+    'Set encap = yes in each [app#N] that runs in the container. ' +
+    'Remove each [ip#N] whose address is set by the container.';
   report('HA_CONF_RESOURCE_UNSUPPORTED', mode, message, hint);
   return true;
 }

@@ -33,8 +33,8 @@ export function withOwnFlag(
     // The launchers in SERVICE.d already show where the service runs.
     if (hasLaunchers) return sorted;
     const message =
-      'the tasks of this service run only on the one node where it is started; ' +
-      'in OpenSVC, every node may run them';
+      "this service's tasks run only on its active node; " +
+      'OpenSVC allows them to run on every node';
     report('HA_CONF_ONLY_TASKS', task.section, message);
   }
   const entry = {file, line: 0, key: 'type', scope: null, raw: 'flag'};

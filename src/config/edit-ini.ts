@@ -117,7 +117,7 @@ function faultOf(path: KeyPath, value: string): Result<never> | null {
     );
   }
   if (/\p{Cc}/u.test(value) || value.length > valueCharsMax || value !== value.trim()) {
-    const expected = `one line of at most ${valueCharsMax} characters without blanks around it`;
+    const expected = `one line of at most ${valueCharsMax} characters, not padded with spaces`;
     return refusal('HA_CONF_BAD_VALUE', `expected ${expected}, found ${quote(value)}`);
   }
   return null;

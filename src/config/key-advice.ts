@@ -22,7 +22,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^pg_|^create_pg$/,
     'ha creates no control groups',
-    'Write limit_* in [app#N], or set the limits in a unit and use [systemd#N].',
+    'Use the limit_* keys of [app#N], or set the limits in a systemd unit and use [systemd#N].',
   ],
   [
     /^autostart_node$/,
@@ -39,7 +39,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
     '',
     'Define each instance as a service of its own. Use the key "parents" to set their start order.',
   ],
-  [/^stonith$/, '', 'Move the key to [DEFAULT], and write [fence#NODE] in cluster.conf.'],
+  [/^stonith$/, '', 'Move the key to [DEFAULT], and add a [fence#NODE] section to cluster.conf.'],
   [
     /^(?:configs|secrets)_environment$/,
     '',
@@ -57,7 +57,11 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
     'the device is always named /dev/md/SERVICE.disk.N',
     'To mount the device of [disk#1], write dev = {disk#1.exposed_devs[0]} in the section [fs#N].',
   ],
-  [/^promote_rw$/, '', 'Make the disks writable on the array, or with a script in [app#N].'],
+  [
+    /^promote_rw$/,
+    '',
+    'Make the disks writable yourself, either on the array or with an [app#N] script.',
+  ],
 ];
 
 export interface Advice {

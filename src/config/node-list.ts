@@ -84,7 +84,7 @@ function reportStranger(nodes: readonly string[], own: string, {place, report}: 
   const message = `this node, ${quote(own)}, is not in the list of nodes: ${nodes.join(' ')}`;
   const hint =
     meant === null
-      ? `Add ${own} to the nodes, or start the daemon with --nodename and the listed name.`
+      ? `Add ${own} to the list, or start the daemon with --nodename set to a name from the list.`
       : `Replace ${meant} with ${own} in the list, or start the daemon with --nodename ${meant}.`;
   report('HA_CONF_NOT_MEMBER', place, message, hint);
 }

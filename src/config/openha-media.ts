@@ -139,7 +139,8 @@ function unicastGroups(
   for (const line of lines) {
     const count = options.nodes.length;
     const message = `unicast lines work only with two nodes, but the cluster has ${count}`;
-    const hint = 'Write [hb#N] with type = unicast and address@NODE in cluster.conf instead.';
+    const hint =
+      'Instead, add an [hb#N] section to cluster.conf, with type = unicast and address@NODE.';
     options.report('HA_CONF_MONITOR_LINE', line, message, hint);
   }
   return [];

@@ -70,7 +70,7 @@ function readPing(
   if (targets.length === 0) {
     if (!values.has('targets', node)) {
       const hint =
-        'Write "targets =" with one to eight addresses, such as the address of the gateway.';
+        'Set "targets" to a list of one to eight addresses, such as the address of the gateway.';
       report('HA_CONF_PING_TARGETS', place, '[ping] lacks the key "targets"', hint);
     }
     return null;

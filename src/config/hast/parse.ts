@@ -134,7 +134,7 @@ class Reader {
   #name(what: string): Token {
     const token = this.#next();
     if (token.kind === 'word' && !reserved.has(token.text)) return token;
-    const hint = 'Keywords of hast.conf and plain numbers can not be names.';
+    const hint = 'A name must not be a number or a hast.conf keyword.';
     throw mistake(token, `expected the name of ${what}, found ${said(token)}`, hint);
   }
 
@@ -154,7 +154,7 @@ class Reader {
     if (kind === 'number') {
       const seconds = Number(token.text);
       if (token.kind === 'number' && seconds > 0 && seconds < 2 ** 31) return seconds;
-      throw mistake(token, `${key} expected a number of seconds above 0, found ${said(token)}`);
+      throw mistake(token, `${key} must be a positive number of seconds, but is ${said(token)}`);
     }
     if (typeof kind !== 'string') {
       if (kind.includes(token.text)) return token.text;

@@ -90,7 +90,10 @@ class Parser {
   #deeper<Read>(read: () => Read): Read {
     this.#depth += 1;
     if (this.#depth > depthMax) {
-      throw new Stop('value', `expected at most ${depthMax} levels of parentheses and signs`);
+      throw new Stop(
+        'value',
+        `the expression is nested too deeply: the limit is ${depthMax} levels`,
+      );
     }
     const result = read();
     this.#depth -= 1;
@@ -222,7 +225,7 @@ function compare(left: Value, operator: string, right: Value): boolean {
   if (operator === 'not in') return !membersOf(right).some((item) => same(left, item));
   const numbers = typeof left === 'number' && typeof right === 'number';
   if (!numbers && !(typeof left === 'string' && typeof right === 'string')) {
-    throw new Stop('value', `"${operator}" expected two numbers or two texts`);
+    throw new Stop('value', `"${operator}" can only compare two numbers or two strings`);
   }
   const order = left < right ? -1 : Number(left > right);
   const holds = {'<': order < 0, '<=': order <= 0, '>': order > 0, '>=': order >= 0};
@@ -249,7 +252,7 @@ function calculate(left: Value, operator: string, right: Value): Value {
     return left + right;
   }
   if (typeof left !== 'number' || typeof right !== 'number') {
-    throw new Stop('value', `"${operator}" expected two numbers`);
+    throw new Stop('value', `"${operator}" needs two numbers`);
   }
   if (right === 0 && ['/', '//', '%'].includes(operator)) {
     throw new Stop('value', 'a division by zero');

@@ -120,10 +120,10 @@ export const otherNames: readonly OtherName[] = [
 /** Sections of OpenSVC's cluster.conf that have no effect here, and what to write instead. */
 export const leftSections: Readonly<Record<string, string>> = {
   dns: 'No action is needed.',
-  hook: 'Write the command as a trigger of a service, such as post_start.',
-  listener: 'No action is needed: peer_port of [cluster] is the port between the nodes.',
-  network: 'Write the address in [ip#N] of the service.',
-  pool: 'Write the file system in [fs#N] of the service.',
+  hook: 'Set the command in a service trigger, such as post_start.',
+  listener: 'No action is needed: the nodes connect to the port set by peer_port in [cluster].',
+  network: 'Configure the address in an [ip#N] section of the service.',
+  pool: 'Configure the file system in an [fs#N] section of the service.',
   relay: 'Write [arbitrator#1] for a third vote.',
   stonith: 'Write [fence#NODE].',
   switch: 'No action is needed.',
@@ -134,7 +134,7 @@ const byScript = 'Write [app#N] with commands that start, stop and check this re
 const byCloud =
   "Write [app#N] with your cloud provider's commands to start, stop and check this resource.";
 const byTask =
-  'Write a [task#N] with the command and schedule; on_error runs a command after a failure.';
+  'Add a [task#N] with the command and its schedule. To react to a failure, set "on_error".';
 
 /** Types that are not supported, and what to write instead. */
 export const instead: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -158,7 +158,7 @@ export const instead: Readonly<Record<string, Readonly<Record<string, string>>>>
   disk: {
     advfs: byScript,
     amazon: byCloud,
-    disk: 'Write type = raw, with the disk in the key "devs".',
+    disk: 'Write type = raw, and list the disk in the key "devs".',
     gandi: byCloud,
     gce: byCloud,
     rados: 'Write [app#N] with start = rbd map NAME, stop = rbd unmap NAME, and a check.',
@@ -214,7 +214,7 @@ const storage = {
 } as const;
 const records = {
   why: 'ha does not change name servers',
-  hint: 'Add the name of the address to the name server yourself.',
+  hint: 'Create the DNS record for the address yourself.',
 } as const;
 const engine = {
   why: "ha uses the node's docker or podman, and does not start a separate engine for a service",
@@ -242,7 +242,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['secret'],
     generations: all,
     why: 'ha reads the cluster key from secret.key',
-    hint: 'Type "ha init", and remove this line, because other users may read the secret.',
+    hint: 'Run "ha init". Then remove this line, because other users might see the secret in it.',
   },
   {
     family: 'cluster',
@@ -256,7 +256,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['quorum'],
     generations: all,
     why: 'the key "class" of each service decides when another node may take it over',
-    hint: 'Write no_quorum = stop, to stop the services of a node without a majority.',
+    hint: 'To make a node stop its services when it loses the majority, write no_quorum = stop.',
   },
   {
     family: 'DEFAULT',
@@ -337,7 +337,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'ip',
     keys: ['check_carrier'],
     generations: [3],
-    why: 'the link of an address inside a container is not checked',
+    why: 'ha does not check the carrier for an address inside a container',
     hint: 'No action is needed.',
   },
   {
@@ -364,8 +364,8 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['check', 'retcodes'],
     generations: [2, 3],
     why:
-      'the result of a task does not change the state of the service; ha schedule shows the ' +
-      'result',
+      'the result of a task does not change the state of the service; ' +
+      '"ha schedule" shows the result',
     hint: 'To run a program after a failure, write on_error = /path/program.',
   },
   {
@@ -386,7 +386,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'task',
     keys: ['max_parallel', 'pace', 'stop'],
     generations: [3],
-    why: 'a task never runs twice at the same time, and a stop ends it with a signal',
+    why: 'two runs of a task never overlap, and ha stops a task with a signal',
     hint: 'No action is needed.',
   },
   {family: 'task', keys: ['install'], ...installed},
@@ -429,7 +429,7 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     keys: ['vlan_mode', 'vlan_tag'],
     generations: [2, 3],
     why: '',
-    hint: 'Write the interface of the VLAN in "ipdev", such as eth0.12.',
+    hint: 'Set "ipdev" to the VLAN interface, such as eth0.12.',
   },
   {
     family: 'fs',
@@ -457,14 +457,14 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     keys: ['container'],
     generations: [3],
     why: '',
-    hint: 'Write command = podman exec NAME COMMAND, with the name of the container.',
+    hint: 'Write command = podman exec NAME COMMAND, where NAME is the name of the container.',
   },
   {
     family: 'app',
     keys: ['netns'],
     generations: [2, 3],
     why: '',
-    hint: 'Run the program in a [container#N] with this "netns".',
+    hint: 'Run the program in a [container#N], and move "netns" to that section.',
   },
   {
     family: 'container',

@@ -119,7 +119,7 @@ export class Language {
         ? failure(
             entry,
             'HA_CONF_REFERENCE',
-            `${entry.key} needs a chain of more than ${chainMax} references`,
+            `${entry.key}: references are nested more than ${chainMax} levels deep`,
           )
         : this.#fill(this.#partsOf(entry), {
             entry,
@@ -295,7 +295,7 @@ export class Language {
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (target === 'dns') {
-      const hint = 'Write your name servers into [cluster] of cluster.conf: dns = 192.0.2.53';
+      const hint = 'List your name servers under [cluster] in cluster.conf: dns = 192.0.2.53';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (absentNames.includes(target) || /^(?:node\.|safe:)/.test(target)) {

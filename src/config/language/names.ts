@@ -15,7 +15,10 @@ export interface Surroundings {
   readonly directory: string;
 }
 
-/** Keys of `[cluster]` in cluster.conf that have an effect only through references. */
+/**
+ * Keys of `[cluster]` in cluster.conf that change nothing by themselves. They only supply the
+ * values for references in service files, such as `{dns}`.
+ */
 export const clusterWords: readonly string[] = ['dns', 'drpnodes', 'id'];
 
 /** Names of OpenSVC that this version does not support. */

@@ -46,7 +46,8 @@ export function checkSources(
     } else {
       const message = `${start}, but ${quote(source.cut)} counts as a comment and would not run`;
       const hint =
-        'If it is a command, put both commands into a script. If it is a comment, begin it with #.';
+        '";" starts a comment. To run the text after it, put both commands into a script. ' +
+        'If you meant a comment, use "#" instead of ";".';
       report(code, source, message, hint);
     }
   }
