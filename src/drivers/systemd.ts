@@ -94,7 +94,7 @@ async function hold(order: Order): Promise<void> {
   if (fault === null) await reloadUnits(order, 'start');
   else
     order.context.log(
-      'the drop-in file can not be written, so at shutdown systemd may stop the unit ' +
+      'the drop-in file can not be written, so during a shutdown, systemd might stop the unit ' +
         `while the service still needs it: ${fault}`,
     );
 }

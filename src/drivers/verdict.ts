@@ -22,8 +22,8 @@ export type CodeTable = 'lsb' | 'launcher';
  */
 const deadCode = 2;
 const lsbTexts: Readonly<Record<number, string>> = {
-  2: 'status reports that the program is dead, but its lock file exists (LSB code 2)',
-  4: 'status reports an unknown state (LSB code 4)',
+  2: 'the status command says that the program is dead, but its lock file exists (LSB code 2)',
+  4: 'the status command says that the state is unknown (LSB code 4)',
 };
 
 /**

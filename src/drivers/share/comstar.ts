@@ -30,8 +30,8 @@ export const comstar: TargetServer<ComstarSeen> = {
       const others = members.filter((member) => !clients.includes(member));
       if (others.length === 0 || others.length === members.length) continue;
       return (
-        `way to keep out ${others.join(' ')}, because the host group ${group} also contains ` +
-        'the configured clients'
+        `way to deny access to ${others.join(' ')}, because the host group ${group} contains ` +
+        'both them and the configured clients'
       );
     }
     return onlyNames(share);

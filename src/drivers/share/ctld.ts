@@ -132,7 +132,7 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
   if (new RegExp(`^\\s*target\\s+"?${name}"?\\s*\\{`, 'm').test(without(written, share.iqn))) {
     units.push({
       lun: 0,
-      device: 'a disk of a hand-written target in ctl.conf',
+      device: 'unknown (the target was added to ctl.conf by hand)',
       naa: '',
       isOnline: true,
     });

@@ -149,7 +149,8 @@ async function start(order: Order): Promise<Untimed> {
   // priority, so end the test.
   if (found.there !== null && isTried(resource, found.there)) {
     context.log(
-      `${iqn} serves a test clone made by "ha dr test". Ending the test to start the service`,
+      `${iqn} serves a test clone made by "ha dr test". ` +
+        'Removing this target so that the service can start',
     );
     await runAll(order, 'start', found.server.drop(resource, found.seen));
     found = await look(order);
@@ -252,7 +253,7 @@ async function drop(order: Order, action: 'start' | 'stop'): Promise<CommandFaul
     if (left.there === null) return null;
     if (performance.now() > dueMs) {
       return {
-        text: `${order.resource.iqn} still exists after the command to remove it`,
+        text: `${order.resource.iqn} still exists, although its removal was requested`,
         isUnknown: false,
       };
     }

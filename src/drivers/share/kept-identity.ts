@@ -72,6 +72,6 @@ export async function keepIdentity(order: Order, kept: Kept | null): Promise<voi
   const why = sentence({program: 'zfs set', result, deadlineMs: context.deadlineMs});
   context.log(
     `the identity of the disk was not stored in ${kept.dataset}, ` +
-      `and the next start tries again: ${why}`,
+      `so ha will retry when the service next starts: ${why}`,
   );
 }

@@ -54,7 +54,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
   [/failed to send request hdr to tgt daemon/, 'if tgtd is not running, type: systemctl start tgt'],
   [
     /failed to open '[^']*\/wwn\/company_id'/,
-    'with this kernel the naa must begin with 6001405; other prefixes need Linux 5.14',
+    'on this kernel, "naa" must begin with 6001405; other prefixes need Linux 5.14 or newer',
   ],
   [
     /failed to open '[^']*\/wwn\/(?:vendor|product)_id'/,

@@ -144,7 +144,7 @@ export function lacksProof({proof}: DriverContext, line: string): string | null 
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   const has = proof === undefined ? 'no proof' : `only proof ${proof}`;
   const lacks = `that the other node has stopped writing, but there is ${has}`;
-  return `"${line}" was not sent: it needs proof ${proofNeeded.data} ${lacks}`;
+  return `"${line}" was not run: this command needs proof ${proofNeeded.data} ${lacks}`;
 }
 
 function outcome({kind, detail, untouched}: Reconciled): Untimed {

@@ -146,8 +146,8 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   if (isSameHost(order.host.node, host)) {
     return (
-      `${head}. This host has that name too, but a different host id. If no other host is ` +
-      `named ${host}, type: ${command}`
+      `${head}. This host is also named ${host}, but has a different host id. ` +
+      `If no other host is named ${host}, type: ${command}`
     );
   }
   const has = proof === undefined ? 'no proof' : `only proof ${proof}`;

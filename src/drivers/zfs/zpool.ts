@@ -170,8 +170,8 @@ async function claim(order: ImportOrder): Promise<string | null> {
   if (found !== null && found > context.epoch) {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
     return (
-      `${name} was already used by a later start of ${own} (epoch ${found}), so this start ` +
-      `(epoch ${context.epoch}) is outdated and must not use the pool. If you have reset the ` +
+      `${own} has already used ${name} with a higher epoch (${found}), so this start ` +
+      `(epoch ${context.epoch}) is outdated and was refused. If you have reset the ` +
       `cluster state, clear the pool's epoch: ${hint}`
     );
   }

@@ -299,7 +299,7 @@ function orderStop(
 
 function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
-  const why = 'stopped by command, and no other node could take over';
+  const why = 'an operator stopped the service, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
 }
 

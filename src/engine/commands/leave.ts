@@ -94,7 +94,7 @@ export function continueLeave(engine: Engine): void {
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;
   const names = failed.map((service) => `${service.config.name} is ${service.state}`).join(', ');
   const informed = late
-    ? 'the daemon exits, but the other nodes may not have been informed'
+    ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
   const said = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
   const text = `${said}${sayLeftArmed(engine)}`;

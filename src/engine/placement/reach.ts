@@ -170,7 +170,8 @@ export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
 
 /**
  * How long the move backoff is remembered, ms. Each time a service moves because clients can not
- * reach it, the next such move is delayed longer. The delay is reset after this time without one.
+ * reach it, the next such move is delayed longer. The delay is reset once the service has not
+ * made such a move for this long.
  */
 const movesKeptMs = 24 * 3_600_000;
 

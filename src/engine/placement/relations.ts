@@ -80,7 +80,7 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
-    : `it can not run on ${to}, because its parent ${bound} is tied to another node`;
+    : `it can not run on ${to}, because "parents" lists ${bound}, which names another node`;
 }
 
 /**
@@ -98,7 +98,7 @@ export function unfitFor(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
   if (alone !== undefined)
-    return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
+    return `${alone} must run on the same node (hard_affinity), but is not up on ${node}`;
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );

@@ -87,7 +87,8 @@ export class Rights {
   readonly #byMajority: boolean;
   /**
    * The leases in the current configuration, plus leases from before a reload that may not have
-   * expired yet. At most half of the shortest lease is reserved for stopping a service.
+   * expired yet. `stopBeginsMs` needs them all, because the time that it reserves for stopping a
+   * service is limited to half of the shortest lease.
    */
   readonly #leases: Leases;
   readonly #linkDeadMs: number;

@@ -187,7 +187,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   if (mayRelease && feedSlackMs(timeoutMs) < stallMs) {
     engine.out.push({type: 'release-watchdog'});
     const times =
-      `the watchdog timeout of ${timeoutMs} ms is too short: this daemon may be blocked for ` +
+      `the watchdog timeout of ${timeoutMs} ms is too short: this daemon might stall for ` +
       `up to ${stallMs} ms, and the node could then be reset by mistake`;
     onWatchdog(engine, {state: 'failed', detail: `${times} (I6)`});
     return;

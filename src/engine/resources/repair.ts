@@ -198,7 +198,7 @@ function restart(
 ): void {
   const dueMs = Math.max(...tried.map((one) => one.dueMs));
   if (engine.nowMs < dueMs) {
-    const text = `${detail}; it will be restarted on this node after its restart_delay`;
+    const text = `${detail}; waiting for restart_delay to pass before the restart on this node`;
     waitFor(engine, service, cause('restarting-resource', text));
     service.waitUntilMs = dueMs;
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, dueMs);

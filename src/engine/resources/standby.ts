@@ -140,7 +140,7 @@ export function standbyEnded(
   const isOver = side.rids.every((rid) => restartsOf(engine, service, rid).left === 0);
   const rids = side.rids.join(',');
   const hint =
-    `; it is not tried again automatically. To start it: ha start ${service.config.name} --rid ` +
+    `; there are no more automatic retries. To retry: ha start ${service.config.name} --rid ` +
     rids;
   const detail = `${outcome.detail}${isOver && side.kind === 'start' ? hint : ''}`;
   notice(engine, isOver ? 'alarm' : 'warning', service, cause('standby-failed', detail));

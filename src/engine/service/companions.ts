@@ -98,7 +98,10 @@ function advance(engine: Engine, move: GroupMove): void {
 
 function causeOf({first, to, why}: GroupMove, {config}: ServiceRuntime): Cause {
   if (config.name === first) return why;
-  return cause(why.reason, `${first} moves to ${to}, and this service must run on the same node`);
+  return cause(
+    why.reason,
+    `this service must run on the same node as ${first}, which is moving to ${to}`,
+  );
 }
 
 /**
@@ -139,8 +142,9 @@ function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): bool
 function comeBack(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
-  // Bring the service back to this node. If it starts here automatically, ending the handover is
-  // enough. Otherwise, for example at a disaster site, `withdrawHandOver` orders the start.
+  // Bring the service back to this node. Both calls below stop announcing the target node. That is
+  // enough if the service starts here automatically. If it does not, for example at a disaster
+  // site, it also needs an explicit start request, which `withdrawHandOver` adds.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
   else withdrawHandOver(engine, service);

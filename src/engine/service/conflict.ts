@@ -52,8 +52,8 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   if (service.plan?.aborted === true) return false;
   const why = cause(
     'higher-epoch',
-    `the service is also ${claim.state} on ${peer.name}, whose start (epoch ${claim.epoch}) ` +
-      'has priority; stopping the service on this node',
+    `the service is also ${claim.state} on ${peer.name}, and that instance has priority ` +
+      `(epoch ${claim.epoch}); stopping the service on this node`,
   );
   notice(engine, 'alarm', service, why);
   service.epoch = Math.max(service.epoch, claim.epoch);

@@ -44,7 +44,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
-    const plan = `the service moves to ${next}, which clients can reach`;
+    const plan = `the service will move to ${next}, where clients can reach it`;
     const detail = `${reach.detail}; if this lasts, ${plan}`;
     reach.waiting = cause('clients-cut-off', detail);
     reach.dueMs = dueMs;
@@ -70,7 +70,10 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   const to = config.nodes[target]!;
   const lastedMs = Math.round(engine.nowMs - (reach.sinceMs ?? engine.nowMs));
   const here = `clients can not reach the service here: ${reach.detail}`;
-  const why = cause('clients-elsewhere', `${here}; moving it to ${to}, which clients can reach`);
+  const why = cause(
+    'clients-elsewhere',
+    `${here}; moving the service to ${to}, where clients can reach it`,
+  );
   const words = config.nodes.map((node) => [node, reachOn(engine, service, node)]);
   record(engine, {
     kind: 'command',

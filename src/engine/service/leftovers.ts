@@ -71,7 +71,7 @@ function lingeringText(service: ServiceRuntime, {kind, detail}: LeftoverRuntime)
   const command = `ha clear ${service.config.name} --confirm-stopped`;
   return (
     `a ${kind} action of the previous daemon may still be running (${detail}); ` +
-    `when it has ended, type: ${command}`
+    `when that action has ended, type: ${command}`
   );
 }
 

@@ -91,8 +91,8 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const leftMs = rights.stopBeginsMs(service) - nowMs;
   if (leftMs <= 0) {
     if (service.rightlessMs !== null) service.rightlessMs = nowMs;
-    const others = 'or heartbeat acknowledgements from all other nodes';
-    const detail = `to run this service, ${engine.node} needs a valid lease ${others}`;
+    const others = 'or an acknowledgement of its heartbeats from every other node';
+    const detail = `to run this service, ${engine.node} needs either a valid lease ${others}`;
     return no('no-right', detail);
   }
   if (service.rightlessMs === null || service.ordered !== null) return null;
@@ -144,7 +144,7 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
   if (agoMs >= windowMs) return null;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
   const detail =
-    `${engine.node} already took the service over ${ago}; another automatic takeover is ` +
+    `${engine.node} already took over the service ${ago}; another automatic takeover is ` +
     'delayed to prevent flapping';
   return {
     ok: false,

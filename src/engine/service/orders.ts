@@ -210,7 +210,7 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   const older = service.state === 'STARTED' ? null : runnerOf(engine, service);
   if (older !== null) {
     const target = order.target ?? 'another node';
-    const text = `${name} did not move to ${target}: it runs on ${older} again`;
+    const text = `${name} did not move to ${target}, and is running on ${older} again`;
     return answer(exitCodes.failed, text);
   }
   if (service.state === 'STOPPED') return comeBack(engine, service, order);
@@ -255,7 +255,7 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
   if (waiting.reason === 'waiting-for-probe') return null;
   withdrawStart(service);
   const target = order.target ?? 'another node';
-  const text = `${order.service} did not start on ${target}, and can not start here again`;
+  const text = `${order.service} did not start on ${target}, and can not be restarted here`;
   return answer(exitCodes.failed, `${text}: ${waiting.detail}`);
 }
 

@@ -38,8 +38,8 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
   return no(
     'other-site',
-    `the service may last have run on ${unheard} at the disaster site, and ${unheard} has not ` +
-      'been heard since this daemon started',
+    `${unheard}, at the disaster site, might be the last node that ran the service, ` +
+      'and has not been heard since this daemon started',
   );
 }
 

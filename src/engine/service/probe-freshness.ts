@@ -270,8 +270,8 @@ export function awaitedLook(
   const refusal = {ok: false, exit, ...(isOurs ? ours : {})} as const;
   if (isAwaitedByTime(engine, service, peer)) {
     const text =
-      `${detail}; ${peer.name} runs an older version of understudy that can not be asked to ` +
-      'probe, so this node waits for the next regular probe there';
+      `${detail}; ${peer.name} runs an older version of understudy that does not accept probe ` +
+      `requests, so this node waits for the next regular probe on ${peer.name}`;
     return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
   }
   const way =

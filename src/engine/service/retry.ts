@@ -84,7 +84,7 @@ function tendObstacle(
       clear(
         engine,
         service,
-        cause('possible-again', `the obstacle to the start is gone (it was: ${detail})`),
+        cause('possible-again', `the start is no longer blocked (previous cause: ${detail})`),
       );
     } else wait(service, waits, sinceMs + pauseMs);
     return;

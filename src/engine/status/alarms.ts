@@ -172,7 +172,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const how =
       peer.configDigest === ''
         ? `this daemon has not heard ${peer.name} yet, ` +
-          `and ${peer.name} may have a different configuration`
+          `and ${peer.name} might have a different configuration`
         : `the configuration of ${peer.name} differs from ours`;
     const text = `${how}; nothing is started or taken over automatically`;
     standing.set(

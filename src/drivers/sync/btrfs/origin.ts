@@ -39,7 +39,7 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
             `# if another node has sent newer data: restore ${src.label}:${src.path} from the ` +
               'received snapshot',
           ]
-        : [`# the last changes of ${src.label}:${src.path} are sent to the other nodes`],
+        : [`# send the latest changes in ${src.label}:${src.path} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     stop: (resource, context) => handOver(jobOf(resource, context)),

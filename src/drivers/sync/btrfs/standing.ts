@@ -50,10 +50,10 @@ export async function lossHere(job: BtrfsJob): Promise<string | null> {
 }
 
 export function absentText({host, resource: {rid, src}, context: {service}}: BtrfsJob): string {
-  const what = `${host.node} has no subvolume ${src.label}:${src.path}, and no complete copy of it`;
+  const what = `${host.node} has no subvolume ${src.label}:${src.path}, and no complete replica`;
   const order = `ha sync update ${service.name} --rid ${rid}`;
   return (
-    `${what}. To copy it, start ${service.name} on the node where it ran last, then ` +
+    `${what}. To get a replica, start ${service.name} on the node where it ran last, then ` +
     `type: ${order}`
   );
 }

@@ -90,7 +90,10 @@ export async function lookAt(
     const line = `LABEL=${label} /srv/${label} btrfs subvolid=5 0 0`;
     const what =
       typeof mounts === 'string' ? mounts : `the top-level subvolume of ${label} is not mounted`;
-    return `${what}. Add this to /etc/fstab on ${nameOf(job.host, place)} and mount it: ${line}`;
+    return (
+      `${what}. Add this line to /etc/fstab on ${nameOf(job.host, place)}, ` +
+      `then mount the file system: ${line}`
+    );
   }
   const folder = folderOf(job);
   const {mountPoint} = top;

@@ -84,7 +84,10 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
       if (row.value === null) return ok(false);
       return row.value.tags.includes(tag) && row.value.origin === origin.name
         ? ok(true)
-        : err(`${snapshot} is not a snapshot of ${path} with the tag ${tag}: rename or remove it`);
+        : err(
+            `${snapshot} exists, but is not a snapshot of ${path} or lacks the tag ${tag}: ` +
+              `rename or remove ${snapshot}`,
+          );
     },
     async damage(now) {
       const row = await read(now);
@@ -93,8 +96,9 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
       const {letters} = row.value;
       if (letters[4] === 'a' && letters[8] !== 'F') return null;
       return /[IS]/.test(letters[4] ?? '')
-        ? `the snapshot ${snapshot} overflowed, because too much of ${path} changed during the ` +
-            'transfer. Sync at a quieter time, or set snapshot_autoextend_threshold in lvm.conf'
+        ? `the snapshot ${snapshot} overflowed, because too much data on ${path} changed ` +
+            'during the transfer. Sync at a quieter time, or set ' +
+            'snapshot_autoextend_threshold in lvm.conf'
         : `the snapshot ${snapshot} is not usable: lvs shows the attributes ${letters}`;
     },
   };

@@ -100,8 +100,8 @@ async function propagationFault(job: PlaceJob): Promise<string | null> {
   return printed.value.includes('shared')
     ? null
     : 'mount propagation is not "shared" on this host, so other services\' file systems would ' +
-        'stay in use until the transfer ends: run "mount --make-rshared /" at boot, as systemd ' +
-        'does';
+        'stay in use until the transfer ends. Run this command at every boot: ' +
+        'mount --make-rshared /';
 }
 
 /** Removes duplicate sources, and sources that are inside another source's folder. */

@@ -62,7 +62,9 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
       if (!facts.ok) {
         return facts.error === 'ENOENT' ? ok(false) : err(`${snapshot}: ${facts.error}`);
       }
-      const foreign = err(`${snapshot} is not a read-only snapshot of ${top}: rename or remove it`);
+      const foreign = err(
+        `${snapshot} is not a read-only snapshot of ${top}: rename or remove ${snapshot}`,
+      );
       if (facts.value.ino !== topInode) return foreign;
       const shown = await show(now, snapshot);
       if (!shown.ok) return shown;

@@ -67,9 +67,9 @@ function linesOf(src: string, {path, steps, fault}: DatasetPlan): readonly strin
 }
 
 function stepText(step: SendStep): string {
-  if (step.type === 'resume') return 'from where the last transfer was interrupted';
+  if (step.type === 'resume') return 'by resuming the interrupted transfer';
   if (step.type === 'full') return `in full, as of @${step.to}`;
-  return `from ${step.from} to @${step.to}${step.all ? ', with all snapshots between' : ''}`;
+  return `from ${step.from} to @${step.to}${step.all ? ', with intermediate snapshots' : ''}`;
 }
 
 function retention(
@@ -80,7 +80,7 @@ function retention(
   const past = planRetention(own, rules).filter(({point}) => point.name !== newName);
   const line = ({point, reasons}: Verdict): string =>
     reasons.length === 0
-      ? `${where}@${point.name} would be deleted: no rule keeps it`
+      ? `${where}@${point.name} would be deleted: no retention rule keeps it`
       : `${where}@${point.name} is kept: ${reasons.join(', ')}`;
   const shown = past.slice(-linesMax).map(line);
   const more = past.length - shown.length;

@@ -105,8 +105,9 @@ interface Held {
 }
 
 /**
- * Runs `zfs release` for each tag. Returns the snapshots with their remaining number of holds. A
- * snapshot without holds is skipped, because each command starts a process.
+ * Runs `zfs release` for each tag. Returns the snapshots with their remaining number of holds.
+ * Once a snapshot has no holds, its remaining tags are skipped: there is nothing left to release,
+ * and each needless `zfs release` would cost a new process.
  */
 async function release(
   job: CopyJob,

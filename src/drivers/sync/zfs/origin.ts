@@ -40,7 +40,7 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
     describe: ({copy}, action) =>
       action === 'start'
         ? [`zfs inherit -r -S readonly ${copy.src}`, `zfs inherit ${markProperty} ${copy.src}`]
-        : [`# the last changes of ${copy.src} are sent to the other nodes`],
+        : [`# send the latest changes in ${copy.src} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     // The stop that rolls back a failed forced start inherits the flag `forced`. Clear the flag, or
@@ -75,7 +75,7 @@ const isHalf = ({datasets}: Tree): boolean =>
   datasets[0]!.points.every(({kind}) => kind !== 'snapshot');
 
 const halfText = (dataset: string): string =>
-  `${dataset} was not copied completely, so the service can not start with it`;
+  `${dataset} was not copied completely, so the service can not use this replica`;
 
 /**
  * Returns the time of the latest snapshot. If that time differs between the datasets, returns the

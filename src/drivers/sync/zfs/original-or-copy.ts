@@ -37,7 +37,7 @@ export async function standingOf(
   if (result.kind !== 'exited' || result.code !== 0 || value === undefined) {
     const {deadlineMs} = job.context;
     const said = sentence({program: argv.join(' '), result, deadlineMs});
-    return `could not read which start of the service last wrote to ${dataset}: ${said}`;
+    return `could not read the epoch in which the service last wrote to ${dataset}: ${said}`;
   }
   // Only use the property if its source is `local`. A received value describes the dataset on the
   // sender, and an inherited value describes a parent. The value 0 means that the copy may be
