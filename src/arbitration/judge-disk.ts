@@ -23,7 +23,7 @@ export function judgeDisks(peer: PeerEvidence): Part | null {
   if (usable.length * 2 <= peer.disks.length) {
     const which = names(peer.disks.filter((disk) => !isUsable(disk)));
     const foul = peer.disks.find((disk) => disk.fault !== null);
-    const why = foul?.fault ?? 'this node can not read and write the disk';
+    const why = foul?.fault ?? 'this node can not read the disk, or can not write to it';
     const detail = `${which} proves nothing: ${why}`;
     return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
   }

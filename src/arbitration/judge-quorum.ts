@@ -33,7 +33,7 @@ export function judgeQuorum(peer: PeerEvidence): Part | null {
   if (restMs > 0) {
     const age = formatAge(restMs);
     const detail =
-      `${peer.node} was recently in contact with a majority, so it may run services for ` +
+      `${peer.node} was recently in contact with a majority, so its services might run for ` +
       `another ${age}`;
     // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
     // change the result.

@@ -61,12 +61,14 @@ export function presumedOptions(identity: string): number {
 export function weaknessOfDriver(driver: DriverNature): string | null {
   const options = optionsOf(driver);
   if (options === undefined) {
-    return 'killing the daemon may disarm the watchdog, so it may not reset the node';
+    return 'if the daemon is killed, the watchdog might be disarmed and not reset the node';
   }
   const isGuarding = (options & magicClose) !== 0 || driver.nowayout === true;
   return (
     resetsNothing(driver) ??
-    (isGuarding ? null : 'killing the daemon disarms the watchdog, so it would not reset the node')
+    (isGuarding
+      ? null
+      : 'if the daemon is killed, the watchdog is disarmed and does not reset the node')
   );
 }
 

@@ -72,7 +72,7 @@ export function gradeWatchdog(nature: WatchdogNature): {
     const what = isVirtual === null ? 'this may be' : 'this is';
     return {
       proof: 'P2',
-      detail: `${name}: ${what} a virtual machine, and pausing it also pauses its watchdog`,
+      detail: `${name}: ${what} a virtual machine, and pausing the VM also pauses its watchdog`,
     };
   }
   return {proof: 'P3', detail: `${name} resets this node`};

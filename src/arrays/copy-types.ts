@@ -86,7 +86,7 @@ export type CopyDecision =
 
 /** The reason codes of decisions. docs/arrays.md explains those that need an operator's action. */
 export const copyReasons = {
-  'array-unreadable': 'the array of this node did not answer, or its answer was not understood',
+  'array-unreadable': "this node's array did not answer, or its answer was not understood",
   'changing': 'the group is being started or stopped; its state will be checked again',
   'copy-stale': 'a volume lacks data that was written on the other array',
   'failover': 'the links between the arrays are down, and an operator chose to fail over anyway',
@@ -97,7 +97,7 @@ export const copyReasons = {
   'no-effect': 'the command was sent, but the state of the array has not changed',
   'no-order': 'the links between the arrays are down, so an operator must confirm the failover',
   'no-volumes': 'the group has no volume',
-  'not-needed': 'the group does not need this command, because it is updated automatically',
+  'not-needed': 'this command is not needed, because the array updates the group automatically',
   'other-missing': 'the other array does not have the group',
   'other-unreadable': 'the other array did not answer, or its answer was not understood',
   'primary': 'the volumes on the local array are already writable',
@@ -106,7 +106,7 @@ export const copyReasons = {
   'reverse': 'replication is stopped and the replica is complete, so replication will be reversed',
   'roles-conflict': 'the two arrays report contradictory states of the group',
   'split': 'the links between the arrays are down, but this command needs both arrays',
-  'step': 'ha sends the array the next command that the requested operation needs',
+  'step': 'ha sends the next command of the operation to the array',
   'stopped-before': 'replication was already stopped, so the other array may have newer data',
   'syncing': 'the array is still copying data; ha waits and checks again',
   'target-unknown': 'the group replicates to an array that this service does not use',

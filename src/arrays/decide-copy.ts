@@ -122,7 +122,8 @@ function update(order: CopyOrder, {group, role, status}: Known): CopyDecision {
     return decide('done', 'not-needed', text);
   }
   if (status !== 'Started') {
-    const text = `${here.group} is ${status}. Start it first: ha sync resume ${order.service}`;
+    const text =
+      `${here.group} is ${status}. Start replication first: ha sync resume ` + order.service;
     return decide('refused', 'wrong-status', text);
   }
   return step('sync', order, `updating the copy of ${here.group}`);

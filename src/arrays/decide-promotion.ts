@@ -223,7 +223,7 @@ function failover(order: CopyOrder, {group, role, status}: Known): CopyDecision 
   if (status === 'Started') {
     const text =
       `the links to ${group.target} are down; ` +
-      `waiting for the array to stop ${group.name}, which is still Started`;
+      `waiting for the array to stop ${group.name}, whose status is still "Started"`;
     return decide('wait', 'changing', text);
   }
   const kind = role === 'Secondary-Rev' ? 'promote' : 'failover';

@@ -59,7 +59,7 @@ const run = ({side, state}: Known, line: string, takes = false): SrdfDecision =>
   return {kind: 'run', text: `${side}, ${state}`, words: line.split(' '), takes};
 };
 const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
-  refuse(`${side}, ${state}: "${intent}" is not possible in this state`);
+  refuse(`${side}, ${state}: the action "${intent}" is not possible in this state`);
 
 /**
  * Decides whether the service may start on R1, the sending array. Its devices are writable unless

@@ -50,7 +50,7 @@ export function readForm(text: string): Result<ProxyRequest, string> {
   const services = serviceFields.flatMap((field) => form.get(field) ?? []);
   const [service = ''] = services;
   if (services.some((one) => one !== service))
-    return err('the fields path and svcname name different services');
+    return err('the fields "path" and "svcname" refer to different services');
   const [array, command, uuid] = ['array', 'cmd', 'uuid'].map((key) => form.get(key) ?? '');
   const fields = {'path or svcname': service, array, 'cmd': command, uuid};
   const missing = Object.entries(fields).find(([, value]) => value === '');

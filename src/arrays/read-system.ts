@@ -27,7 +27,7 @@ export function readUserRole(text: string, username: string): Result<string, str
   if (!rows.ok) return rows;
   const row = rows.value.find((fields) => fields.length >= 3 && fields[0] === username);
   return row === undefined
-    ? err(`the array's command showuser does not list the account ${username}`)
+    ? err(`the output of "showuser" on the array does not list the account ${username}`)
     : ok(row[2]!);
 }
 

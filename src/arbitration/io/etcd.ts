@@ -120,7 +120,7 @@ export class EtcdArbiter {
     const {term, outcome} = read;
     if (alive.ttlMs > 0 && alive.term !== term) {
       return lost(
-        `the etcd leader changed while the lease was renewed (term ${alive.term}, then ${term})`,
+        `the etcd leader changed during the lease renewal (term ${alive.term}, then ${term})`,
       );
     }
     const done = alive.ttlMs > 0 && this.#holds(outcome, leaseId);

@@ -50,7 +50,7 @@ export async function runProxy({load, say, complain}: ProxyProcess): Promise<num
       error.write({text: `${identity.error}; the previous certificate is still used`});
     server.update(next.value, identity.ok ? identity.value : null);
     if (onlyAtStart.some((key) => next.value[key] !== config[key])) {
-      error.write({text: 'to apply a changed address, port, user or log file, restart the proxy'});
+      error.write({text: 'restart the proxy if you changed its address, port, user or log file'});
     }
     error.write({text: 'the configuration was reloaded'});
   };

@@ -41,6 +41,6 @@ export function afterStopOn(node: NodeName, view: DaemonView, service: ServiceVi
   const held = new Set(isHeld.map((one) => one.node));
   const heirs = ableNodes(view, service).filter((other) => other !== node && !held.has(other));
   const isFree = view.clusterFrozen === null && orchestrate === 'ha';
-  if (isFree && heirs.length > 0) return `${frozen}; ${heirs.join(' or ')} may run it now.`;
-  return `${frozen}, and no other node may start it automatically. To start it: ha start ${name}`;
+  if (isFree && heirs.length > 0) return `${frozen}; ${heirs.join(' or ')} can run it now.`;
+  return `${frozen}, and no other node can start it automatically. To start it: ha start ${name}`;
 }

@@ -22,7 +22,7 @@ export function freezeInfo(invocation: Invocation, by: string): FreezeInfo | num
   const why = flags['why'];
   const forMs = typeof span === 'string' ? parseDuration(span) : null;
   if (typeof span === 'string' && (forMs === null || forMs === 0)) {
-    return misuse(world, command, `--for expected a duration such as 30m or 2h, found "${span}"`);
+    return misuse(world, command, `--for must be a duration such as 30m or 2h, but is "${span}"`);
   }
   if (typeof why === 'string' && why.length > whyCharsMax) {
     world.stderr.write(

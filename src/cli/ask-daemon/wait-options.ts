@@ -30,7 +30,7 @@ export function patienceOf(invocation: Invocation): Patience | number {
   // daemon would cancel the request if it was still forwarding it to another node.
   if (waitMs === 0) return {wait: false, waitMs: null};
   if (waitMs !== null) return {wait, waitMs};
-  return misuse(world, command, `--wait expected a duration such as 30s or 2m, found "${text}"`);
+  return misuse(world, command, `--wait must be a duration such as 30s or 2m, but is "${text}"`);
 }
 
 /** The longest time that a timer of Node.js supports: 24 days, in ms. */

@@ -40,11 +40,11 @@ export const options = {
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
   'all': {
     takes: 'nothing',
-    help: 'show everything; with freeze, the whole cluster; with drill, every fault',
+    help: 'show everything (ha freeze: freeze the whole cluster; ha drill: test every fault)',
   },
   'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
-  'settled': {takes: 'nothing', help: 'wait for running starts and takeovers before freezing'},
+  'settled': {takes: 'nothing', help: 'let starts and takeovers finish before freezing'},
   'check': {takes: 'nothing', help: 'act as a Nagios plugin: one line, exit code 0 to 3'},
   'svg': {takes: 'value', value: 'FILE', help: 'save the graph as an SVG file'},
   'compact': {takes: 'nothing', short: 'c', help: 'one line per service'},
@@ -149,7 +149,7 @@ export const options = {
   'tags': {
     takes: 'value',
     value: 'A+B,C',
-    help: 'act only on resources that have both tags A and B, or tag C',
+    help: 'act only on resources with these tags; "+" means "and", "," means "or"',
   },
   'subset': {
     takes: 'value',
@@ -159,12 +159,12 @@ export const options = {
   'upto': {
     takes: 'value',
     value: 'RID',
-    help: 'start only the resources up to and including this one (fs#1, or fs for all fs#N)',
+    help: 'start resources in order, ending with this one (fs#1, or fs for all fs#N)',
   },
   'downto': {
     takes: 'value',
     value: 'RID',
-    help: 'stop only the resources down to and including this one (fs#1, or fs for all fs#N)',
+    help: 'stop resources in order, ending with this one (fs#1, or fs for all fs#N)',
   },
   'at': {
     takes: 'value',
@@ -174,7 +174,7 @@ export const options = {
   'move': {
     takes: 'value',
     value: 'SNAPSHOT',
-    help: 'switch the running recovery test to another snapshot',
+    help: 'switch the current recovery test to another snapshot',
   },
   'end': {takes: 'nothing', help: 'end the recovery test, and delete its clone'},
   'role': {takes: 'value', value: 'ROLE', help: "the token's role: look, operate or admin"},

@@ -134,7 +134,7 @@ export const commands: readonly CommandSpec[] = [
       ['ha start web --node node2', 'start web on node2'],
       [
         'ha start web --upto fs --dry-run',
-        'show the commands that would start web up to its file systems',
+        'show the commands for a partial start of web that ends with its file systems',
       ],
       ['ha start web --force', "start web even if the node's replica lacks the latest writes"],
     ],
@@ -148,7 +148,7 @@ export const commands: readonly CommandSpec[] = [
     needed: 1,
     options: [...order, 'why', 'rid', 'tags', 'subset', 'downto', 'force'],
     examples: [
-      ['ha stop web', 'stop web until you type ha start web'],
+      ['ha stop web', 'stop web; it stays down until you type "ha start web"'],
       ['ha stop web --node node1', 'stop web on node1 only; another node takes over'],
     ],
     load: change('stop'),
@@ -214,14 +214,14 @@ export const commands: readonly CommandSpec[] = [
     options: [...order, 'at', 'move', 'end', 'to', 'yes', 'svg'],
     examples: [
       ['ha dr status', 'show the age of each replica'],
-      ['ha dr status web --svg FILE', 'also save a graph of the age over time'],
+      ['ha dr status web --svg FILE', "also save a graph of the replica's age over time"],
       ['ha dr test web', 'test the replica of web by mounting a clone of it'],
       ['ha dr test web --at 2h', 'mount a clone of the data as it was two hours ago'],
       ['ha dr test web --end', 'delete the clone'],
       ['ha dr failover web --to dr1', 'move web to dr1; asks first if data would be lost'],
       ['ha dr failback web', "copy the active node's data to the other nodes, overwriting theirs"],
       ['ha dr setup-user | sh', 'create an account, so that ZFS replication needs no root login'],
-      ['ha dr check-user', 'test the account that ha dr setup-user created'],
+      ['ha dr check-user', 'test the account created by "ha dr setup-user"'],
       ['ha dr adopt saveconfig.json', 'print [share#N] sections for existing iSCSI disks'],
     ],
     load: async () => (await import('../verbs/dr.ts')).dr,
@@ -236,7 +236,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha takeover web',
-        'start web here if its old node is proven to have stopped it; else exit with 106',
+        'start web here; without proof that its old node stopped web, exit with code 106',
       ],
     ],
     load: change('takeover'),
@@ -296,7 +296,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha freeze-stop web --node node1',
-        'stop and freeze web on node1; another node may then start it',
+        'stop and freeze web on node1; another node can then start it',
       ],
     ],
     load: maintain('freezeStop'),
@@ -304,7 +304,7 @@ export const commands: readonly CommandSpec[] = [
   {
     name: 'freeze-start',
     group: 'Maintain',
-    summary: 'start and freeze a service on one node',
+    summary: 'start a service on one node, and freeze it',
     operands: ['SVC'],
     needed: 1,
     options: freezing,
@@ -321,7 +321,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha drain node1 --why "kernel update"',
-        'keep all services off node1 until you type ha undrain node1',
+        'keep all services off node1 until you type "ha undrain node1"',
       ],
     ],
     load: nodes('drain'),
@@ -348,7 +348,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha confirm-dead node1 --i-have-checked',
-        'tell the cluster that you have verified that node1 is off',
+        'after you have checked that node1 is off, tell the cluster',
       ],
     ],
     load: nodes('confirmDead'),
@@ -361,7 +361,7 @@ export const commands: readonly CommandSpec[] = [
     needed: 1,
     options: [...order, 'yes'],
     examples: [
-      ['ha fence node2 --yes', 'switch node2 off with the device in [fence#node2]'],
+      ['ha fence node2 --yes', 'power off node2, using the fence device in [fence#node2]'],
       ['ha fence node2 --dry-run', 'only show the fence commands'],
     ],
     load: nodes('fence'),

@@ -29,7 +29,7 @@ export const setupCommands: readonly CommandSpec[] = [
     operands: [],
     needed: 0,
     options: [...base, 'port', 'ssh', 'yes'],
-    examples: [['ha invite', 'show a code for ha join, valid for ten minutes']],
+    examples: [['ha invite', 'show a code for "ha join", valid for ten minutes']],
     load: async () => (await import('../verbs/invite.ts')).invite,
   },
   {
@@ -40,7 +40,7 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 1,
     options: [...base, 'port', 'ssh'],
     examples: [
-      ['ha join node1', 'join the cluster of node1, with the code that ha invite shows there'],
+      ['ha join node1', 'join the cluster, using the code that "ha invite" shows on node1'],
       ['ha join node1 --ssh', 'join over ssh as root, without a code'],
     ],
     load: async () => (await import('../verbs/join.ts')).join,
@@ -54,7 +54,7 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'yes'],
     examples: [
       ['ha witness add blue', 'on the third machine: create an access code for the cluster "blue"'],
-      ['ha witness use', 'on each node of that cluster: enter the code to use the witness'],
+      ['ha witness use', 'on each node of that cluster: enter the access code of the witness'],
       [
         'ha witness',
         'test the connection to the witness; on the witness itself, list its clusters',
@@ -119,7 +119,7 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'proxy',
     group: 'Set up',
-    summary: 'forward commands from hosts to storage arrays',
+    summary: 'relay commands from hosts to storage arrays',
     operands: ['ACTION', 'FILE'],
     needed: 0,
     options: base,
@@ -141,7 +141,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha web', 'run the HTTP server in the foreground'],
       [
         'ha web token add alice --role operate',
-        'create a token with which alice may run commands over HTTP',
+        'create a token that lets alice run commands over HTTP',
       ],
       ['ha web token list', 'list who has a token'],
       ['ha web certificate', 'print the certificate that clients must trust'],
@@ -152,7 +152,7 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'alert',
     group: 'Set up',
-    summary: 'test the alerts, and list those that were sent',
+    summary: 'send test alerts, or list recent alerts',
     operands: ['ACTION', 'WORD'],
     needed: 0,
     options: [...base, 'json'],
@@ -189,7 +189,10 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha config print web --eval', 'print web.conf with the values that apply on this node'],
       ['ha config create web --kw app#1.start=/opt/web', 'create web.conf with this key'],
       ['ha config get web app#1.start', 'print one value as it is written in the file'],
-      ['ha config set web env.port=8080', 'set one key, unless the new value causes an error'],
+      [
+        'ha config set web env.port=8080',
+        'set one key; a value that would cause an error is refused',
+      ],
       ['ha config unset web env.port', 'remove one key; the other lines stay as they are'],
       ['ha config edit web', 'edit web.conf in $EDITOR, then check it'],
       ['ha config validate web', 'check web.conf, and list each problem with its line'],
@@ -212,7 +215,7 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'carp',
     group: 'Set up',
-    summary: 'show which hosts are master for CARP addresses',
+    summary: 'show which host is master of each CARP address',
     operands: ['ACTION', 'INTERFACE'],
     needed: 2,
     options: [...base, 'for'],
@@ -220,7 +223,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha carp watch eth0', 'show each change of master'],
       [
         'ha carp watch eth0 --for 10s',
-        'watch for 10s; exit with 1 if two masters or wrong signatures were seen',
+        'watch for 10s; exit with code 1 if there were two masters or invalid signatures',
       ],
     ],
     load: async () => (await import('../verbs/carp.ts')).carp,

@@ -30,7 +30,11 @@ export async function editService(
   const {world, command} = invocation;
   const editor = splitWords(world.env['VISUAL'] ?? world.env['EDITOR'] ?? 'vi');
   if (!world.canAsk)
-    return misuse(world, command, 'edit needs a terminal; in a script, use ha config set');
+    return misuse(
+      world,
+      command,
+      '"ha config edit" needs a terminal; in a script, use "ha config set"',
+    );
   if (!editor.ok) return misuse(world, command, 'VISUAL or EDITOR is not a valid command');
   const folder = await mkdtemp(join(tmpdir(), 'ha-config-'));
   const copy = join(folder, opened.file);

@@ -98,7 +98,7 @@ export async function replaced(
     if (!now.equals(Buffer.from(found))) {
       return (
         'the file is not UTF-8, so rewriting it would ' +
-        'damage other lines. Use an editor instead'
+        'damage lines that you did not change. Use an editor instead'
       );
     }
     if (found !== opened.text) return 'another program changed the file in the meantime; try again';

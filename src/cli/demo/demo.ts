@@ -120,7 +120,7 @@ async function fail(
   out.write(`\nStep ${failure.step + 1} failed: ${story[failure.step]?.title ?? ''}\n`);
   for (const sentence of failure.missing) out.write(`  ${sentence}\n`);
   for (const name of demoNodes) {
-    out.write(`The last log lines of the daemon of ${name}:\n`);
+    out.write(`Last lines of the daemon log on ${name}:\n`);
     for (const line of await stage.logOf(name, logLines)) out.write(`  ${line}\n`);
   }
   return exitCodes.failed;

@@ -26,6 +26,6 @@ export function hints(paths: DemoPaths, url: string): readonly string[] {
     '  ha daemon stop --keep',
     `The demo restarts a stopped daemon after ${reviveMs / 1_000} s.`,
     '',
-    'Ctrl-C here ends the demo and removes its files.',
+    'Press Ctrl-C here to end the demo and remove its files.',
   ];
 }
