@@ -125,7 +125,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     moment(ground, endMs, `its lease for ${service.name} expires`),
   ];
   if (timeoutMs !== null) {
-    const text = 'resets itself if the stop hangs, or is reset by its watchdog';
+    const text = 'is reset by its daemon or its watchdog if the stop hangs';
     moments.push(moment(ground, [endMs[0], endMs[1] + 2 * timeoutMs], text));
   }
   const stop = {fromMs: moments[0]!.fromMs, untilMs: moments[0]!.untilMs!};

@@ -180,7 +180,7 @@ function splitText({owner}: Ground, played: Played): string {
     case 'unattended':
       return `still runs on ${owner}, until the daemon there is back and stops it`;
     case 'asleep':
-      return `runs on ${owner} too when ${owner} resumes, until the daemon there stops it`;
+      return `also runs on ${owner} once that node resumes, until the daemon there stops it`;
     default:
       return `also runs on ${owner}, until the nodes are in contact again and one of them stops it`;
   }

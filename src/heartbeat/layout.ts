@@ -130,8 +130,8 @@ export interface FieldDoc {
 export const headerFields: readonly FieldDoc[] = [
   {name: 'magic', bytes: 4, meaning: '`HAus`'},
   {name: 'version', bytes: 1, meaning: '1; any other is dropped'},
-  {name: 'headerBytes', bytes: 1, meaning: 'bytes of the fixed header, at least 74'},
-  {name: 'frameBytes', bytes: 2, meaning: 'bytes of the whole frame with its tag'},
+  {name: 'headerBytes', bytes: 1, meaning: 'length of the fixed header in bytes, at least 74'},
+  {name: 'frameBytes', bytes: 2, meaning: 'length of the frame in bytes, including the signature'},
   {name: 'cluster', bytes: 8, meaning: 'digest of the cluster name'},
   {name: 'keyId', bytes: 2, meaning: 'number of the signing key, 1 to 65,535'},
   {
@@ -139,10 +139,14 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning: 'leaving 1, keeping 2, frozen 4, drained 8, wantAll 16, unfit 32',
   },
-  {name: 'sender', bytes: 4, meaning: 'FNV-1a of the node name'},
-  {name: 'medium', bytes: 4, meaning: 'FNV-1a of the link or disk that this copy is for'},
+  {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
+  {
+    name: 'medium',
+    bytes: 4,
+    meaning: 'FNV-1a hash of the id of the link or disk that carries this frame',
+  },
   {name: 'nonce', bytes: 4, meaning: 'random number of this incarnation'},
-  {name: 'incarnation', bytes: 6, meaning: 'grows with each start of the daemon, from 1'},
+  {name: 'incarnation', bytes: 6, meaning: 'at least 1; grows with each start of the daemon'},
   {
     name: 'sequence',
     bytes: 6,
@@ -153,7 +157,7 @@ export const headerFields: readonly FieldDoc[] = [
   {
     name: 'configDigest',
     bytes: 8,
-    meaning: 'digest of the keys that must be the same on all nodes',
+    meaning: 'digest of the settings that must be the same on all nodes',
   },
   {name: 'claimsDigest', bytes: 4, meaning: "digest of all the sender's claims"},
   {
@@ -164,8 +168,8 @@ export const headerFields: readonly FieldDoc[] = [
       'wait for its next daemon',
   },
   {name: 'watchdog', bytes: 4, meaning: "the sender's own watchdog, ms; 0: none"},
-  {name: 'claimsTotal', bytes: 2, meaning: 'services that the sender has, at most 1,024'},
-  {name: 'claimsCount', bytes: 2, meaning: 'claims in this frame'},
-  {name: 'heardGroups', bytes: 1, meaning: 'heard groups in this frame, at most 64'},
+  {name: 'claimsTotal', bytes: 2, meaning: 'number of services on the sender, at most 1,024'},
+  {name: 'claimsCount', bytes: 2, meaning: 'number of claims in this frame'},
+  {name: 'heardGroups', bytes: 1, meaning: 'number of "heard" groups in this frame, at most 64'},
   {name: 'reserved', bytes: 1, meaning: 'written 0, ignored when read'},
 ];

@@ -2,7 +2,10 @@
 
 import {assert} from '../kernel/assert.ts';
 
-/** The largest step by which the incarnation grows if the clock is behind. */
+/**
+ * The largest step by which the incarnation grows if the current time in seconds is less than the
+ * previous daemon's incarnation.
+ */
 const stepMax = 1_000_003;
 
 /**

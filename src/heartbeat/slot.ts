@@ -45,7 +45,8 @@ export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
 }
 
 const goneBack =
-  'contains an older heartbeat than before: an old image was restored, or two machines write to it';
+  'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+  'write to this slot';
 
 /** The messages about a slot that can not be trusted. */
 const faults: Readonly<Record<DropReason, string>> = {

@@ -51,11 +51,11 @@ export interface ServiceClaim {
   /** hashName of the service. */
   readonly service: number;
   readonly state: ServiceState;
-  /** The service's latest epoch that the sender knows. The epoch grows with each start. */
+  /** A number that grows with each start of the service: the latest that the sender knows. */
   readonly epoch: number;
   /**
-   * True if the sender made the start with this `epoch`, so it was the last node to start the
-   * service as far as it knows.
+   * True if the sender, as far as it knows, was the last node to start the service. `epoch` is then
+   * the number of that start.
    */
   readonly owner: boolean;
   /**

@@ -105,7 +105,7 @@ const unfit: Readonly<Record<string, string>> = {
   fence_brocade: fabric,
   fence_cisco_mds: fabric,
   fence_compute: elsewhere,
-  fence_crosslink: 'it counts a node as off if it does not answer ping',
+  fence_crosslink: 'it assumes that a node that does not answer ping is off',
   fence_dummy: 'it is only for tests, and switches nothing off',
   fence_evacuate: elsewhere,
   fence_heuristics_ping: 'it only runs a ping test, and switches nothing off',
@@ -123,8 +123,8 @@ const unfit: Readonly<Record<string, string>> = {
  */
 const unfitParameters: Readonly<Record<string, string>> = {
   missing_as_off:
-    'it reports a virtual machine that it can not find as off, although the machine may run on ' +
-    'another host',
+    'if the agent can not find a virtual machine, it reports "off", although the machine ' +
+    'might be running on another host',
   network_fencing: 'it only disconnects the node from the network, and then reports it as off',
 };
 

@@ -189,7 +189,7 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
   const isFrozen = service.freeze !== null;
   if (isFrozen && interrupted.kind === 'start') return false;
   const {kind} = interrupted;
-  const detail = `the previous daemon ended during a ${kind}, so the service is being stopped`;
+  const detail = `the previous daemon exited during a ${kind}; stopping the service`;
   const why = cause('outcome-unknown', detail);
   notice(engine, 'warning', service, why);
   if (isFrozen) sendEvent(engine, service, {type: 'freeze.stop', cause: why});

@@ -252,8 +252,7 @@ class PlanRun {
       return {
         ...outcome,
         detail:
-          'the resource had failed and had to be stopped before the start, but that stop ' +
-          'failed: ' +
+          'the failed resource must be stopped before it can start, but the stop failed: ' +
           outcome.detail,
       };
     }

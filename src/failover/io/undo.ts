@@ -115,7 +115,7 @@ export class Undo {
     const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs};
     const outcome = await stopTwice(actor, limits, signal);
     this.#start.reports.close(step, index, {action: 'undo', outcome});
-    if (touch?.lingering === true) return 'a process from its start can not be killed';
+    if (touch?.lingering === true) return 'its start left a process that can not be killed';
     if (outcome.kind !== 'done') return outcome.detail;
     if (touch === undefined || touch.certain) return '';
     return this.#certainlyDown(actor, step, signal);

@@ -150,8 +150,8 @@ function openDevice(): OpenDevice {
     if (direct === 0 || (error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
     fd = openSync(task.device, flags);
     note =
-      'this file does not support direct I/O (O_DIRECT), so it works only between daemons ' +
-      'on one machine, not as a shared disk';
+      'this file does not support direct I/O (O_DIRECT), so only daemons on the same ' +
+      'machine can share it';
   }
   try {
     const stat = fstatSync(fd);

@@ -136,7 +136,7 @@ function tagOf(frameKey: Pads, bytes: Uint8Array, length: number): Uint8Array {
 }
 
 function padsOf(secret: Uint8Array): Pads {
-  assert(secret.length <= blockBytes, 'a key is longer than a block of the hash');
+  assert(secret.length <= blockBytes, 'a key is longer than the block size of the hash function');
   const inner = new Uint8Array(blockBytes).fill(0x36);
   const outer = new Uint8Array(blockBytes).fill(0x5c);
   for (const [index, byte] of secret.entries()) {

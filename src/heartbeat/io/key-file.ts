@@ -40,7 +40,7 @@ const distinctBytesMin = 12;
  */
 export const keyErrors = {
   HA_KEY_MISSING: 'Type "ha init" on one node and copy secret.key to the others.',
-  HA_KEY_UNREADABLE: 'Make secret.key a regular file that the daemon may read.',
+  HA_KEY_UNREADABLE: 'Make secret.key a regular file that the daemon can read.',
   HA_KEY_KIND: 'Make secret.key a regular file. Links, directories and pipes are not allowed.',
   HA_KEY_MODE: 'Type "chmod 600 secret.key". If other users may have read the key, make a new one.',
   HA_KEY_OWNER:

@@ -37,9 +37,9 @@ const ways: Readonly<Record<string, string>> = {
   stonith: 'add a [fence#NODE] section with an agent from the fence-agents package',
   stonith_host: 'add a [fence#NODE] section with an agent from the fence-agents package',
   respawn: 'run the program from a systemd unit instead',
-  autojoin: 'add a node with ha invite and ha join',
-  crm: 'Pacemaker managed the resources: type ha import pacemaker CIB-FILE',
-  pacemaker: 'Pacemaker managed the resources: type ha import pacemaker CIB-FILE',
+  autojoin: 'to add a node, use "ha invite" and "ha join"',
+  crm: 'Pacemaker managed the resources: type "ha import pacemaker CIB-FILE"',
+  pacemaker: 'Pacemaker managed the resources: type "ha import pacemaker CIB-FILE"',
 };
 
 export function planOf(source: HeartbeatSource): Plan {

@@ -31,8 +31,8 @@ const storage = /^(?:IPaddr2?|IPv6addr|Filesystem|drbddisk|LVM)$/;
 type Draft = Omit<PlannedSection, 'name'> & {readonly family: string};
 
 const statusRemark =
-  'With the argument status, the script must exit with 0 if the program runs, and with 3 if ' +
-  'it is stopped.';
+  'When called with "status", the script must exit with 0 if the program is running, and ' +
+  'with 3 if the program is stopped.';
 const returnRemark =
   'A running service does not move back when the preferred node returns. Use ha switch.';
 const missingWays: Readonly<Record<string, string>> = {

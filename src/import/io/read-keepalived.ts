@@ -78,7 +78,7 @@ function identitiesOf(
       return ok(nodes.map((node, at) => ({node, id: conditions[at]!})));
     }
     const ids = conditions.join(',');
-    const text = `${path} has conditional lines for ${ids}, but these are not known node names`;
+    const text = `${path} has conditional lines for ${ids}, but ha knows no nodes with these names`;
     return err(`${text}\nName the matching nodes, in the same order: --nodes NODE1,NODE2`);
   }
   if (known.length > 1) return ok(known.map((node) => ({node, id: shortName(node)})));

@@ -94,7 +94,9 @@ async function findServices(directory: string): Promise<{
       const old = `${namespace ?? 'root'}/svc/${service}`;
       if (found.has(name)) {
         notes.push(
-          missing(`${old}: the names ${service} and ${name} are already used: rename its file`),
+          missing(
+            `${old}: the names ${service} and ${name} are both taken: rename this service's file`,
+          ),
         );
         continue;
       }

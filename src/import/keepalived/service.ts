@@ -216,8 +216,8 @@ function notifiesOf({notes}: KeepalivedSource, blocks: readonly Statement[]): re
     const way = `runuser -u ${user}${group === undefined ? '' : ` -g ${group}`} --`;
     notes.missing(
       one,
-      `${word} as ${user}: ha runs this script as root. To keep the user, put "${way}" before ` +
-        'the command',
+      `${word} as ${user}: ha runs this script as root. To run it as ${user}, put ` +
+        `"${way}" before the command`,
     );
   }
   const commandsFor = (word: string, state: string): readonly string[] =>

@@ -151,8 +151,8 @@ export const needless: ReadonlyMap<string, string> = new Map([
 
 const network = 'put this setting into the network configuration of each node';
 const balancing =
-  'ha does no load balancing: use haproxy, or keep keepalived for it and remove its ' +
-  'vrrp_instance blocks';
+  'ha does no load balancing: use haproxy, or keep keepalived as a load balancer only, ' +
+  'without vrrp_instance blocks';
 const events = 'read events with "ha events -f", or add an [alert#N] section with a command';
 
 /** For each keyword, what to use instead. */

@@ -103,7 +103,7 @@ function fencesOf(cluster: IniView): readonly Part[] {
       '',
     ];
     const text =
-      `[stonith#${name}] became [fence#${name}], but only as a comment. ` +
+      `[stonith#${name}] became [fence#${name}], but is commented out. ` +
       'To use it, add a status command that tells whether the node is off';
     return [{lines, notes: [changed(text)]}];
   });

@@ -42,6 +42,9 @@ export function namespaceNotes(text: string, moved: Moved): readonly ImportNote[
   const values = file.sections.flatMap(({entries}) => entries.map(({raw}) => raw)).join('\n');
   const references = [...ofNamespace, ...(name === service ? [] : ofName)]
     .filter((word) => new RegExp(`\\{(?:\\w+:)?${word}\\}`).test(values))
-    .map((word) => `{${word}} has a different value in ha; replace it with its value in OpenSVC`);
+    .map(
+      (word) =>
+        `{${word}} has a different value in ha; replace it with the value that it had in OpenSVC`,
+    );
   return [...containers, ...volumes, ...references].map((said) => changed(`${name}: ${said}`));
 }

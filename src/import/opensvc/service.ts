@@ -57,7 +57,7 @@ export function convertService(source: ServiceSource): {
   if (isReserved && source.prkey !== null && file.get(head, 'prkey') === null) {
     const why =
       `the SCSI reservation key of ${ownNode} was copied from node.conf to prkey@${ownNode}. ` +
-      'For each other node, write prkey@NODE with the prkey from the node.conf of that node';
+      'For every other node, copy "prkey" from its node.conf to prkey@NODE';
     add('prkey', ownNode, source.prkey, why);
   }
   for (const rewrite of source.hadDaemon ? rewritesOf(file) : []) write(rewrite);

@@ -13,7 +13,7 @@ import {attribute, below, type Element} from './xml.ts';
 
 const faultsRemark =
   'ha sends alerts for lasting faults, not for every operation. The alert agent now runs as ' +
-  'root instead of hacluster. Test it with ha alert test.';
+  'root instead of hacluster. Test it with "ha alert test".';
 const shortestMs = 1_000;
 const longestMs = 300_000;
 

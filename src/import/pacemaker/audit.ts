@@ -72,7 +72,7 @@ const container =
   "create a service with a [container#1] section, and an [ip#1] section for the container's " +
   'address';
 const rights =
-  'ha has no ACLs, and only root may change the cluster; use sudo to allow other users ' +
+  'ha has no ACLs, and only root may change the cluster; use sudo to let other users run ' +
   'specific commands';
 const capacity =
   'ha ignores node capacity: in the "nodes" key of each service, list only nodes that are big ' +
@@ -92,7 +92,7 @@ const elementWays: Readonly<Record<string, string>> = {
   'utilization': capacity,
   'rsc_ticket': 'ha has no tickets: use "drpnodes" for a disaster site',
   'member': 'no resource has this name',
-  'quorum-device': 'set up a witness with ha witness',
+  'quorum-device': 'set up a witness with "ha witness"',
   'defaults':
     'the crm output does not show whether these defaults are for resources or operations; ' +
     'import cib.xml instead',

@@ -86,7 +86,7 @@ export class Cib {
         if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
         const way =
           name === 'standby'
-            ? 'to put this node in standby, type ha drain'
+            ? 'to put this node in standby, type "ha drain"'
             : 'ha has no node attributes; choose nodes with the "nodes" key of each service';
         notes.missing(this.placeOf(node), `${attribute(node, 'uname')} ${name}=${value}: ${way}`);
       }

@@ -201,7 +201,7 @@ function headOf(
   const remarks = [
     ...(allowed.length === 0
       ? [
-          'The Pacemaker constraints allow this service on no node. So ha will not start it ' +
+          'The Pacemaker constraints ban this service from all nodes. So ha will not start it ' +
             'automatically.',
         ]
       : []),

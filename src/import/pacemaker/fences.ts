@@ -114,7 +114,7 @@ function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
 
 const unknownNodeText = ({id}: Primitive): string =>
   `${id} powers off one machine, but it has no pcmk_host_list that says which one. ` +
-  'Keep this section only if it powers off the node that the section names.';
+  'Keep this section only if the device powers off the node in the section name.';
 
 const togetherText = (devices: readonly string[]): string =>
   `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of them are ` +
@@ -184,7 +184,9 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
   const plugs: readonly Key[] = isShared && !hasPlug ? [['plug', hosts.get(node)!]] : [];
   const comment = `${id} of Pacemaker`;
   const isHidden = given.some(([name, value]) => name.startsWith('pass') && /^\*+$/.test(value));
-  const remarks = isHidden ? ['crm or pcs hid the password. Set password or password_file.'] : [];
+  const remarks = isHidden
+    ? ['The password is masked in the input. Set "password" or "password_file".']
+    : [];
   if (type.startsWith('fence_')) {
     return {keys: [['agent', type], ...known, ...plugs], comment, remarks};
   }

@@ -28,7 +28,7 @@ const metaWays: ReadonlyMap<string, string> = new Map([
   ['failure-timeout', 'use the key "failure_memory" instead'],
   [
     'multiple-active',
-    'ha raises an alarm if a service runs twice; ha explain then says what to do',
+    'ha raises an alarm if a service runs twice; "ha explain" then says what to do',
   ],
   ['maintenance', 'set orchestrate = no in the service; remove that line after the maintenance'],
   [

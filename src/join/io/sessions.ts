@@ -61,7 +61,7 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   return {
     why:
       `${whyEnded(done, guest.node)}. ${guest.node} has already been added to the cluster's ` +
-      `nodes. To finish, repeat ha join on ${guest.node}`,
+      `nodes. To finish, repeat "ha join" on ${guest.node}`,
   };
 }
 

@@ -11,7 +11,7 @@ const hints: Readonly<Record<string, readonly [code: string, hint: string]>> = {
   EDQUOT: ['HA_STORAGE_FULL', 'Raise the quota; then the daemon continues automatically.'],
   EROFS: [
     'HA_STORAGE_READ_ONLY',
-    'Remount the file system writable; then the daemon continues automatically.',
+    'Remount the file system read-write; then the daemon continues automatically.',
   ],
   EACCES: ['HA_STORAGE_NOT_PERMITTED', "Make the daemon's user the owner of the directory."],
   EPERM: ['HA_STORAGE_NOT_PERMITTED', "Make the daemon's user the owner of the directory."],
