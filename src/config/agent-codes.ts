@@ -21,7 +21,7 @@ export const agentCodes = {
   HA_CONF_OCF_REQUIRED: {
     severity: 'error',
     sentence: 'A required parameter of an agent is missing.',
-    remedy: 'Write the parameter as a key of the section.',
+    remedy: 'Add the parameter to the section as a key.',
   },
   HA_CONF_OCF_VALUE: {
     severity: 'warning',
@@ -93,7 +93,7 @@ export const agentCodes = {
   HA_CONF_UNIT_ONESHOT: {
     severity: 'warning',
     sentence:
-      'A unit of Type=oneshot becomes inactive when its command ends, so ha never sees it as up.',
+      'A unit with Type=oneshot becomes inactive when its command ends, so ha never sees it as up.',
     remedy: 'Write RemainAfterExit=yes into the unit.',
   },
   HA_CONF_UNIT_TIMEOUT: {

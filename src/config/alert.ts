@@ -88,7 +88,7 @@ export function readAlerts(
   const most = limits.cluster.alerts.most;
   const excess = sections[most];
   if (excess !== undefined) {
-    const message = `expected at most ${most} sections [alert#N], found ${sections.length}`;
+    const message = `at most ${most} [alert#N] sections are allowed, found ${sections.length}`;
     report('HA_CONF_TOO_MANY', excess, message);
   }
   return sections.slice(0, most).flatMap((section) => readAlert(section, nodes, report));
@@ -150,7 +150,7 @@ function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
     const message =
       'an alert needs exactly one of the keys mail, ' +
       `webhook and command, but this one has ${found}`;
-    const hint = 'Write one of these keys. To use several of them, write an [alert#N] for each.';
+    const hint = 'Set one of these keys. To use several, add an [alert#N] section for each.';
     const code = kind === undefined ? 'HA_CONF_MISSING_KEY' : 'HA_CONF_BAD_VALUE';
     report(code, values.place, message, hint);
     return null;
@@ -183,7 +183,8 @@ function mailOf(values: Values, report: Report): MailWay | null {
   if (smtp === null || isServer(smtp)) return {kind: 'mail', to, from, smtp};
   const message = 'the key "smtp" must be an smtp or smtps URL without a password or path';
   const hint =
-    'Write smtp://USER@HOST:PORT or smtps://USER@HOST, and the password in password_file.';
+    'Write smtp://USER@HOST:PORT or smtps://USER@HOST. ' +
+    'Put the password into a file, and set password_file to its path.';
   report('HA_CONF_BAD_VALUE', values.placeOf('smtp'), message, hint);
   return null;
 }
@@ -219,7 +220,7 @@ function webhookOf(values: Values, report: Report): WebhookWay | null {
     return null;
   }
   if (form === 'pagerduty' && !values.has('password_file')) {
-    const hint = 'Write the PagerDuty routing key into a file, and name the file in password_file.';
+    const hint = 'Write the PagerDuty routing key into a file, and set password_file to its path.';
     report(
       'HA_CONF_MISSING_KEY',
       values.place,

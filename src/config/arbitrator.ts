@@ -99,7 +99,7 @@ export function readArbitrator(
 
 function checkEndpoints(endpoints: readonly string[], place: Place, report: Report): void {
   if (endpoints.length > endpointsMax) {
-    const found = `found ${endpoints.length}`;
+    const found = `but lists ${endpoints.length}`;
     const message = `the key "endpoints" may list at most ${endpointsMax} URLs, ${found}`;
     report('HA_CONF_TOO_MANY', place, message, 'Write one URL for each etcd member.');
   }

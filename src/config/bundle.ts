@@ -168,8 +168,9 @@ export interface OfferedFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum of the peer's files as of their last transfer. Null if unknown. If the local files
-   * have this checksum, the peer's version is an edit of ours, so it is safe to replace ours.
+   * The checksum that the peer's files had at their last transfer, before any edits on the peer.
+   * Null if unknown. If this node's current files have this checksum, the offered files are an
+   * edited copy of them, so this node loses nothing by accepting the offer.
    */
   readonly base: string | null;
   readonly force: boolean;

@@ -10,21 +10,21 @@ import {safetyCodes} from './safety-codes.ts';
 
 const fileCodes = {
   HA_CONF_EMPTY: error(
-    'The directory holds neither cluster.conf nor the nodes file of OpenHA.',
+    'The directory holds neither cluster.conf nor OpenHA\'s file "nodes".',
     'Type "ha init --nodes node1,node2", or name another directory with --conf.',
   ),
   HA_CONF_DIRECTORY_WRITABLE: error(
-    'Other users can write to the configuration directory. So they could run commands as the ' +
-      'daemon.',
+    'Other users can write to the configuration directory. So they could run commands with the ' +
+      "daemon's privileges.",
     'Type "chmod o-w" with the path of the directory.',
   ),
   HA_CONF_FILE_WRITABLE: error(
-    'Another user can change a file that the daemon uses, or a folder above it.',
+    'Another user can change a file that the daemon uses, or one of its parent folders.',
     'Type the command that the finding shows, and check whether the file was changed.',
   ),
   HA_CONF_FILE_UNREADABLE: error(
     'A file of the configuration can not be read.',
-    'The path must be a regular file that the daemon may read.',
+    'The path must be a regular file that the daemon can read.',
   ),
   HA_CONF_FILE_TOO_LARGE: error(
     'A file is too large for a configuration.',
@@ -74,10 +74,10 @@ const fileCodes = {
     'An interval is zero or negative.',
     'Write a positive duration, such as "1s".',
   ),
-  HA_CONF_MISSING_KEY: error('A required key is missing.', 'Write it.'),
+  HA_CONF_MISSING_KEY: error('A required key is missing.', 'Add the key.'),
   HA_CONF_REFERENCE: error(
     'A {reference} in a value names something that does not exist, or is not allowed in this key.',
-    'Correct the name, or write the value itself.',
+    'Correct the name, or replace the reference with a literal value.',
   ),
   HA_CONF_CIRCULAR: error(
     'A value refers to itself, directly or through other values.',
@@ -93,18 +93,18 @@ const fileCodes = {
   ),
   HA_CONF_SHELL: error(
     'A command uses shell syntax, but ha runs commands without a shell.',
-    'Write the command into a script, or write /bin/sh -c with the command in quotes.',
+    'Put the command into a script, or write: /bin/sh -c "COMMAND".',
   ),
   HA_CONF_ONLY_TASKS: warning(
     'A service has tasks, but nothing to start. Its tasks run on one node at a time.',
     'If that is intended, add [fs#1] with type = flag. Otherwise define one service per node.',
   ),
   HA_CONF_IDLE_SECTION: warning(
-    'A section starts or copies nothing, because a key is missing. As in OpenSVC, this is allowed.',
+    'A section lacks a key, so it has nothing to start or copy. As in OpenSVC, this is allowed.',
     'Add the key, or remove the section.',
   ),
   HA_CONF_IN_SHELL: note(
-    'The command of an application or a task joins several programs, so it runs in /bin/sh.',
+    'The command of an application or a task combines several programs, so it runs in /bin/sh.',
     'No action is needed. "ha check" does not look at the programs in such a command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
@@ -112,7 +112,8 @@ const fileCodes = {
     'Set the intended value explicitly.',
   ),
   HA_CONF_COMMENT: warning(
-    'A command is cut off at " ;", which begins a comment, or its lines are joined into one.',
+    'Either " ;" starts a comment that cuts a command short, ' +
+      'or several lines are joined into one command.',
     'If the text after ";" is a comment, use "#" instead. If it is a second command, put both ' +
       'commands into a script.',
   ),
@@ -134,12 +135,12 @@ const fileCodes = {
 const nodeCodes = {
   HA_CONF_BAD_NAME: error(
     'The name of a cluster, node or service is not allowed.',
-    'Use 1 to 64 letters, digits, ".", "_" or "-", the first one a letter or digit.',
+    'Use 1 to 64 letters, digits, ".", "_" or "-". Begin with a letter or digit.',
   ),
   HA_CONF_NO_NODES: error('No nodes are configured.', 'Write "nodes = node1 node2" in [cluster].'),
   HA_CONF_ALL_NODES: warning(
-    'A service names no nodes. Every node of the cluster may run it.',
-    'Write the key "nodes" in [DEFAULT] of its file.',
+    'A service has no list of nodes, so it can run on any node of the cluster.',
+    'Set "nodes" in the [DEFAULT] section of the service file.',
   ),
   HA_CONF_UNKNOWN_NODE: error(
     'A node does not belong to the cluster.',
@@ -147,12 +148,13 @@ const nodeCodes = {
   ),
   HA_CONF_DUPLICATE_NODE: error('A list names a node twice.', 'Name it once.'),
   HA_CONF_NODES_DIFFER: error(
-    'cluster.conf and the nodes file of OpenHA name different nodes.',
+    'cluster.conf and OpenHA\'s file "nodes" list different nodes.',
     'Write the same nodes into both files, or remove "nodes" from [cluster].',
   ),
   HA_CONF_NOT_MEMBER: error(
     'This node is not in the list of nodes.',
-    'Add this node, or start the daemon with --nodename and the listed name.',
+    'Add this node to the list. If it is listed under another name, ' +
+      'start the daemon with --nodename NAME.',
   ),
   HA_CONF_SINGLE_NODE: warning(
     'The cluster has only one node, so no takeover is possible.',
@@ -167,7 +169,7 @@ const nodeCodes = {
 const openhaCodes = {
   HA_CONF_NODES_LINE: error(
     'A line of the nodes file is not a single node name.',
-    'Write one node name, as "uname -n" prints it, per line.',
+    'Write one node name per line, as "uname -n" prints it.',
   ),
   HA_CONF_MONITOR_LINE: error(
     'A line of the monitor file has an unknown form.',
@@ -191,7 +193,7 @@ const openhaCodes = {
 const mediaCodes = {
   HA_CONF_NO_LINK: error(
     'There is no heartbeat, so the nodes can not see each other.',
-    'Write a section [hb#1] in cluster.conf, or lines in the monitor file of OpenHA.',
+    'Add an [hb#1] section to cluster.conf, or add heartbeat lines to OpenHA\'s file "monitor".',
   ),
   HA_CONF_SINGLE_LINK: warning(
     'There is only one heartbeat. If it fails, the other node seems to be dead.',
@@ -199,11 +201,11 @@ const mediaCodes = {
   ),
   HA_CONF_LINK_INCOMPLETE: error(
     'A heartbeat is not configured for all nodes, so it works in one direction only.',
-    'Write the missing line.',
+    'Add a line for each missing node.',
   ),
   HA_CONF_LINK_UNEVEN: warning(
     "In OpenHA's monitor file, the nodes use different interface names for the same heartbeat.",
-    'No action is needed. Each node sends and receives on the interface in its own line.',
+    'No action is needed. Each node sends and receives on the interface configured for that node.',
   ),
   HA_CONF_DUPLICATE_ENDPOINT: error(
     'Two heartbeats use the same port and the same address or multicast group.',
@@ -273,11 +275,11 @@ const serviceCodes = {
   ),
   HA_CONF_OTHER_NODE: warning(
     'A resource is valid on this node, but not with the settings that apply to another node.',
-    'Correct the file before you copy it: that node would refuse its whole configuration.',
+    'Correct the file before you copy it, or the other node will reject its whole configuration.',
   ),
   HA_CONF_NO_RESOURCE: error(
     'A service has nothing to start.',
-    'Write a section [app#1], or put launchers into SERVICE.d.',
+    'Add an [app#1] section, or put launchers into SERVICE.d.',
   ),
   HA_CONF_RESOURCE_UNSUPPORTED: error(
     'This version does not support this type of resource.',
@@ -301,10 +303,10 @@ const serviceCodes = {
   ),
   HA_CONF_IPDEV_MISSING: warning(
     'A service address is configured on an interface that this host does not have.',
-    'Write an existing interface. If its name differs between nodes, write ipdev@NODE.',
+    'Set "ipdev" to an existing interface. If the name differs between nodes, set ipdev@NODE.',
   ),
   HA_CONF_ENGINE: note(
-    'A container does not say whether podman or docker runs it. Each node uses podman if it ' +
+    'A container section does not specify podman or docker. Each node uses podman if it ' +
       'is installed, else docker.',
     'Write type = podman or type = docker, so that all nodes use the same engine.',
   ),
@@ -318,16 +320,16 @@ const serviceCodes = {
   ),
   HA_CONF_VOLUME: warning(
     'A volume is a local folder on each node. Its data does not move with the service.',
-    'Mount a file system of the service there, or copy the folder with [sync#N].',
+    "Mount one of the service's file systems on that folder, or copy the folder with [sync#N].",
   ),
   HA_CONF_STANDBY: error(
     'This resource can not have standby = yes, because it must not run on two nodes, or ' +
       'because it is the only resource.',
-    'Remove "standby" from this section, or add a resource without it.',
+    'Remove "standby" from this section, or add a resource that is not a standby resource.',
   ),
   HA_CONF_ENCAP: error(
     'A resource can not run inside a container, or the container is not known.',
-    'Remove "encap" from its section, or name a container of the service.',
+    'Remove "encap" from the resource\'s section, or name a container of the service.',
   ),
   HA_CONF_STOP_ORDER: warning(
     'The stop order is not the reverse of the start order.',
@@ -336,7 +338,7 @@ const serviceCodes = {
   ),
   HA_CONF_PRKEY_TWICE: error(
     'Two nodes have the same key for SCSI reservations.',
-    'Write a different key for each node, such as prkey@NODE = 0x1234abcd.',
+    'Set a different key for each node, such as prkey@NODE = 0x1234abcd.',
   ),
   HA_CONF_PRKEY_SHARED: warning(
     'All nodes have the same key for SCSI reservations. A computed key is used instead.',
@@ -349,7 +351,7 @@ const serviceCodes = {
   HA_CONF_VALUE_MISSING: warning(
     'A resource reads an environment variable from a file that is missing on this host, so the ' +
       'resource can not start.',
-    'Write the value into the file, without a line end. A secret needs mode 0600.',
+    'Write the value into the file, without a trailing newline. A secret file needs mode 0600.',
   ),
   HA_CONF_VALUE_UNFIT: warning(
     'A resource reads an environment variable from a file that ha can not use, so the resource ' +
@@ -380,7 +382,7 @@ const serviceCodes = {
       'service, no action is needed.',
   ),
   HA_CONF_SCRIPT_WRITABLE: error(
-    'Another user can change a script, or a folder above it.',
+    'Another user can change a script, or one of its parent folders.',
     'Type "chmod o-w" with the path of the script or folder.',
   ),
 } as const satisfies Record<string, CodeEntry>;
@@ -388,18 +390,17 @@ const serviceCodes = {
 const fenceCodes = {
   HA_CONF_FENCE_METHOD: error(
     'A [fence#NODE] needs either an agent or a command.',
-    'Write the key "agent" with its parameters, or the keys "command" and "status".',
+    'Either set "agent" and the agent\'s parameters, or set "command" and "status".',
   ),
   HA_CONF_FENCE_NO_STATUS: error(
     'A fence section has a command but no status command, so it does not prove that the node ' +
       'is off.',
-    'Write the key "status": a command that exits with 2 if the node is off, and with 0 if ' +
-      'it is on.',
+    'Set "status" to a command that exits with 2 if the node is off, and with 0 if it is on.',
   ),
   HA_CONF_FENCE_UNVERIFIED: warning(
     'ha trusts the exit code of a fence command without checking the power. If the command ' +
       'wrongly reports success, a service can run on two nodes.',
-    'If possible, write the key "status" and remove "verify".',
+    'If possible, set "status" and remove "verify".',
   ),
   HA_CONF_FENCE_UNFIT: warning(
     'A fence agent does not control the power, so it can not prove that a node is off. ha ' +
@@ -409,7 +410,7 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_TIMEOUT: warning(
     'The timeout may be too short for the fence agent, so fencing may fail.',
-    'Write a longer timeout, or remove the key "timeout".',
+    'Increase the timeout, or remove the key "timeout".',
   ),
   HA_CONF_FENCE_PROGRAM: warning(
     'This host can not run a fence agent or command, so this fence level will fail.',
@@ -430,13 +431,13 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_PARTIAL: warning(
     'Some nodes can not be fenced, so fencing can not prove that they are off.',
-    'Write a section [fence#NODE] for each node.',
+    'Add a [fence#NODE] section for each node.',
   ),
 } as const satisfies Record<string, CodeEntry>;
 
 const arrayCodes = {
   HA_CONF_ARRAY_HOST_KEY: warning(
-    'The host key of an array is not known, so nothing is sent to it.',
+    'The host key of an array is not known, so ha sends no commands to the array.',
     'Type "ha array check" with the name of the array, and compare the fingerprint.',
   ),
   HA_CONF_ARRAY_FILE: warning(
@@ -445,15 +446,16 @@ const arrayCodes = {
   ),
   HA_CONF_ARRAY_SECRET: error(
     'Other users can read the private key or password file for an array.',
-    'Type "chmod 600" with the path of the file; if somebody may have read it, make a new one.',
+    'Type "chmod 600" with the path of the file. If somebody may have read the file, ' +
+      'change the key or password.',
   ),
   HA_CONF_ARRAY_UNKNOWN: error(
     'A resource names an array that is not in cluster.conf.',
-    'Write a section [array#NAME], or correct the name.',
+    'Add an [array#NAME] section, or correct the name.',
   ),
   HA_CONF_ARRAY_ALONE: error(
     'All nodes of a service use the same array, so no other array has a copy.',
-    'Write the keys "array" and "rcg" for each node, such as array@node2 = NAME.',
+    'Set "array" and "rcg" for each node, such as array@node2 = NAME.',
   ),
   HA_CONF_ARRAY_PROGRAM: warning(
     "This host can not run a storage array's command-line client.",

@@ -56,7 +56,7 @@ export const story: readonly Step[] = [
     withinMs: actionMs,
   },
   {
-    title: 'ha unfreeze web on node1: it starts there',
+    title: 'ha unfreeze web on node1: web starts there',
     why:
       'node1 may start the service, because node2 is alive and does not run it. ' +
       'node1 first waits in START_READY, in case a preferred node claims the service.',
@@ -70,7 +70,7 @@ export const story: readonly Step[] = [
     withinMs: actionMs,
   },
   {
-    title: 'ha unfreeze web on node2: it stands by',
+    title: 'ha unfreeze web on node2: node2 stands by',
     why: 'node1 runs the service, so node2 stays in STOPPED, ready to take over.',
     act: (world) => world.ha('node2', ['unfreeze', 'web', '--node', 'node2']),
     expected: [

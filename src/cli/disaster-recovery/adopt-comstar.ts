@@ -31,7 +31,7 @@ export function disksOfComstar(text: string, tell: Tell): readonly ServedDisk[] 
       tell(disk.line, 'this disk is not exported to any host, so it gets no [share#N] section');
     else if (disk.views.length === 0) {
       const command = `stmfadm list-view -l ${disk.name}`;
-      throw new AdoptFault(disk.line, `the output of "${command}" is missing below this disk`);
+      throw new AdoptFault(disk.line, `add the output of "${command}" below this disk's entry`);
     }
     return disk.views.flatMap((view) =>
       targetsOf(view, printed).map((iqn) => diskOf({disk, view, iqn}, printed, tell)),
@@ -61,7 +61,8 @@ function blocksOf(text: string): Printed {
     if (kind !== 'View Entry') continue;
     const disk = printed['LU Name'].at(-1);
     if (disk === undefined) {
-      const message = 'the output of "stmfadm list-lu -v" is missing above this view entry';
+      const message =
+        'this view entry has no disk: add the output of "stmfadm list-lu -v" above it';
       throw new AdoptFault(block.line, message);
     }
     disk.views.push(block);

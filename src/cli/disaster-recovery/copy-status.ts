@@ -59,8 +59,7 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
   const answer = await ask(invocation, {op: 'copy-lags', node: nodeFlag(invocation), service});
   if (!answer.ok) return answer.error.message;
   const {data, text} = answer.value;
-  if (!Array.isArray(data))
-    return text || 'the daemon has no record of how old the replicas were in the past';
+  if (!Array.isArray(data)) return text || 'the daemon has no history of the replication lag';
   const traces = data as readonly LagTrace[];
   const nowMs = world.wallMs();
   if (typeof svg !== 'string') {

@@ -94,7 +94,7 @@ export function readDuring(flags: Flags, longestMs: number): Result<number | nul
   const forMs = typeof text === 'string' ? parseDuration(text) : null;
   if (forMs !== null && forMs <= longestMs) return ok(forMs);
   const most = forMs === null ? '' : ` of at most ${formatDuration(longestMs)},`;
-  return err(`--during expected a duration${most} such as 5m, found "${String(text)}"`);
+  return err(`--during must be a duration${most} such as 5m, but is "${String(text)}"`);
 }
 
 function readFault(
@@ -108,9 +108,9 @@ function readFault(
   const [, target = '', lasts] = /^(.*?)(?:=([^=/]*))?$/s.exec(rest) ?? [];
   const atMs = at === undefined ? 0 : parseDuration(at);
   const forMs = lasts === undefined ? null : parseDuration(lasts);
-  if (atMs === null || atMs > timeMsMax) return err(`expected a time such as @30s, found "@${at}"`);
+  if (atMs === null || atMs > timeMsMax) return err(`needs a time such as @30s, not "@${at}"`);
   if (lasts !== undefined && (forMs === null || forMs > timeMsMax)) {
-    return err(`expected a duration such as =30s, found "=${lasts}"`);
+    return err(`needs a duration such as =30s, not "=${lasts}"`);
   }
   const found = readTarget(faultOptions[option], target, config);
   return found.ok ? ok({option, ...found.value, atMs, forMs}) : found;
@@ -152,7 +152,7 @@ function unknown(kind: string, text: string, names: readonly string[]): string {
   if (known.length === 0) return `needs a ${kind}, but none is configured`;
   const near = nearest(text, known);
   const help = near === null ? `Known: ${known.join(', ')}` : `Did you mean "${near}"?`;
-  return `expected a ${kind} of this configuration, found "${text}". ${help}`;
+  return `needs a ${kind} of this configuration, not "${text}". ${help}`;
 }
 
 /** Returns the actions that begin the fault, and those that end it. */

@@ -135,7 +135,7 @@ export async function drillAll(
   }
   const warning =
     `This causes ${plural(played.length, 'real fault')} on the cluster ${view.cluster}, ` +
-    'one by one. You can press Ctrl-C at any time. The current fault then ends as planned.';
+    'one by one. Ctrl-C stops the drill, but a fault in progress still ends as planned.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const beganMs = world.wallMs();

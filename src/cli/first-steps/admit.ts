@@ -54,7 +54,7 @@ export async function admit(
   if (loaded.config === null)
     return `the configuration of ${own} has errors; to list them, run ha check on ${own}`;
   if (guest.node === own) {
-    const hint = 'To rename the new machine, run there: hostnamectl hostname NAME';
+    const hint = 'To rename the new machine, type on that machine: hostnamectl hostname NAME';
     return `both machines are called ${own}, but each node needs its own name. ${hint}`;
   }
   const isKnown = loaded.config.nodes.some((name) => name === guest.node);

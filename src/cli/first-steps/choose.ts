@@ -122,8 +122,8 @@ function diskQuestion({disks}: Sight): Question {
   return {
     option: 'disk',
     about:
-      'A disk that all nodes share can prove that a silent node has stopped.\n' +
-      `Heartbeats overwrite the disk. These disks are empty:\n${lines.join('')}`,
+      'With a shared disk, ha can prove that a silent node has stopped.\n' +
+      `Heartbeats will overwrite the disk you choose. These disks are empty:\n${lines.join('')}`,
     text: 'Number of the shared disk [none]: ',
     fallback: '',
     read: (answer) => disks[Number(answer) - 1] ?? answer,
@@ -173,12 +173,12 @@ function differenceOf(nodes: readonly string[], openha: readonly string[] | null
 
 function faultOfInterfaces(names: readonly string[]): string | null {
   const wrong = names.find((name) => !interfacePattern.test(name));
-  if (wrong !== undefined) return `--iface expected names of interfaces, found "${wrong}"`;
+  if (wrong !== undefined) return `--iface must list interface names, but contains "${wrong}"`;
   return new Set(names).size === names.length ? null : '--iface lists an interface twice';
 }
 
 async function faultOfDisk(path: string): Promise<string | null> {
-  if (!/^\/\S+$/.test(path)) return `--disk expected an absolute path, found "${path}"`;
+  if (!/^\/\S+$/.test(path)) return `--disk must be an absolute path, but is "${path}"`;
   const found = await whyNotEmpty(path);
   return found === null ? null : `--disk ${path} can not be used for heartbeats: ${found}`;
 }

@@ -30,8 +30,10 @@ export const hookFiles: Readonly<Record<string, readonly HookFile[]>> = {
       from: 'freebsd/hast-event',
       to: '/usr/local/libexec/ha/hast-event',
       mode: 0o755,
-      next: 'write "exec /usr/local/libexec/ha/hast-event" in hast.conf; service hastd onereload',
-      after: 'remove the "exec" line from hast.conf; service hastd onereload',
+      next:
+        'write "exec /usr/local/libexec/ha/hast-event" in hast.conf, ' +
+        'and type: service hastd onereload',
+      after: 'remove the "exec" line from hast.conf, and type: service hastd onereload',
     },
     {from: 'freebsd/failover', to: '/usr/local/bin/failover', mode: 0o755, next: ''},
   ],

@@ -29,7 +29,7 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
       `${program}: the daemon can not use this command as a service script, because the command ` +
-        `calls the daemon and would deadlock. Define the service in ${files} in ${paths.conf}\n`,
+        `calls the daemon and would deadlock. In ${paths.conf}, define the service in ${files}\n`,
     );
     return exitCodes.configuration;
   }

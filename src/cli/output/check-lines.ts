@@ -16,7 +16,7 @@ import {table} from '../../status/table.ts';
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and every node has a watchdog',
   B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'a takeover trusts that the silent node has stopped its services in time',
+  C: 'a takeover assumes that the silent node has stopped its services in time',
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 

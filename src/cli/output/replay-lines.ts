@@ -133,7 +133,7 @@ function knownCells(medium: string, ageMs: number | null): readonly Piece[] {
   return [
     medium,
     ageMs === null
-      ? 'never heard since the daemon started'
+      ? 'no heartbeat since the daemon started'
       : `last heard ${formatAge(ageMs)} before the decision`,
   ];
 }

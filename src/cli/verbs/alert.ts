@@ -24,7 +24,11 @@ export async function alert(invocation: Invocation): Promise<number> {
   const [action = 'list', name] = operands;
   if (action === 'test') return test(invocation, name);
   if (action === 'list' && name === undefined) return list(invocation);
-  return misuse(world, command, `expected list, test or test ALERT, found "${operands.join(' ')}"`);
+  return misuse(
+    world,
+    command,
+    `expected "list", "test" or "test ALERT", found "${operands.join(' ')}"`,
+  );
 }
 
 async function test(invocation: Invocation, name: string | undefined): Promise<number> {

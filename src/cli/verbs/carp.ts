@@ -41,7 +41,7 @@ export async function carp(invocation: Invocation): Promise<number> {
   const span = flags['for'];
   const forMs = typeof span === 'string' ? parseDuration(span) : Number.POSITIVE_INFINITY;
   if (forMs === null) {
-    return misuse(world, command, `--for expected a duration such as 10s, found "${String(span)}"`);
+    return misuse(world, command, `--for must be a duration such as 10s, but is "${String(span)}"`);
   }
   const listener = await CarpListener.open(device);
   if (typeof listener === 'string') {

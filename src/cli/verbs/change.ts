@@ -129,8 +129,8 @@ export async function stop(invocation: Invocation): Promise<number> {
       return `The service stays stopped until you type: ha start ${service.name}`;
     const later = nodes.map((node) => `ha freeze ${service.name} --node ${node}`);
     return (
-      `The service could not be frozen on ${nodes.join(', ')}, so it may start there when ` +
-      `the daemon comes back. As soon as it does, type: ${later.join('; ')}`
+      `The service could not be frozen on ${nodes.join(', ')}, so it might start there when ` +
+      `the daemon comes back. As soon as the daemon is back, type: ${later.join('; ')}`
     );
   });
 }
@@ -205,7 +205,7 @@ export async function takeover(invocation: Invocation): Promise<number> {
   const refused = await confirm(invocation, {
     flag: 'yes',
     warning:
-      `This starts ${service.name} on ${node}, although the node that ran it does not answer. ` +
+      `This starts ${service.name} on ${node}, although the service's old node does not answer. ` +
       `If the old node is alive, use this instead: ha switch ${service.name}`,
   });
   if (refused !== null) return refused;

@@ -58,7 +58,7 @@ async function stop(invocation: Invocation): Promise<number> {
   if (keepMs === null || keepMs === 0 || keepMs > keepMsMax) {
     const most = formatDuration(keepMsMax);
     const expected = `a duration above 0 and at most ${most}`;
-    return misuse(world, command, `--keep expected ${expected}, found "${String(keep)}"`);
+    return misuse(world, command, `--keep must be ${expected}, but is "${String(keep)}"`);
   }
   const node = nodeFlag(invocation);
   const where = node ?? 'this node';

@@ -63,7 +63,7 @@ function limitOf({flags}: Invocation): number | null {
 }
 
 function badLimit({world, command, flags}: Invocation): number {
-  const text = `--limit expected a number from 1 to ${limitMax}, found "${String(flags['limit'])}"`;
+  const text = `--limit must be a number from 1 to ${limitMax}, but is "${String(flags['limit'])}"`;
   return misuse(world, command, text);
 }
 

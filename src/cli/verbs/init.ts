@@ -86,7 +86,8 @@ async function openhaNodes(conf: string): Promise<readonly string[] | null> {
  */
 function keyText(): string {
   const head =
-    '# Cluster key: the same file on every node, mode 0600. Of two keys, the first one signs.';
+    '# Cluster key: the same file on every node, mode 0600. ' +
+    'If there are two keys, ha signs with the first.';
   return `${head}\n1 ${randomBytes(keyBytes).toString('hex')}\n`;
 }
 

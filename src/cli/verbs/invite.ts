@@ -38,7 +38,7 @@ export async function invite(invocation: Invocation): Promise<number> {
   const {world, flags, command} = invocation;
   const port = flags['port'] === undefined ? joinPort : Number(flags['port']);
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-    return misuse(world, command, `--port expected 0 to 65535, found "${String(flags['port'])}"`);
+    return misuse(world, command, `--port must be 0 to 65535, but is "${String(flags['port'])}"`);
   }
   const missing = await whyNoCluster(invocation);
   if (missing !== null) {
@@ -160,7 +160,7 @@ function copies(
     (node) => `  scp ${files} ${node}:${conf}/ && ssh ${node} ha daemon reload\n`,
   );
   const who = `${others.join(' and ')} ${others.length === 1 ? 'does' : 'do'}`;
-  const next = hasJoined ? 'Type' : 'First repeat ha join on the new machine. Then type';
+  const next = hasJoined ? 'Type' : 'First run "ha join" again on the new machine. Then type';
   return `${who} not know ${guest} yet. ${next} on ${own}:\n${lines.join('')}`;
 }
 

@@ -32,7 +32,7 @@ export async function join(invocation: Invocation): Promise<number> {
   const [host = '', typed] = operands;
   const port = flags['port'] === undefined ? joinPort : Number(flags['port']);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) {
-    return misuse(world, command, `--port expected 1 to 65535, found "${String(flags['port'])}"`);
+    return misuse(world, command, `--port must be 1 to 65535, but is "${String(flags['port'])}"`);
   }
   if (!/^[\w@.:%][\w@.:%-]*$/.test(host)) {
     return misuse(world, command, `expected the name or address of a node, found "${host}"`);
@@ -51,7 +51,7 @@ export async function join(invocation: Invocation): Promise<number> {
     return misuse(
       world,
       command,
-      'the code is missing or not valid; use the code that ha invite shows on the other node',
+      'the code is missing or not valid; use the code that "ha invite" shows on the other node',
     );
   }
   const line = overSsh ? sshTo(host) : await knock({host, port, code});

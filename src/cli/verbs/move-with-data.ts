@@ -87,7 +87,7 @@ export async function failback(invocation: Invocation, name: string): Promise<nu
   const {owner} = seen.service;
   if (owner === null) {
     invocation.world.stderr.write(
-      `ha: ${name} runs on no node: start it on the node with the newest data\n`,
+      `ha: ${name} is not running anywhere: start it on the node with the newest data\n`,
     );
     return exitCodes.unsafe;
   }

@@ -37,7 +37,11 @@ export async function replay(invocation: Invocation): Promise<number> {
   const limit = flags['limit'] === undefined ? limitDefault : Number(flags['limit']);
   if (!Number.isInteger(limit) || limit < 1 || limit > limitMax) {
     const found = String(flags['limit']);
-    return misuse(world, command, `--limit expected a number from 1 to ${limitMax}, got ${found}`);
+    return misuse(
+      world,
+      command,
+      `--limit must be a number from 1 to ${limitMax}, but is ${found}`,
+    );
   }
   const fault = await stat(path).then(
     () => null,

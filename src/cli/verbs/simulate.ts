@@ -141,12 +141,13 @@ function readPlan(flags: Flags): Plan | string {
   const from = readCount(flags['from'], 1);
   const nodes = flags['nodes'] === undefined ? null : readCount(flags['nodes'], 2);
   if (count === null || count < 1 || count > seedsMax) {
-    return `--seeds expected a whole number from 1 to ${seedsMax}, got ${String(flags['seeds'])}`;
+    return `--seeds must be an integer from 1 to ${seedsMax}, but is ${String(flags['seeds'])}`;
   }
-  if (from === null) return `--from expected a whole number, got ${String(flags['from'])}`;
+  if (from === null)
+    return `--from must be an integer of 0 or more, but is ${String(flags['from'])}`;
   const [least, most] = nodesRange;
   if (flags['nodes'] !== undefined && (nodes === null || nodes < least || nodes > most)) {
-    return `--nodes expected ${least} to ${most}, got ${String(flags['nodes'])}`;
+    return `--nodes must be ${least} to ${most}, but is ${String(flags['nodes'])}`;
   }
   return {from, count, nodes, density: flags['dense'] === true ? denseDensity : 1};
 }

@@ -28,7 +28,7 @@ export async function webToken(invocation: Invocation): Promise<number> {
     return exitCodes.done;
   }
   if ((action !== 'add' && action !== 'remove') || name === undefined) {
-    return misuse(world, command, 'expected token list, token add NAME or token remove NAME');
+    return misuse(world, command, 'expected "token list", "token add NAME" or "token remove NAME"');
   }
   const others = known.value.filter((one) => one.name !== name);
   const isKnown = others.length < known.value.length;
@@ -56,7 +56,11 @@ async function add(
 ): Promise<number> {
   const role = flags['role'] ?? 'look';
   if (typeof role !== 'string' || !isRole(role)) {
-    return misuse(world, command, `--role expected ${roles.join(', ')}, found "${String(role)}"`);
+    return misuse(
+      world,
+      command,
+      `--role must be one of ${roles.join(', ')}, but is "${String(role)}"`,
+    );
   }
   if (!isName(name)) return misuse(world, command, `"${name}" is not a valid name for a token`);
   if (isKnown) {

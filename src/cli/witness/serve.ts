@@ -203,7 +203,11 @@ export async function remove(invocation: Invocation): Promise<number> {
   if (flags['yes'] !== true) {
     const answer = world.canAsk ? await world.ask(question) : null;
     if (answer?.trim().toLowerCase() !== 'yes') {
-      return fail(invocation, 'nothing was changed; in scripts add --yes', exitCodes.unsafe);
+      return fail(
+        invocation,
+        'nothing was changed; to confirm without a prompt, add --yes',
+        exitCodes.unsafe,
+      );
     }
   }
   return settled(invocation, withMember(record, name, null), {changed: [], port: 'restart'});
