@@ -152,7 +152,7 @@ async function begin(order: Order): Promise<StepOutcome> {
   const ended = await endWithin(started.value, earlyMs);
   if (ended !== null) {
     const detail =
-      `${program} ended right after its start (${ended}). ha does not keep its output: ` +
+      `${program} exited right after it was started (${ended}). ha does not keep its output: ` +
       "see the program's own log";
     return done({kind: 'failed', detail});
   }
@@ -212,7 +212,7 @@ async function finish(order: Order): Promise<StepOutcome> {
   // account may fail while the network is down.
   const endWithout = (fault: string): Promise<StepOutcome> => {
     context.log(
-      `the stop command ${command[0]} can not run, so the program gets SIGTERM: ${fault}`,
+      `the stop command ${command[0]} can not be run, so ha sends SIGTERM instead: ${fault}`,
     );
     return endAll(order, sinceMs);
   };
@@ -271,7 +271,7 @@ async function tell(order: {
 }
 
 function textOf(told: ReadonlySet<number>, isKilled: boolean): string {
-  if (told.size === 0) return 'no process of the program is left';
+  if (told.size === 0) return "all of the program's processes have already exited";
   const how = isKilled ? 'killed' : 'ended';
   return `process ${[...told].join(', ')} ${how}`;
 }

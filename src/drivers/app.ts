@@ -98,7 +98,7 @@ async function callOnce(
     if (action === 'start') {
       return {kind: 'failed', detail: stored.fault, durationMs: 0, untouched: true};
     }
-    order.context.log(`running the stop command anyway, although ${stored.fault}`);
+    order.context.log(`running the stop command despite this error: ${stored.fault}`);
   }
   const context = withRest(order.context, sinceMs);
   const result = await call({

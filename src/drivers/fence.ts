@@ -132,10 +132,10 @@ async function whyDoubted(
   seenOn.note(fence, state);
   if (seenOn.knows(fence)) return null;
   if (state === 'unknown')
-    return `${text}: the fence device reports no power state, so it may not control ${node}`;
+    return `${text}: the fence device reports no power state, so it might not control ${node}`;
   const doubt =
     `the fence device has never reported ${node} as on, ` +
-    'so it may be connected to another machine';
+    'so the device might control a different machine';
   const confirm = `ha confirm-dead ${node} --i-have-checked`;
   return `${text}: off. But ${doubt}. Make sure that ${node} is off, then type: ${confirm}`;
 }

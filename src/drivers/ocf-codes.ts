@@ -34,8 +34,8 @@ export const ocfCodes: Readonly<Record<number, OcfCode>> = {
   5: {means: 'software that the agent needs is not installed', monitor: 'unknown'},
   6: {means: 'the configuration of the resource is missing or wrong', monitor: 'unknown'},
   7: {means: 'the resource does not run', monitor: 'down'},
-  8: {means: 'it runs, promoted', monitor: 'up'},
-  9: {means: 'the resource failed while it was promoted', monitor: 'unknown', broken: true},
+  8: {means: 'the resource runs in the promoted role', monitor: 'up'},
+  9: {means: 'the resource failed in the promoted role', monitor: 'unknown', broken: true},
   190: {means: 'the resource runs, but will probably fail soon', monitor: 'up'},
   191: {means: 'the resource runs and is promoted, but will probably fail soon', monitor: 'up'},
 };

@@ -66,13 +66,13 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
     const owner = ownerOf(self.scheme, key);
     if (owner === null) {
       return (
-        `the registered key ${key} belongs to no node of this service. Another cluster may ` +
-        'be using the disk'
+        `the registered key ${key} does not belong to any node of this service. Another cluster ` +
+        'may be using the disk'
       );
     }
     if (owner.epoch !== null && self.epoch > 0 && isLater(owner.epoch, self.epoch & 0xffff)) {
       return (
-        `${owner.node} has begun a later start of the service and has registered its key ` +
+        `${owner.node} has registered its key for a newer start of the service ` +
         `(epoch ${owner.epoch}), so the start on this node is refused`
       );
     }
@@ -123,7 +123,7 @@ function ownKey({scheme, node, epoch}: Self): string {
 
 function whose(key: string, {scheme}: Self): string {
   const owner = ownerOf(scheme, key);
-  if (owner === null) return `${key}, which belongs to no node of this service`;
+  if (owner === null) return `${key}, which does not belong to any node of this service`;
   return owner.epoch === null ? owner.node : `${owner.node} in epoch ${owner.epoch}`;
 }
 

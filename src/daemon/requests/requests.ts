@@ -71,7 +71,7 @@ export class Requests {
     if (peerOnly.includes(request.op)) {
       // Refuse peer-only requests from a local client. They must not be forwarded either, because
       // the peer would take them for requests of this daemon itself.
-      const text = 'only the daemon of another node may send this request';
+      const text = "this request is accepted only from another node's daemon";
       exchange.reply({kind: 'end', exit: exitCodes.notPermitted, text, data: null});
       return;
     }

@@ -50,7 +50,7 @@ export async function shutdownFault(neededMs: number, ask = askHost): Promise<st
   if (short.length === 0) return null;
   const [given, wanted] = [least, needed].map((seconds) => formatDuration(seconds * 1_000));
   const fault =
-    `when the machine shuts down, the system gives the services ${given} to stop, but ` +
+    `when the machine shuts down, the system waits only ${given} for the services to stop, but ` +
     `they may need ${wanted}. To raise the limit, type`;
   return `${fault}: ${short.join('; ')}`;
 }

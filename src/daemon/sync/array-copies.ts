@@ -172,7 +172,9 @@ function refusal(
   if (intent !== 'swap' && intent !== 'revert' && !takesData && !overwrites) return null;
   const node = ports.restless(name);
   if (node !== null && !(overwrites && node === ports.node)) {
-    const text = `${name} might still run on ${node}. It must be stopped before the ${order.verb}`;
+    const text =
+      `${name} might still run on ${node}. ` +
+      `The service must be stopped before the ${order.verb}`;
     if (order.scheduled)
       return {exit: exitCodes.done, text: `${text}: this scheduled run was skipped`};
     return {exit: exitCodes.unsafe, text: `${text}. To stop it: ha stop ${name}`};

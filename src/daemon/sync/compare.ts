@@ -293,7 +293,9 @@ export class Compare {
     const rest = parts.length - partsMax;
     if (rest > 0) lines.push(`and ${rest} more services`);
     if (parts.length === 0)
-      lines.push('the nodes run different versions of ha, which read the same files differently');
+      lines.push(
+        'the nodes interpret the same files differently, because their versions of ha differ',
+      );
     return lines;
   }
 

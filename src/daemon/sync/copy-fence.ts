@@ -108,7 +108,7 @@ export class CopyFence {
       return end(
         exchange,
         null,
-        `can not tell which node DRBD lost its connection to: DRBD reports ${said}, but the ` +
+        `can not identify the disconnected DRBD peer: DRBD reports ${said}, but the ` +
           `nodes of ${name} are ${nodes.join(' ')}`,
       );
     }

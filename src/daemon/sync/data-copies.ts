@@ -210,7 +210,7 @@ export class DataCopies {
       log: () => undefined,
     };
     const loss = await this.#ports.copierOf(resource).lossHere?.(resource, context);
-    const text = loss ?? 'no data would be lost if the service started on this node';
+    const text = loss ?? 'starting the service on this node would lose no data';
     return {exit: exitCodes.done, text: `${resource.rid}: ${text}`};
   }
 

@@ -39,7 +39,7 @@ export function hostIdAlarms(
   const remedy = newHostId[process.platform === 'freebsd' ? 'freebsd' : 'linux'];
   const text =
     `${first.fault}, so ${harm}. A takeover would fail, because this node refuses to import ` +
-    'a pool that another node used last';
+    'a pool that was last used by another node';
   return [critical('HOST_ID', {text, remedies: [remedy], ageMs: 0})];
 }
 

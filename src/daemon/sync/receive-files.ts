@@ -154,7 +154,7 @@ async function judge(bundle: Bundle, {from, context}: Around): Promise<Result<Ju
     return err(['refused, the old files are kept:', ...lines].join('\n  '));
   }
   const service = config.services.find((one) => one.name === bundle.service);
-  if (service === undefined) return err('refused: the new files define no service');
+  if (service === undefined) return err('refused: the new files do not define the service');
   const members = membersOf(service);
   const stranger = [node, from].find((name) => !members.includes(name));
   if (stranger === undefined) return ok({config, service});

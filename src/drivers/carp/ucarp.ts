@@ -200,6 +200,6 @@ async function sourceFor({
   if (on === undefined || fault !== null) return {fault: fault ?? ''};
   const own = on.addresses.filter((one) => one.address.family === 4);
   const near = own.find((one) => sameNetwork(one.address, address, one.prefix)) ?? own[0];
-  const lacks = `${device} has no IPv4 address from which ucarp could send`;
+  const lacks = `${device} has no IPv4 address that ucarp could use as its source address`;
   return near === undefined ? {fault: lacks} : {text: near.address.text};
 }

@@ -161,7 +161,7 @@ async function lookBehind(order: Order): Promise<string | null> {
   const {engine, name, options} = order.resource;
   if (/--cgroups[= ]disabled/.test(options.join(' '))) {
     return (
-      "the container's processes may still run: this can not be checked, because cgroups are " +
+      "the container's processes might still be running: ha can not check, because cgroups are " +
       'disabled'
     );
   }

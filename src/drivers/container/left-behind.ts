@@ -16,7 +16,8 @@ export const unseenEnd = '-1';
  */
 export async function leftOf(id: string): Promise<string | null> {
   const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
-  if (pids.length === 0) return "the container's processes may still run: /proc can not be read";
+  if (pids.length === 0)
+    return "the container's processes might still be running: /proc can not be read";
   for (const pid of pids) {
     for (const thread of await namesIn(`/proc/${pid}/task`)) {
       const groups = await groupsOf(`/proc/${pid}/task/${thread}`);

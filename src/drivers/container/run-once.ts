@@ -74,7 +74,10 @@ export async function removeContainer({host, resource, context}: Order): Promise
     const result = isListed ? await ask('rm', '--force', ...ids) : listed;
     const program = `${engine} ${isListed ? 'rm' : 'ps'}`;
     const fault = sentence({program, result, deadlineMs: rest.deadlineMs});
-    return {fault: `the container of ${resource.rid} may still run: ${fault}`, isFinal: false};
+    return {
+      fault: `the container of ${resource.rid} might still be running: ${fault}`,
+      isFinal: false,
+    };
   });
 }
 

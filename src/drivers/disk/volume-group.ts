@@ -125,8 +125,8 @@ export function changesFor(
   if (action === 'stop') return [['-a', 'n'], ...(isOurs ? [['--deltag', own]] : [])];
   if (strange.length > 0) {
     return (
-      `is tagged ${strange.join(' ')}, which is not a node of this service, so a host ` +
-      'outside the service may be using it'
+      `is tagged ${strange.join(' ')}, which is not a node of this service. Another host ` +
+      'might be using the storage'
     );
   }
   return [

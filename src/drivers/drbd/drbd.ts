@@ -175,7 +175,8 @@ async function tryOnce(
   const outcome = await command(order, 'start', decision.force ? forced : plain);
   if (outcome.kind !== 'failed') return {outcome, isFinal: true};
   if (outcome.fault === 'not-outdated' && facts.isProved && isAlone(reading.peers)) {
-    const why = 'the peer has stopped writing, though its replica could not be marked as outdated';
+    const why =
+      "the peer's replica could not be marked as outdated, but the peer has stopped writing";
     order.context.log(`${name}: ${why}. The local replica is promoted by force`);
     return {outcome: await command(order, 'start', forced), isFinal: true};
   }

@@ -91,9 +91,9 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const orders = `drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}`;
     const what = 'by a command, or because of a split brain (see dmesg)';
     const other = `Then type on the other node: drbdadm connect ${name}`;
-    const ways = `on the node whose data you want to discard: ${orders}. ${other}`;
+    const ways = `type on the node whose data you want to discard: ${orders}. ${other}`;
     const plain = `If it was a command, type: drbdadm connect ${name}`;
-    const split = `If it was a split brain, type this ${ways}`;
+    const split = `If it was a split brain, ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;
     return {kind: 'refuse', why};
   }
@@ -145,7 +145,7 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   if (disk === 'Outdated') {
     if (!isNews && isProved && forced) return forcedOn;
     const why = `${what} is Outdated: another node has newer data`;
-    const ways = 'start the service there, or discard the newer data: ha start --force';
+    const ways = 'start the service on that node, or discard the newer data: ha start --force';
     const nodes = reading.peers.filter(({part}) => part === 'node');
     return {kind: nodes.every(isGone) ? 'refuse' : 'wait', why: `${why}; ${ways}`};
   }

@@ -57,7 +57,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     case 'absent':
       return answer('down', `${device} is not mounted on ${mountPoint}`);
     case 'in-use':
-      return answer('down', `${mountPoint} is in use by ${verdict.by.source}, not ${device}`);
+      return answer('down', `${mountPoint} is in use by ${verdict.by.source}, not by ${device}`);
     case 'unsure':
       return answer('unknown', unsureText(resource, verdict.by));
     case 'kept':
@@ -245,7 +245,7 @@ async function makeMountPoint(order: Order): Promise<string | null> {
   if (found.path !== at) {
     const who = at === mountPoint ? 'it' : at;
     return (
-      `${mountPoint}: a mount point must not contain symbolic links, but ${who} leads to ` +
+      `${mountPoint}: the path must not contain symbolic links, but ${who} resolves to ` +
       found.path
     );
   }

@@ -97,7 +97,7 @@ function fileFault(path: string, stats: Stats): string | null {
 async function permissionFault(path: string): Promise<string | null> {
   if (await isExecutable(path)) return null;
   const why = 'its file system is mounted noexec, or only other users have execute permission';
-  return `${path}: it may not be executed: ${why}`;
+  return `${path}: it can not be executed: ${why}`;
 }
 
 /**
@@ -120,7 +120,7 @@ export async function headFault(path: string, head: string): Promise<string | nu
     () => true,
     () => false,
   );
-  const fault = isThere ? 'may not be executed' : 'is missing';
+  const fault = isThere ? 'is not executable' : 'is missing';
   return `${path}: its interpreter ${interpreter} ${fault}`;
 }
 

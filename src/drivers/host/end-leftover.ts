@@ -68,7 +68,7 @@ function judge(
   signal: SignalGroup,
 ): Judged {
   if (table === null)
-    return {why: 'the process table can not be read, so the action may still run'};
+    return {why: 'the process table can not be read, so the action might still be running'};
   const {pid} = found;
   if (pid === null) return judgeMarked(found, table);
   const seen = table.find((one) => one.pid === pid);
@@ -95,8 +95,8 @@ function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
     if (seen.mark !== null || !isLeader) return 'gone';
     return {
       why:
-        `process ${seen.pid} may belong to this action, but this can not be checked because its ` +
-        'environment can not be read',
+        `process ${seen.pid} may belong to this action, but the daemon can not read the ` +
+        "process's environment to verify that",
     };
   }
   return isLeader ? {pid: seen.pid} : {why: `process ${seen.pid} has left its process group`};

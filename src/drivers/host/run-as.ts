@@ -86,5 +86,5 @@ export async function launchRefusal(
   // missing program is reported by another check.
   const isThere = (await run({argv: ['test', '-x', program], ...limits})).code === 0;
   if (result.kind !== 'exited' || result.code !== 1 || !isThere) return null;
-  return `${program} may not be executed by ${runAs.user ?? `the group ${runAs.group}`}`;
+  return `${program} is not executable for ${runAs.user ?? `the group ${runAs.group}`}`;
 }

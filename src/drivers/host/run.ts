@@ -355,7 +355,7 @@ function faultOf(argv: readonly string[], error: unknown): string {
   const program = argv[0] ?? '';
   const texts: Readonly<Record<string, string>> = {
     ENOENT: 'the program or its interpreter is missing',
-    EACCES: 'the program may not be executed (permission, or a file system mounted noexec)',
+    EACCES: 'the program has no execute permission, or its file system is mounted noexec',
     ENOEXEC: 'the program is not in an executable format for this system',
     E2BIG: 'the arguments are too long',
     EAGAIN: 'the limit on the number of processes has been reached',

@@ -55,6 +55,6 @@ export async function identityOf({
 /** Returns an error message if the certificate is not valid now, else null. */
 export function datesFault({cert}: Identity, nowMs: number): string | null {
   const {validFrom, validTo} = new X509Certificate(cert);
-  if (nowMs < Date.parse(validFrom)) return `the certificate is valid only from ${validFrom}`;
+  if (nowMs < Date.parse(validFrom)) return `the certificate is not valid before ${validFrom}`;
   return nowMs > Date.parse(validTo) ? `the certificate expired on ${validTo}` : null;
 }

@@ -86,7 +86,7 @@ export async function openDriver(
 ): Promise<WatchdogDevice> {
   const handle = await kernel.open().catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code !== 'EBUSY') throw error;
-    const who = 'such as systemd if RuntimeWatchdogSec is set';
+    const who = 'for example systemd when RuntimeWatchdogSec is set';
     throw new Error(`another program has it open, ${who} (EBUSY)`, {cause: error});
   });
   try {

@@ -18,7 +18,7 @@ export interface Neighbours {
 export function neighboursOn(on: Interface): Neighbours | string {
   const {name, index, hardware, broadcast} = on;
   // These interfaces do not use ARP: loopback, tunnels, point-to-point links and dummies.
-  if (!on.hasNeighbours) return `hosts on ${name} do not use ARP`;
+  if (!on.hasNeighbours) return `the interface ${name} does not use ARP`;
   const own = hardware === null ? null : hardwareBytes(hardware);
   const everybody = broadcast === null ? null : hardwareBytes(broadcast);
   if (index === null || own === null || everybody?.length !== own.length) {

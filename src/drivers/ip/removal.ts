@@ -61,8 +61,8 @@ export async function removalOf(found: Held, log: (line: string) => void): Promi
   }
   const back = [...(await addressLines(found)), ...(await routeLines(found))];
   log(
-    `Linux also removes ${others.join(', ')} together with ${held.address.text}, so they are ` +
-      'added again at once',
+    `Linux also removes ${others.join(', ')} together with ${held.address.text}, so ha ` +
+      'restores them immediately',
   );
   const lines = [alone.argv.slice(1).join(' '), ...back];
   return {argv: ['ip', '-force', '-batch', '-'], input: `${lines.join('\n')}\n`};

@@ -13,7 +13,7 @@ export const carpGroup = [224, 0, 0, 18] as const;
 
 /** Why a packet was ignored, as `ha carp watch` prints it. */
 export const carpFaults = {
-  foreign: 'is not a CARP advertisement (VRRP uses the same group)',
+  foreign: 'is not a CARP advertisement (VRRP uses the same multicast group)',
   short: 'is truncated',
   ttl: 'was forwarded by a router, or its sender is not configured correctly (its TTL is not 255)',
   version: 'has a CARP version other than 2',
