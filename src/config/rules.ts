@@ -59,7 +59,7 @@ const fenced =
 export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I1: {
     formula: 'dead >= 3h + d + S',
-    protects: 'three lost heartbeats and a stall do not make a node look dead',
+    protects: 'a node does not look dead after three lost heartbeats and a brief stall',
     duty: 'must',
     rows: deadRows,
     absent: noLink,
@@ -84,7 +84,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     formula: 'L - T_stop >= R + 2D',
     protects:
       'a service has time to stop before its lease expires, and one slow lease renewal does not ' +
-      'stop it',
+      'stop the service',
     duty: 'should',
     rows: stopRows,
     absent: ({disks, arbiter}) =>
@@ -144,7 +144,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     duty: 'must',
     rows: none,
     absent: fenced(
-      'a peer not heard since boot is fenced only by a majority (3+ nodes, startup_fencing)',
+      'only a majority fences a peer that has been silent since boot (3+ nodes, startup_fencing)',
     ),
   },
   I11: {

@@ -70,7 +70,7 @@ export const safetyCodes = {
       'class data also needs watchdogs.',
   ),
   HA_CONF_PING_TARGETS: error(
-    '[ping] lists no targets or too many, or the key "needed" exceeds the number of targets.',
+    '[ping] has no targets, has too many targets, or has fewer than "needed" requires.',
     'Correct the keys "targets" and "needed" in [ping].',
   ),
   HA_CONF_PING_SLOW: error(
@@ -87,7 +87,7 @@ export const safetyCodes = {
   ),
   HA_CONF_WATCHDOG_VIRTUAL: warning(
     'The watchdog of a virtual machine stops while the machine is paused. So the other nodes ' +
-      'can not rely on it to reset this node. Services of class data need such a reset.',
+      'can not be sure that this node was reset. Services of class data need that proof.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
   HA_CONF_CLASS_NONE: warning(

@@ -271,7 +271,7 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   const {language} = context;
   if (language !== undefined && scopeWords.includes(scope)) {
     if (isEmptyScope(scope, language.members)) {
-      const message = `${quote(written)} has no effect: no node in [DEFAULT] matches @${scope}`;
+      const message = `${quote(written)} has no effect: [DEFAULT] lists no node for @${scope}`;
       context.report('HA_CONF_NOT_USED', entry, message);
     }
     return true;

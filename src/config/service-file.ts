@@ -160,7 +160,7 @@ function classOf(
   const written = defaults.get('class');
   if (defaults.get('stonith') !== true) return written ?? (hasData ? 'data' : 'exclusive');
   if (written !== null && written !== 'data') {
-    const message = `stonith = yes needs class data, found class = ${written}`;
+    const message = `stonith = yes needs class = data, but the service has class = ${written}`;
     report(
       'HA_CONF_BAD_VALUE',
       defaults.placeOf('stonith'),
@@ -191,7 +191,7 @@ function trackOf(
 function reportLeftHalfUp(defaults: Defaults, report: Report): void {
   if (defaults.get('rollback') !== false) return;
   const message = 'rollback = no has no effect: a start that fails is always undone';
-  const hint = 'To find the cause, start only up to the failed resource: ha start SVC --upto RID.';
+  const hint = 'To find the cause, end the start at the failed resource: ha start SVC --upto RID.';
   report('HA_CONF_NOT_USED', defaults.placeOf('rollback'), message, hint);
 }
 
@@ -224,7 +224,7 @@ function reportUnreserved(
   const isAsked = defaults.get('scsireserv') ?? false;
   if (!isAsked || resources.some(({type}) => type === 'disk.scsireserv')) return;
   const message = 'scsireserv is set, but no resource names a disk to reserve';
-  const hint = 'Write [disk#1] with type = scsireserv and devs = /dev/disk/by-id/NAME.';
+  const hint = 'Add a [disk#1] section with type = scsireserv and devs = /dev/disk/by-id/NAME.';
   report('HA_CONF_NOT_SUPPORTED', defaults.placeOf('scsireserv'), message, hint);
 }
 

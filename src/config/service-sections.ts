@@ -144,7 +144,7 @@ function reportMisplaced(
   const own = keyIn(section);
   const counts = keyIn(base) ?? keyIn(document.sections.find(({name}) => name === 'DEFAULT'));
   if (own === undefined || isOff(own.raw) || !isOff(counts?.raw ?? '')) return;
-  const message = `${base.name} is not reserved: scsireserv has no effect in [${section.name}]`;
+  const message = `scsireserv has no effect in [${section.name}], so ${base.name} is not reserved`;
   report('HA_CONF_UNKNOWN_KEY', own, message, `Move this line to [${base.name}].`);
 }
 
@@ -238,6 +238,6 @@ function typeMessage(section: IniSection, family: string): string {
     .flatMap((match) => match.types)
     .filter((type) => type !== '');
   const entry = section.entries.find(({key}) => key === 'type');
-  const found = entry === undefined ? 'none' : quote(unquote(entry.raw));
-  return `[${section.name}] expected type to be one of ${words.join(' ')}, found ${found}`;
+  const found = entry === undefined ? 'missing' : quote(unquote(entry.raw));
+  return `"type" in [${section.name}] must be one of ${words.join(' ')}, but is ${found}`;
 }

@@ -60,7 +60,8 @@ export function evaluateKey(
 }
 
 /**
- * Returns the nodes for which values can be evaluated: all cluster nodes and the service's nodes.
+ * A key of a service file can have a different value on each node. Returns the nodes for which
+ * the keys of `service` can be evaluated: all cluster nodes and the nodes that the service names.
  */
 export function readers(files: ConfigFiles, service: string): readonly string[] {
   const {nodes, drpnodes, encapnodes} = serviceText(files, service).language.members;

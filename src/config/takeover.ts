@@ -236,7 +236,7 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
     );
   return nodes.map((node) => [
     {what: `silence of ${node} on every link`, durationMs: silenceMs},
-    {what: 'delay that lets the node with more services fence first', durationMs: turnMs(node)},
+    {what: 'wait, so that the node with more services fences first', durationMs: turnMs(node)},
     {what: `every attempt to fence ${node}`, durationMs: fenceMsMax(config, node)},
   ]);
 }

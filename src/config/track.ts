@@ -90,7 +90,7 @@ function writtenDevices(
   const wrong = words.find((word) => !isInterface(word));
   if (wrong === undefined) return words;
   const place = values.placeOf('track_interface', node);
-  const message = `track_interface expected names of interfaces, found ${quote(wrong)}`;
+  const message = `"track_interface" must list interface names, but contains ${quote(wrong)}`;
   report('HA_CONF_BAD_VALUE', place, message);
   return null;
 }

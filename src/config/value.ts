@@ -116,7 +116,7 @@ function addressBytes(text: string): readonly number[] | null {
 }
 
 function bad(entry: IniEntry, expected: string, report: Report, hint?: string): null {
-  const message = `${entry.key} expected ${expected}, found ${quote(entry.raw)}`;
+  const message = `"${entry.key}" must be ${expected}, but is ${quote(entry.raw)}`;
   report('HA_CONF_BAD_VALUE', entry, message, hint ?? `Write ${expected}.`);
   return null;
 }
@@ -141,7 +141,7 @@ function checkDuration(entry: IniEntry, spec: DurationKey, report: Report): numb
   const valueMs = parseDuration(negative ? entry.raw.slice(1) : entry.raw, spec.bare ?? 's');
   if (valueMs === null) return badDuration(entry, report);
   if (negative || (valueMs === 0 && spec.minMs > 0)) {
-    const message = `${entry.key} expected a positive duration, found ${quote(entry.raw)}`;
+    const message = `"${entry.key}" must be a positive duration, but is ${quote(entry.raw)}`;
     const hint = `Write ${formatDuration(spec.minMs)} or more.`;
     report('HA_CONF_INTERVAL_NOT_POSITIVE', entry, message, hint);
     return null;
@@ -154,7 +154,7 @@ function checkDuration(entry: IniEntry, spec: DurationKey, report: Report): numb
     report('HA_CONF_VALUE_REPLACED', entry, message, hint);
     return spec.minMs;
   }
-  const message = `${entry.key} expected ${rangeOf(spec)}, found ${quote(entry.raw)}`;
+  const message = `"${entry.key}" must be ${rangeOf(spec)}, but is ${quote(entry.raw)}`;
   const bound = valueMs < spec.minMs ? spec.minMs : spec.maxMs;
   const hint = `Write ${entry.key} = ${formatDuration(bound)}.`;
   report('HA_CONF_OUT_OF_RANGE', entry, message, hint);
@@ -192,8 +192,8 @@ function checkSize(entry: IniEntry, report: Report): number | string | null {
 function checkRequires(entry: IniEntry, report: Report): readonly Condition[] | null {
   const conditions = parseRequires(entry.raw);
   if (typeof conditions === 'number') {
-    const expected = `expected at most ${conditionsMax} conditions`;
-    const message = `${entry.key} ${expected}, found ${conditions}`;
+    const expected = `must have at most ${conditionsMax} conditions`;
+    const message = `"${entry.key}" ${expected}, but has ${conditions}`;
     report('HA_CONF_BAD_VALUE', entry, message, 'Use fewer conditions.');
     return null;
   }
@@ -222,7 +222,7 @@ function checkInteger(entry: IniEntry, spec: IntegerKey, report: Report): number
   }
   if (value === null) return bad(entry, `a number, ${rangeOf(spec)}`, report);
   if (value >= spec.min && value <= spec.max) return value;
-  const message = `${entry.key} expected ${rangeOf(spec)}, found ${quote(entry.raw)}`;
+  const message = `"${entry.key}" must be ${rangeOf(spec)}, but is ${quote(entry.raw)}`;
   const hint = `Write ${entry.key} = ${value < spec.min ? spec.min : spec.max}.`;
   report('HA_CONF_OUT_OF_RANGE', entry, message, hint);
   return null;
@@ -280,7 +280,7 @@ function checkNames(
   const usable = names.filter((name) => isUsable(name));
   for (const name of names) {
     if (isUsable(name)) continue;
-    const message = `${entry.key} expected names separated by blanks, found ${quote(name)}`;
+    const message = `"${entry.key}" must list names, but ${quote(name)} is not a valid name`;
     report('HA_CONF_BAD_NAME', entry, message);
   }
   return usable.length === 0 ? null : usable;
@@ -297,7 +297,7 @@ function checkPaths(entry: IniEntry, report: Report): readonly string[] | null {
   if (words.length === 0) return bad(entry, 'paths separated by blanks', report);
   const odd = words.find((word) => !isPath(word));
   if (odd === undefined) return words;
-  const message = `${entry.key} expected absolute paths, found ${quote(odd)}`;
+  const message = `"${entry.key}" must list absolute paths, but contains ${quote(odd)}`;
   report('HA_CONF_RELATIVE_PATH', entry, message, 'Write the whole path, beginning with a slash.');
   return null;
 }
@@ -327,7 +327,7 @@ function isOrigin(text: string): boolean {
 function inShell(entry: IniEntry, report: Report): (Verb & {readonly kind: 'command'}) | null {
   const operator = shellOperator(entry);
   if (operator === null) return null;
-  const message = `${entry.key} runs in /bin/sh, because it contains ${quote(operator)}`;
+  const message = `"${entry.key}" runs in /bin/sh, because it contains ${quote(operator)}`;
   report('HA_CONF_IN_SHELL', entry, message);
   return {kind: 'command', words: ['/bin/sh', '-c', entry.raw]};
 }
@@ -356,7 +356,7 @@ function checkVerb(entry: IniEntry, pathOnly: boolean, report: Report): Verb | n
   }
   if (isBare || first.startsWith('/')) return {kind: 'command', words: words.value};
   const program = quote(first);
-  const message = `${entry.key} expected the absolute path of a program, found ${program}`;
+  const message = `"${entry.key}" must name its program by an absolute path, not ${program}`;
   report('HA_CONF_RELATIVE_PATH', entry, message, 'Write the whole path, beginning with a slash.');
   return null;
 }
@@ -378,7 +378,7 @@ function isWhole(entry: IniEntry, report: Report): boolean {
   report(
     'HA_CONF_SHELL',
     entry,
-    `${entry.key} runs without a shell, so it can not have a second command: ${found}`,
+    `"${entry.key}" runs without a shell, so it can not have a second command: ${found}`,
   );
   return false;
 }
@@ -415,17 +415,17 @@ function checkCommand(
 
 function badCommand(entry: IniEntry, failure: WordsFailure, report: Report): null {
   if (failure.kind === 'shell') {
-    const message = `${entry.key} runs without a shell, so it can not use ${quote(failure.at)}`;
+    const message = `"${entry.key}" runs without a shell, so it can not use ${quote(failure.at)}`;
     report('HA_CONF_SHELL', entry, message);
     return null;
   }
   if (failure.kind === 'many') {
-    const message = `${entry.key} expected at most ${wordsMax} words, found ${failure.at}`;
+    const message = `"${entry.key}" must have at most ${wordsMax} words, but has ${failure.at}`;
     report('HA_CONF_BAD_VALUE', entry, message, 'Put the command into a script.');
     return null;
   }
   const expected = {
-    quote: 'closing quotes',
+    quote: 'a command with closing quotes',
     empty: 'yes, no, a number or a command',
   }[failure.kind];
   return bad(entry, expected, report);
@@ -436,7 +436,7 @@ function checkText(entry: IniEntry, type: string, report: Report): string | null
   switch (type) {
     case 'name':
       if (isName(text)) return text;
-      report('HA_CONF_BAD_NAME', entry, `${entry.key} expected a name, found ${quote(text)}`);
+      report('HA_CONF_BAD_NAME', entry, `"${entry.key}" must be a name, but is ${quote(text)}`);
       return null;
     case 'address':
       return isAddress(text) ? text : bad(entry, 'an IPv4 address such as 192.168.1.10', report);
@@ -449,7 +449,7 @@ function checkText(entry: IniEntry, type: string, report: Report): string | null
       report(
         'HA_CONF_RELATIVE_PATH',
         entry,
-        `${entry.key} expected an absolute path, found ${quote(text)}`,
+        `"${entry.key}" must be an absolute path, but is ${quote(text)}`,
       );
       return null;
     case 'file':
@@ -457,7 +457,8 @@ function checkText(entry: IniEntry, type: string, report: Report): string | null
       report(
         'HA_CONF_RELATIVE_PATH',
         entry,
-        `${entry.key} expected an absolute path or a file name in SERVICE.d, found ${quote(text)}`,
+        `"${entry.key}" must be an absolute path or a file name in SERVICE.d, ` +
+          `but is ${quote(text)}`,
       );
       return null;
     case 'text':

@@ -139,7 +139,7 @@ function addressesIn(text: string, place: Place, report: Report): readonly WebAd
   const wrong = found.indexOf(null);
   if (wrong < 0 && words.length > 0) return found.filter((one) => one !== null);
   const expected = 'ADDRESS:PORT, such as 127.0.0.1:7780, [::1]:7780 or *:7780';
-  const message = `the key "listen" expected ${expected}, found ${quote(words[wrong] ?? '')}`;
+  const message = `"listen" must be ${expected}, but is ${quote(words[wrong] ?? '')}`;
   report('HA_CONF_BAD_VALUE', place, message, `Write ${expected}.`);
   return listenDefault;
 }

@@ -76,7 +76,7 @@ const appParts: KindParts<AppResource, typeof appKeys> = {
       );
     const isHalf = runAs.user !== null && runAs.group === null;
     return isHalf
-      ? 'ha can not look up the group of the user inside the container. Write the key "group" too'
+      ? 'ha can not look up the group of the user inside the container. Set the key "group" too'
       : null;
   },
   needs: (resource, files) => ({
@@ -102,7 +102,7 @@ function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): 
   if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
     const message =
       `[${values.name}] only runs the scripts in SERVICE.d, and ` +
-      'these do not get secrets_environment or configs_environment';
+      'those scripts do not receive secrets_environment or configs_environment';
     const hint = 'Write commands into the keys "start", "stop" and "check".';
     options.report('HA_CONF_NOT_SUPPORTED', values.place, message, hint);
     return null;
@@ -242,7 +242,7 @@ export function readRetcodes(
       }),
     );
   }
-  const message = `retcodes expected CODE:STATE, separated by blanks, found ${quote(text)}`;
+  const message = `"retcodes" must be a list of CODE:STATE pairs, but is ${quote(text)}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('retcodes'),
@@ -283,7 +283,7 @@ function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOp
   const what = `[${values.name}] has only "check"`;
   const add = 'Add start = COMMAND and stop = COMMAND';
   if (resource.monitor) {
-    const message = `${what}, so ha can not stop it, and monitor = yes is not allowed`;
+    const message = `${what}, so ha can not stop it. Therefore monitor = yes is not allowed`;
     const hint = `${add}, or move the check to the resource that starts the program.`;
     report('HA_CONF_NO_START', values.place, message, hint);
     return false;

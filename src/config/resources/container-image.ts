@@ -269,7 +269,7 @@ function isUsable(
   report: Report,
 ): boolean {
   if (!/^[A-Za-z0-9]/.test(image)) {
-    const message = `the key "image" expected the name of an image, found ${quote(image)}`;
+    const message = `"image" must be the name of an image, but is ${quote(image)}`;
     report('HA_CONF_BAD_VALUE', values.placeOf('image'), message);
     return false;
   }
@@ -277,7 +277,7 @@ function isUsable(
     .map((one, index) => (one === '--restart' ? `${one}=${runArgs[index + 1] ?? ''}` : one))
     .find((one) => one.startsWith('--restart=') && one !== '--restart=no');
   if (restart === undefined) return true;
-  const message = `run_args must not let the engine restart the container, found ${quote(restart)}`;
+  const message = `"run_args" contains ${quote(restart)}, but only ha may restart the container`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('run_args'),

@@ -49,7 +49,7 @@ function readLv(
     const value = values.get(key) ?? '';
     if (isVolumeName(value)) continue;
     const what = key === 'vg' ? 'a volume group' : 'a logical volume, without its group';
-    const message = `${key} expected the name of ${what}, found ${quote(value)}`;
+    const message = `"${key}" must be the name of ${what}, but is ${quote(value)}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
     return null;
   }

@@ -104,7 +104,7 @@ function readIdentity(
   if (/^[0-9a-f]{32}$/.test(digits)) {
     return {uuid: (digits.match(/.{8}/g) ?? []).join(':'), members: []};
   }
-  const message = `uuid expected 32 hexadecimal digits, found ${quote(written)}`;
+  const message = `"uuid" must be 32 hexadecimal digits, but is ${quote(written)}`;
   options.report('HA_CONF_BAD_VALUE', values.placeOf('uuid'), message);
   return null;
 }

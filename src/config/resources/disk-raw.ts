@@ -63,7 +63,7 @@ function readRaw(
   const devices = devicesOf(values, options);
   const mode = values.get('perm');
   if (mode !== null && !/^0?[0-7]{3}$/.test(mode)) {
-    const message = `perm expected three octal digits, found ${quote(mode)}`;
+    const message = `"perm" must be three octal digits, but is ${quote(mode)}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('perm'), message, 'Write perm = 660.');
     return null;
   }

@@ -181,7 +181,7 @@ function deviceFits(values: FsValues, fsType: FsType, {report}: ReadOptions): bo
   if (fsType === 'tmpfs') return true;
   const [pattern, expected] = deviceForms[fsType] ?? [/^\//, 'an absolute path'];
   if (pattern.test(device)) return true;
-  const message = `dev expected ${expected}, found ${quote(device)}`;
+  const message = `"dev" must be ${expected}, but is ${quote(device)}`;
   report('HA_CONF_BAD_VALUE', values.placeOf('dev'), message);
   return false;
 }

@@ -91,7 +91,7 @@ function readCarp(
   const mask = values.get('netmask') ?? '32';
   const prefix = prefixOfMask(mask, 4);
   const refuse = (key: 'ipdev' | 'netmask', expected: string, found: string): null => {
-    const message = `${key} expected ${expected}, found ${quote(found)}`;
+    const message = `"${key}" must be ${expected}, but is ${quote(found)}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
     return null;
   };
@@ -99,7 +99,7 @@ function readCarp(
     return refuse('ipdev', interfaceName, device);
   }
   if (prefix === null) {
-    return refuse('netmask', 'a mask such as 255.255.255.0, or its length', mask);
+    return refuse('netmask', 'a mask such as 255.255.255.0, or a prefix length', mask);
   }
   const resource: CarpResource = {
     ...base,

@@ -74,7 +74,7 @@ export const containerAddressKeys = {
     scoped: true,
   },
   nsdev: {type: 'word', fallback: 'the first free `eth0`, `eth1` ...', scoped: true},
-  network: {type: 'word', fallback: 'the default network of the engine', scoped: true},
+  network: {type: 'word', fallback: 'the default network of the container engine', scoped: true},
   expose: {type: 'text', fallback: '-', scoped: true},
   del_net_route: {...note, type: 'boolean'},
   macaddr: refused,
@@ -140,8 +140,8 @@ function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null 
     const published = ports.filter((port) => port![3] !== undefined);
     return published.map((port) => `${port![3]}:${port![1]}/${port![2]}`);
   }
-  const found = `found ${quote(words[odd]!)}`;
-  const message = `the key "expose" expected CONTAINER_PORT/tcp:HOST_PORT, ${found}`;
+  const found = `but contains ${quote(words[odd]!)}`;
+  const message = `"expose" must list ports as CONTAINER_PORT/tcp:HOST_PORT, ${found}`;
   report('HA_CONF_BAD_VALUE', values.placeOf('expose'), message, 'Write expose = 443/tcp:8443.');
   return null;
 }
@@ -156,7 +156,7 @@ function plugOf(values: Read, options: ReadOptions): Plug | null {
   if (name == null || device == null || (mask === null && values.has('netmask'))) return null;
   const bad = (key: keyof typeof containerAddressKeys, expected: string): null => {
     const found = quote(String(values.get(key)));
-    const message = `${key} expected ${expected}, found ${found}`;
+    const message = `"${key}" must be ${expected}, but is ${found}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
     return null;
   };
@@ -165,7 +165,7 @@ function plugOf(values: Read, options: ReadOptions): Plug | null {
   const family = address?.family ?? (mask?.includes('.') === true ? 4 : 6);
   const prefix = mask === null ? null : prefixOfMask(mask, family);
   if (prefix === null && mask !== null)
-    return bad('netmask', 'a mask such as 255.255.255.0, or its length');
+    return bad('netmask', 'a mask such as 255.255.255.0, or a prefix length');
   if (!isInterface(device)) return bad('ipdev', interfaceName);
   const inside = values.get('nsdev');
   if (inside !== null && !isInterface(inside)) return bad('nsdev', interfaceName);

@@ -110,7 +110,7 @@ function readPrefix(
   const expected =
     address?.family === 6
       ? 'the length of an IPv6 prefix, 1 to 128'
-      : 'a mask such as 255.255.255.0, or its length';
+      : 'a mask such as 255.255.255.0, or a prefix length';
   refuse({values, key: 'netmask', expected, found: text}, options);
   return 'refused';
 }
@@ -149,6 +149,6 @@ function refuse(
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf(key),
-    `${key} expected ${expected}, found ${quote(found)}`,
+    `"${key}" must be ${expected}, but is ${quote(found)}`,
   );
 }

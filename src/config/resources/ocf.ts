@@ -162,8 +162,8 @@ function agentOf(
   if (match !== null && text !== 'ocf') {
     return {provider: match[1] ?? 'heartbeat', agent: match[2] ?? ''};
   }
-  const found = `found ${quote(text)}`;
-  const message = `the key "type" expected an agent such as ocf:heartbeat:IPaddr2, ${found}`;
+  const found = `but is ${quote(text)}`;
+  const message = `"type" must be an agent such as ocf:heartbeat:IPaddr2, ${found}`;
   options.report('HA_CONF_BAD_VALUE', values.placeOf('type'), message, 'Write PROVIDER:AGENT.');
   return null;
 }
@@ -180,7 +180,7 @@ function paramsOf(values: OcfValues, {report}: ReadOptions): ReadonlyMap<string,
   if (pairs.length > 0 && pairs.every((pair) => pair !== null)) {
     return new Map(pairs.map((pair) => [pair[1] ?? '', pair[2] ?? '']));
   }
-  const message = `params expected NAME=VALUE, separated by blanks, found ${quote(text)}`;
+  const message = `"params" must be a list of NAME=VALUE pairs, but is ${quote(text)}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('params'),

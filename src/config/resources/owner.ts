@@ -35,7 +35,7 @@ export function isMode(
   report: Report,
 ): boolean {
   if (mode === null || /^[0-7]{3,4}$/.test(mode)) return true;
-  const message = `${key} expected three or four octal digits, found ${quote(mode)}`;
+  const message = `"${key}" must be three or four octal digits, but is ${quote(mode)}`;
   report('HA_CONF_BAD_VALUE', place, message, `Write ${key} = 750.`);
   return false;
 }

@@ -112,7 +112,7 @@ function umaskOf(values: Values<typeof runAsKeys>, report: Report): number | nul
   const text = values.get('umask');
   if (text === null) return values.has('umask') ? undefined : null;
   if (/^0?[0-7]{3}$/.test(text)) return Number.parseInt(text, 8);
-  const message = `umask expected three octal digits, found ${quote(text)}`;
+  const message = `"umask" must be three octal digits, but is ${quote(text)}`;
   report('HA_CONF_BAD_VALUE', values.placeOf('umask'), message, 'Write umask = 027.');
   return undefined;
 }
@@ -131,7 +131,7 @@ function environmentOf(
   if (words.ok && pairs.every((pair) => pair !== null)) {
     const refused = pairs.find((pair) => reservedNames.test(pair[1] ?? ''))?.[1];
     if (refused === undefined) return new Map(pairs.map((pair) => [pair[1] ?? '', pair[2] ?? '']));
-    const message = `the key "environment" may not set the reserved variable ${refused}`;
+    const message = `the key "environment" must not set the reserved variable ${refused}`;
     report(
       'HA_CONF_BAD_VALUE',
       values.placeOf('environment'),
@@ -140,8 +140,8 @@ function environmentOf(
     );
     return null;
   }
-  const found = `found ${quote(text)}`;
-  const message = `the key "environment" expected NAME=VALUE, separated by blanks, ${found}`;
+  const found = `but is ${quote(text)}`;
+  const message = `"environment" must be NAME=VALUE pairs separated by blanks, ${found}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('environment'),
@@ -162,7 +162,7 @@ function limitsOf(
     const number = Number(value);
     // `50%FREE` is a valid size for a volume, but not for a limit.
     if (!Number.isSafeInteger(number)) {
-      const message = `${key} expected a number of bytes, found ${quote(String(value))}`;
+      const message = `"${key}" must be a number of bytes, but is ${quote(String(value))}`;
       report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = 1g.`);
       return null;
     }

@@ -113,7 +113,8 @@ function impliedReservation(
     // are taken, the same path may be a different disk.
     const message = `scsireserv has no effect, because [${values.name}] runs in a container`;
     const hint =
-      'To reserve the disk, write [disk#N] with type = scsireserv and its path on the host.';
+      'To reserve the disk, add a [disk#N] section with type = scsireserv. In "devs", give ' +
+      'the path that the disk has on the host.';
     options.report('HA_CONF_NOT_USED', values.placeOf('scsireserv'), message, hint);
     return null;
   }
@@ -211,7 +212,7 @@ function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions):
     if (written === null) continue;
     const key = parseKey(written);
     if (key === null) {
-      const message = `prkey expected 1 to 16 hexadecimal digits, found ${quote(written)}`;
+      const message = `"prkey" must be 1 to 16 hexadecimal digits, but is ${quote(written)}`;
       report('HA_CONF_BAD_VALUE', values.placeOf('prkey'), message, 'Write prkey = 0x1234abcd.');
       return null;
     }

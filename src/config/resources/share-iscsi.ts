@@ -124,7 +124,7 @@ function readIscsi(
   const identity = identityOf(values, options);
   const fault = faultOf({iqn, clients, portals, identity});
   if (fault !== null) {
-    const message = `${fault.key} expected ${fault.message}`;
+    const message = `"${fault.key}" must ${fault.message}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf(fault.key), message, fault.hint);
     return null;
   }
@@ -177,31 +177,35 @@ function faultOf({
 }: Pick<IscsiShare, 'iqn' | 'clients' | 'portals' | 'identity'>): Fault | null {
   if (!iqnPattern.test(iqn)) {
     const hint = 'Write iqn = iqn.2026-01.net.example:lun0.';
-    return {key: 'iqn', message: `the name of a target, found ${quote(iqn)}`, hint};
+    return {key: 'iqn', message: `be the name of a target, but is ${quote(iqn)}`, hint};
   }
   const odd = clients.find((word) => !clientPattern.test(word));
   if (odd !== undefined || clients.length === 0 || clients.length > clientsMax) {
     const found = odd === undefined ? `${clients.length} entries` : quote(odd);
     const hint = 'Write clients = 192.0.2.5, or initiator names, or ALL.';
-    const message = `up to ${clientsMax} addresses or names, found ${found}`;
+    const message = `list up to ${clientsMax} addresses or names, but contains ${found}`;
     return {key: 'clients', message, hint};
   }
   const oddPortal = portals.find((word) => !portalPattern.test(word));
   if (oddPortal !== undefined || portals.length > portalsMax) {
     const found = oddPortal === undefined ? `${portals.length} entries` : quote(oddPortal);
     const hint = 'Write portals = 192.0.2.1 192.0.2.2:3260, or the name of a portal group.';
-    return {key: 'portals', message: `up to ${portalsMax} addresses, found ${found}`, hint};
+    return {
+      key: 'portals',
+      message: `list up to ${portalsMax} addresses, but contains ${found}`,
+      hint,
+    };
   }
   if (!/^[06][\da-f]{31}$/.test(identity.naa)) {
     const hint =
       'Use the disk ID that an iSCSI client shows, such as naa.600144f0c49b910000004cbd12340abc.';
-    const message = `32 hexadecimal digits that begin with 6 or 0, found ${quote(identity.naa)}`;
+    const message = `be 32 hexadecimal digits beginning with 6 or 0, but is ${quote(identity.naa)}`;
     return {key: 'naa', message, hint};
   }
   for (const key of ['serial', 'vendor', 'product'] as const) {
     const value = identity[key];
     if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[key]) continue;
-    const message = `at most ${charsMax[key]} letters and digits, found ${quote(value)}`;
+    const message = `be at most ${charsMax[key]} letters and digits, but is ${quote(value)}`;
     return {key, message, hint: `Write ${key} = ${value.slice(0, 8)}.`};
   }
   return null;

@@ -58,7 +58,9 @@ function readNfs(
   const clients = parseClients(text);
   if (clients === null || clients.length > clientsMax) {
     const found = clients === null ? quote(text) : `${clients.length} entries`;
-    const message = `opts expected up to ${clientsMax} entries CLIENT(OPTION,...), found ${found}`;
+    const message =
+      `"opts" must list up to ${clientsMax} clients as CLIENT(OPTION,...), ` +
+      `but contains ${found}`;
     const hint = 'Write opts = 192.0.2.0/24(rw,sync) *(ro). Name each client only once.';
     options.report('HA_CONF_BAD_VALUE', values.placeOf('opts'), message, hint);
     return null;

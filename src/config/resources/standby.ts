@@ -60,7 +60,7 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
       one.type === 'task.rsync' &&
       [one.dst, one.dstfs ?? '/'].some((path) => `${path}/`.startsWith(`${mountPoint}/`)),
   );
-  const local = 'let /etc/fstab mount it on each node, and remove this section';
+  const local = 'mount the file system through /etc/fstab on each node, and remove this section';
   if (isReceiver) return `rsync replicates into this file system, so ${local}.`;
   return `Remove "standby" from this section. If each node has a disk of its own, ${local}.`;
 }

@@ -120,7 +120,8 @@ function firstFault(words: readonly StoredWord[], reader: Reader): string | null
 
 function hintFor(reader: Reader): string {
   return reader === 'engine'
-    ? 'Write NAME=VALUE in the key "environment", or in a file for run_args = --env-file=FILE.'
+    ? 'Write NAME=VALUE in the key "environment". Or put that line into a file, and pass the ' +
+        'file to the container with run_args = --env-file=FILE.'
     : 'Set the variable in the script.';
 }
 

@@ -91,7 +91,7 @@ function readBtrfsCopy(
   const dst = values.has('dst') ? subvolumeOf('dst', values, report) : src;
   if (targets?.includes('local') === true) {
     const message = 'type = btrfs does not support target = local, only nodes and drpnodes';
-    const hint = 'Write type = btrfssnap for snapshots on this node.';
+    const hint = 'To take snapshots on this node, write type = btrfssnap.';
     report('HA_CONF_BAD_VALUE', values.placeOf('target'), message, hint);
     return null;
   }
@@ -142,7 +142,7 @@ function subvolumeOf(
   if (text === null) return null;
   const [, label = '', path = ''] = /^([^:/\s]+):([\w.@+-]+(?:\/[\w.@+-]+)*)$/.exec(text) ?? [];
   if (path !== '' && !path.split('/').some((part) => part.startsWith('.'))) return {label, path};
-  const message = `${key} expected LABEL:SUBVOLUME, found ${quote(text)}`;
+  const message = `"${key}" must be LABEL:SUBVOLUME, but is ${quote(text)}`;
   report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = data:web.`);
   return null;
 }

@@ -127,7 +127,7 @@ function endOf(values: Hp3parValues, options: ReadOptions): CopyEnd | null {
   const end = plainEnd(values, options.node);
   const group = values.get('rcg');
   if (end === null && group !== null && !groupNamePattern.test(group)) {
-    const message = `rcg expected the name of a remote copy group, found ${quote(group)}`;
+    const message = `"rcg" must be the name of a remote copy group, but is ${quote(group)}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('rcg'), message);
   }
   return end;

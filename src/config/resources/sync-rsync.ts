@@ -106,7 +106,7 @@ function readRsync(
   const options = plainWords(values.get('options'));
   const following = snap ? options.find((word) => followsLinks.test(word)) : undefined;
   if (following !== undefined) {
-    const message = `with the option ${following}, rsync would follow links out of the snapshot`;
+    const message = `with the option ${following}, rsync would follow symlinks out of the snapshot`;
     report(
       'HA_CONF_BAD_VALUE',
       values.placeOf('snap'),
@@ -165,7 +165,7 @@ function isSafeEnd(
   const place = values.placeOf('dst');
   const end = dst.replace(/\/+$/, '');
   if (end.split('/').length < 3 && dstfs === null) {
-    const message = `dst must be at least two folders deep unless "dstfs" is set, found ${dst}`;
+    const message = `dst = ${dst} must be at least two folders deep, unless "dstfs" is set`;
     report('HA_CONF_BAD_VALUE', place, message, 'Write dst = /srv/web.');
     return false;
   }

@@ -86,7 +86,7 @@ function readSnapshots(
   reportMissing(values, key, example, {report});
   const odd = sources.find((one) => !pattern.test(one));
   if (odd !== undefined) {
-    const message = `${key} expected ${called}, found ${quote(odd)}`;
+    const message = `each entry of "${key}" must be ${called}, but one is ${quote(odd)}`;
     report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = ${example}.`);
   }
   if (sources.length === 0 || odd !== undefined) return null;

@@ -157,10 +157,10 @@ function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
   }
   const [key, message] =
     odd === undefined
-      ? (['symdg', `symdg expected the name of a device group, found ${quote(name)}`] as const)
+      ? (['symdg', `"symdg" must be the name of a device group, but is ${quote(name)}`] as const)
       : ([
           'symdevs',
-          `each entry of symdevs must be SYMID:CLONE with the same SYMID, found ${quote(odd)}`,
+          `"symdevs" must list SYMID:CLONE entries of one array, but contains ${quote(odd)}`,
         ] as const);
   options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${example}.`);
   return null;

@@ -55,7 +55,7 @@ function readSymsrdfs(
   const odd = !symidPattern.test(symid) ? 'symid' : !groupNamePattern.test(group) ? 'symdg' : null;
   if (odd !== null) {
     const what = odd === 'symid' ? 'the ID of a Symmetrix array' : 'the name of a device group';
-    const message = `${odd} expected ${what}, found ${quote(odd === 'symid' ? symid : group)}`;
+    const message = `"${odd}" must be ${what}, but is ${quote(odd === 'symid' ? symid : group)}`;
     report('HA_CONF_BAD_VALUE', values.placeOf(odd), message, `Write ${odd} = ${examples[odd]}.`);
     return null;
   }

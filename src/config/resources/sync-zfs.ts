@@ -155,7 +155,7 @@ function datasetOf(
 ): string | null {
   const name = values.get(key);
   if (name === null || (datasetPattern.test(name) && name.length <= nameCharsMax)) return name;
-  const message = `${key} expected the name of a dataset, found ${quote(name)}`;
+  const message = `"${key}" must be the name of a dataset, but is ${quote(name)}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf(key),

@@ -30,7 +30,7 @@ export class AcceptedKeeper {
     this.#next();
   }
 
-  /** True if the current configuration is stored for the next start. */
+  /** True if the current configuration is stored for the next daemon start. */
   get isKept(): boolean {
     return this.#unkept === null;
   }
@@ -43,7 +43,7 @@ export class AcceptedKeeper {
   #next(): void {
     this.#work = this.#work.then(() =>
       settled(
-        'saving the configuration for the next start',
+        'saving the configuration for the next daemon start',
         () => this.#write(),
         (why) => this.#log.warn(why),
       ),

@@ -114,7 +114,7 @@ export class Reload {
     const detail = `reload by ${actor}: ${refused.lines[0] ?? ''}`;
     note({reason: 'config-refused', detail}, {findings: refused.lines.slice(0, 20)});
     const text = [
-      'the new configuration is not used; the daemon continues with the old one',
+      'the new configuration was not applied; the daemon continues with the old one',
       ...refused.lines,
     ];
     return {exit: refused.exit, text: text.join('\n')};

@@ -78,7 +78,7 @@ export function beginDrill(
     const text =
       known.length === 0
         ? `this node has no ${kind}`
-        : `this node has no ${kind} ${medium}: it has ${known.join(', ')}`;
+        : `this node has no ${kind} ${medium}; its ${kind}s are ${known.join(', ')}`;
     return {exit: exitCodes.noSuch, text};
   }
   const what = {
