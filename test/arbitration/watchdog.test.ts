@@ -20,12 +20,12 @@ describe('a watchdog', () => {
     [
       'in a virtual machine',
       {isVirtual: true},
-      'P2: iTCO_wdt: this is a virtual machine, and pausing it also pauses its watchdog',
+      'P2: iTCO_wdt: this is a virtual machine, and pausing the VM also pauses its watchdog',
     ],
     [
       'of which nobody knows whether it is virtual',
       {isVirtual: null},
-      'P2: iTCO_wdt: this may be a virtual machine, and pausing it also pauses its watchdog',
+      'P2: iTCO_wdt: this may be a virtual machine, and pausing the VM also pauses its watchdog',
     ],
     [
       'in a machine that is never paused',
@@ -45,7 +45,7 @@ describe('a watchdog', () => {
     [
       'that the end of a killed daemon disarms',
       {options: 0x8080},
-      'P2: iTCO_wdt: killing the daemon disarms the watchdog, so it would not reset the node',
+      'P2: iTCO_wdt: if the daemon is killed, the watchdog is disarmed and does not reset the node',
     ],
     [
       'that nothing disarms, whatever its options',
@@ -70,7 +70,7 @@ describe('a watchdog', () => {
     [
       'that does not tell what it does',
       {options: null},
-      'P2: iTCO_wdt: killing the daemon may disarm the watchdog, so it may not reset the node',
+      'P2: iTCO_wdt: if the daemon is killed, the watchdog might be disarmed and not reset the node',
     ],
     [
       'that does not tell, and is known',

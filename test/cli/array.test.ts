@@ -172,7 +172,7 @@ describe('ha proxy', () => {
     expect([exit, stdout]).toEqual([exitCodes.configuration, expect.stringContaining('5 errors')]);
     expect(await place.ha(['proxy'])).toMatchObject({
       exit: exitCodes.configuration,
-      stderr: expect.stringContaining('array-proxy.ini:2: port expected') as string,
+      stderr: expect.stringContaining('array-proxy.ini:2: "port" must be') as string,
     });
     expect((await place.ha(['proxy', 'import'])).exit).toBe(exitCodes.usage);
   });

@@ -188,8 +188,8 @@ describe('ha config set and unset', () => {
     expect(exit).toBe(exitCodes.configuration);
     expect(stdout).toBe('');
     expect(stderr.split('\n')).toEqual([
-      'web.conf:10: error: start_timeout expected a duration of at most 3650d, ' +
-        'found "soon" (HA_CONF_BAD_VALUE)',
+      'web.conf:10: error: "start_timeout" must be a duration of at most 3650d, ' +
+        'but is "soon" (HA_CONF_BAD_VALUE)',
       '    Write it as "500ms", "10s", "5m" or "1h30m".',
       '/tmp/ha/conf/web.conf: 1 error, 0 warnings, 0 notes',
       '/tmp/ha/conf/web.conf: not changed',
@@ -264,7 +264,7 @@ describe('ha config edit', () => {
     const right = web.replace('1s', '2s');
     const {exit, stderr} = await place.ha(['config', 'edit', 'web'], editor(wrong, right));
     expect(exit).toBe(0);
-    expect(stderr).toContain('stop_timeout expected a duration');
+    expect(stderr).toContain('"stop_timeout" must be a duration');
     expect(read()).toBe(right);
   });
 
@@ -296,7 +296,10 @@ describe('ha config edit', () => {
     expect(failed.stderr).toContain('exit code 1');
     rmSync(dirname(/saved in (\S+)/.exec(failed.stderr)![1]!), {recursive: true});
     const {exit, stderr} = await place.ha(['config', 'edit', 'web']);
-    expect([exit, stderr.includes('edit needs a terminal')]).toEqual([exitCodes.usage, true]);
+    expect([exit, stderr.includes('"ha config edit" needs a terminal')]).toEqual([
+      exitCodes.usage,
+      true,
+    ]);
     expect(read()).toBe(web);
   });
 });

@@ -91,7 +91,7 @@ describe('ha events', () => {
   test.each(['0', '-1', 'all', '1.5', '10001'])('--limit %s is refused', async (limit) => {
     const {exit, stderr} = await new Place().ha(['events', `--limit=${limit}`]);
     expect(exit).toBe(2);
-    expect(stderr).toContain(`--limit expected a number from 1 to 10000, found "${limit}"`);
+    expect(stderr).toContain(`--limit must be a number from 1 to 10000, but is "${limit}"`);
   });
 
   test('without the daemon reads the journal itself and ends with 3', async () => {

@@ -169,7 +169,7 @@ describe('service', () => {
   test('-a says each thing that the daemon refuses in a line of its own', async () => {
     const place = openhaPlace();
     const text =
-      'the new configuration is not used; the daemon continues with the old one\nservices:2: error';
+      'the new configuration was not applied; the daemon continues with the old one\nservices:2: error';
     await serve(place, p26(), (_request, exchange) =>
       exchange.reply({kind: 'end', exit: 78, text, data: null}),
     );
@@ -429,7 +429,7 @@ describe('under the name of a service', () => {
       const {exit, stderr} = await place.ha(['start'], {programName, env});
       expect(exit).toBe(78);
       expect(stderr).toContain(
-        'Define the service in p26.opensvc.com.conf or p26.opensvc.com.env in ',
+        ', define the service in p26.opensvc.com.conf or p26.opensvc.com.env\n',
       );
       expect(orders(daemon)).toEqual([]);
     });

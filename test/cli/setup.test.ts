@@ -99,7 +99,7 @@ describe('ha check', () => {
     expect(stdout).toMatchInlineSnapshot(`
       "/tmp/ha/conf: 0 errors, 0 warnings, 0 notes
 
-      grade C: a takeover trusts that the silent node has stopped its services in time
+      grade C: a takeover assumes that the silent node has stopped its services in time
       split   The daemon of a node dies and does not start again: web may run twice.
       split   A node hangs for a long time, then continues: web may run twice. Only
               class data, with a watchdog or fencing, prevents this.
@@ -170,7 +170,7 @@ describe('ha check', () => {
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
     expect(stdout).toContain(
-      'cluster.conf:12: error: profile expected default or fast, found "quick"',
+      'cluster.conf:12: error: "profile" must be default or fast, but is "quick"',
     );
     expect(stdout).toContain('/tmp/ha/conf: 1 error, 0 warnings, 0 notes\n');
   });

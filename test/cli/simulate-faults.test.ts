@@ -111,28 +111,28 @@ describe('a fault played on a configuration', () => {
   test.each([
     [
       ['--kill', 'nod1'],
-      '--kill expected a node of this configuration, found "nod1". Did you mean "node1"?',
+      '--kill needs a node of this configuration, not "nod1". Did you mean "node1"?',
     ],
     [
       ['--cut', 'hb#7'],
-      '--cut expected a link of this configuration, found "hb#7". Did you mean "hb#1"?',
+      '--cut needs a link of this configuration, not "hb#7". Did you mean "hb#1"?',
     ],
     [
       ['--cut', 'hb#1/noode2'],
-      '--cut expected a node of this configuration, found "noode2". Did you mean "node2"?',
+      '--cut needs a node of this configuration, not "noode2". Did you mean "node2"?',
     ],
     [
       ['--stop-fail', 'wev'],
-      '--stop-fail expected a service of this configuration, found "wev". Did you mean "web"?',
+      '--stop-fail needs a service of this configuration, not "wev". Did you mean "web"?',
     ],
     [['--disk-fail', '/dev/sdb'], '--disk-fail needs a disk, but none is configured'],
     [['--fence-fail', 'node1'], '--fence-fail needs a node with a fence, but none is configured'],
-    [['--pause', 'node2=soon'], '--pause expected a duration such as =30s, found "=soon"'],
-    [['--pause', 'node2@late'], '--pause expected a time such as @30s, found "@late"'],
-    [['--kill', 'node1', '--during', 'x'], '--during expected a duration such as 5m, found "x"'],
+    [['--pause', 'node2=soon'], '--pause needs a duration such as =30s, not "=soon"'],
+    [['--pause', 'node2@late'], '--pause needs a time such as @30s, not "@late"'],
+    [['--kill', 'node1', '--during', 'x'], '--during must be a duration such as 5m, but is "x"'],
     [
       ['--kill', 'node1', '--during', '25h'],
-      '--during expected a duration of at most 1d, such as 5m, found "25h"',
+      '--during must be a duration of at most 1d, such as 5m, but is "25h"',
     ],
     [['night.txt', '--kill', 'node1'], 'a scenario FILE can not be combined with fault options'],
   ])('%j is refused with what was meant', async (words, text) => {

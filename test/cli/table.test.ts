@@ -24,7 +24,7 @@ describe('help', () => {
   test('of everything is one calm page', () => {
     expect(overviewHelp(commands)).toMatchInlineSnapshot(`
       "  ha status               is everything in order?
-        ha explain web          why does web run there, or not run?
+        ha explain web          why is web on its node, or down?
         ha switch web           move web to the other node
         ha freeze web --for 2h  no automatic actions for two hours
 
@@ -53,7 +53,7 @@ describe('help', () => {
         freeze [SVC]            pause automatic actions for a service, node or cluster
         unfreeze [SVC]          end a freeze
         freeze-stop SVC         stop and freeze a service on one node
-        freeze-start SVC        start and freeze a service on one node
+        freeze-start SVC        start a service on one node, and freeze it
         drain [NODE]            move all services away from a node
         undrain [NODE]          let a node run services again
         confirm-dead NODE       confirm that a silent node is off
@@ -68,15 +68,15 @@ describe('help', () => {
         import KIND [PATH]      convert the configuration of another cluster manager
         check                   check and grade the configuration
         array ACTION ARRAY      test the connection to a storage array
-        proxy [ACTION] [FILE]   forward commands from hosts to storage arrays
+        proxy [ACTION] [FILE]   relay commands from hosts to storage arrays
         web [ACTION] [WORD] [WORD]
                                 serve HTTP for load balancers and browsers
-        alert [ACTION] [WORD]   test the alerts, and list those that were sent
+        alert [ACTION] [WORD]   send test alerts, or list recent alerts
         timeline [SVC]          forecast what each fault would do to the services
         config ACTION [SVC] [KEY]
                                 read and change service files
         demo                    demonstrate a two-node failover on this machine
-        carp ACTION INTERFACE   show which hosts are master for CARP addresses
+        carp ACTION INTERFACE   show which host is master of each CARP address
         hook SOURCE [EVENT] [WORD] [WORD] [WORD]
                                 notify the daemon of devd, udev, hastd or DRBD events
         report                  collect status, journal and configuration for support
@@ -114,10 +114,10 @@ describe('help', () => {
         --dry-run             show what would be done, and do nothing
         --for TIME            end automatically after this time, such as 2h
         --why TEXT            your reason for the action; ha status shows it
-        --all                 show everything; with freeze, the whole cluster; with
-                              drill, every fault
+        --all                 show everything (ha freeze: freeze the whole cluster; ha
+                              drill: test every fault)
         -y, --yes             do not ask for confirmation; needed in scripts
-        --settled             wait for running starts and takeovers before freezing
+        --settled             let starts and takeovers finish before freezing
 
         --conf DIR            configuration directory (HA_CONF)
         --state DIR           state directory (HA_STATE)

@@ -125,10 +125,10 @@ describe('waiting', () => {
   test.each([
     [
       ['restart', 'web', '--wait=soon'],
-      '--wait expected a duration such as 30s or 2m, found "soon"',
+      '--wait must be a duration such as 30s or 2m, but is "soon"',
     ],
     [['restart', 'web', '--wait=2s', '--no-wait'], '--wait and --no-wait can not be combined'],
-    [['freeze', 'web', '--for', '0'], '--for expected a duration such as 30m or 2h, found "0"'],
+    [['freeze', 'web', '--for', '0'], '--for must be a duration such as 30m or 2h, but is "0"'],
   ])('%j is refused with what to write', async (line, expected) => {
     const place = new Place();
     await serve(place, healthy());

@@ -186,7 +186,7 @@ describe('a service on clones', () => {
     expect([refused.code, refused.stderr]).toMatchInlineSnapshot(`
       [
         107,
-        "ha: aastmphpux might still run on node1. It must be stopped before the resync. To stop it: ha stop aastmphpux
+        "ha: aastmphpux might still run on node1. The service must be stopped before the resync. To stop it: ha stop aastmphpux
       ",
       ]
     `);

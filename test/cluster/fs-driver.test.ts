@@ -152,15 +152,15 @@ async function saysWhyNot(place: Place): Promise<void> {
   await node.must(['ln', '-s', '/srv/other', '/srv/link']);
   const below = `[fs#1]\ntype = ext4\ndev = ${file}\nmnt = /srv/link/new/data\n`;
   expect(await detail(below, 'start fs#1')).toBe(
-    'failed, untouched: /srv/link/new/data: a mount point must not contain symbolic links, ' +
-      'but /srv/link leads to /srv/other',
+    'failed, untouched: /srv/link/new/data: the path must not contain symbolic links, ' +
+      'but /srv/link resolves to /srv/other',
   );
   await node.must(['mount', '-t', 'tmpfs', 'other', '/srv/ext41']);
   expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toBe(
     `failed, untouched: /srv/ext41 is in use by other, so ${file} can not be mounted there`,
   );
   expect(await detail(fs(1, 'ext4', file), 'probe fs#1')).toBe(
-    `down: /srv/ext41 is in use by other, not ${file}`,
+    `down: /srv/ext41 is in use by other, not by ${file}`,
   );
   await node.must(['umount', '/srv/ext41']);
   await node.must(['mount', '-o', 'loop', file, '/srv/other']);

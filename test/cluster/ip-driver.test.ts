@@ -170,9 +170,11 @@ async function saysWhereNobodyLearns(cluster: Cluster): Promise<void> {
   };
   expect(await skipped('br0', '10.61.0.1', 24)).toBe('announced');
   expect(await skipped('mac0', '10.62.0.1', 24)).toBe('announced');
-  expect(await skipped('mute0', '10.63.0.1', 24)).toContain('hosts on mute0 do not use ARP');
-  expect(await skipped('lo', '10.64.0.1', 32)).toContain('hosts on lo do not use ARP');
-  expect(await skipped('mute0', '2001:db8:63::1', 64)).toContain('hosts on mute0 do not use ARP');
+  expect(await skipped('mute0', '10.63.0.1', 24)).toContain('the interface mute0 does not use ARP');
+  expect(await skipped('lo', '10.64.0.1', 32)).toContain('the interface lo does not use ARP');
+  expect(await skipped('mute0', '2001:db8:63::1', 64)).toContain(
+    'the interface mute0 does not use ARP',
+  );
 }
 
 describe('an address', () => {

@@ -111,7 +111,7 @@ describe('the driver', () => {
     const late = await one.start(7);
     expect(late).toMatchObject({kind: 'failed', untouched: true});
     expect(late.detail).toContain(
-      'node2 has begun a later start of the service and has registered its key (epoch 8)',
+      'node2 has registered its key for a newer start of the service (epoch 8)',
     );
     expect(await two.write('ours')).toEqual([0, 0]);
     expect(await one.write('stale')).toEqual([conflict, conflict]);
@@ -129,7 +129,7 @@ describe('the driver', () => {
     );
     const refused = await one.start(7);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain(`key ${key} belongs to no node of this service`);
+    expect(refused.detail).toContain(`key ${key} does not belong to any node of this service`);
     expect((await target.persist(one.devices[0], '-n', '-k')).stdout).toContain('NO registered');
     expect((await target.persist(one.devices[1], '-n', '-k')).stdout).toContain(key);
   });

@@ -36,8 +36,8 @@ describe('a volume group', () => {
       const [refused] = await drive(node1, conf, 'start vg#0');
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused?.detail).toBe(
-        'vg-svc1 is tagged other, which is not a node of this service, ' +
-          'so a host outside the service may be using it',
+        'vg-svc1 is tagged other, which is not a node of this service. ' +
+          'Another host might be using the storage',
       );
 
       // A volume that is open stays active, keeps its tag, and is named.

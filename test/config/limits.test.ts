@@ -77,7 +77,7 @@ describe('what is known and not used', () => {
         logfacility is not used: the daemon logs to standard output
         -> No action is needed.
       web.conf:8: note HA_CONF_NOT_USED
-        "disable@drpnodes" has no effect: no node in [DEFAULT] matches @drpnodes
+        "disable@drpnodes" has no effect: [DEFAULT] lists no node for @drpnodes
         -> No action is needed."
     `);
   });

@@ -246,7 +246,7 @@ describe("OpenHA's own files", () => {
            TIMEOUT", "NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".
       nodes:2: error HA_CONF_NODES_LINE
         expected one node name, found "node2 node3"
-        -> Write one node name, as "uname -n" prints it, per line.
+        -> Write one node name per line, as "uname -n" prints it.
       services:1: error HA_CONF_SERVICES_LINE
         expected NAME SCRIPT PRIMARY SECONDARY CHECK_SCRIPT, found "web /opt/web node1"
         -> Write "NAME SCRIPT PRIMARY SECONDARY CHECK_SCRIPT", separated by tabs."
@@ -358,7 +358,7 @@ node2 unicast eth1 10.0.0.1 2000 10
       {
         "code": "HA_CONF_MONITOR_LINE",
         "file": "monitor",
-        "hint": "Write [hb#N] with type = unicast and address@NODE in cluster.conf instead.",
+        "hint": "Instead, add an [hb#N] section to cluster.conf, with type = unicast and address@NODE.",
         "line": 1,
         "message": "unicast lines work only with two nodes, but the cluster has 3",
         "severity": "error",

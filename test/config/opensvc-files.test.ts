@@ -165,16 +165,16 @@ schedule = ["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]
   });
 
   it.each([
-    ['DGCVI', '-f', 'symdg expected the name of a device group, found "-f"'],
+    ['DGCVI', '-f', '"symdg" must be the name of a device group, but is "-f"'],
     [
       '000190300001:0B63',
       '0B63',
-      'each entry of symdevs must be SYMID:CLONE with the same SYMID, found "0B63"',
+      '"symdevs" must list SYMID:CLONE entries of one array, but contains "0B63"',
     ],
     [
       '000190300001:0B63',
       '2:0B63',
-      'each entry of symdevs must be SYMID:CLONE with the same SYMID, found "2:0B63"',
+      '"symdevs" must list SYMID:CLONE entries of one array, but contains "2:0B63"',
     ],
   ])('is refused with %j as %j in a group', (old, replacement, message) => {
     const said = own('svc1.env', grouped.replace(old, replacement)).replaceAll(/\s+/g, ' ');
@@ -222,9 +222,9 @@ rdfg = 5
 
   it.each([
     ['symdg = DG1\n', '', '[sync#0] lacks the key "symdg" for node1'],
-    ['DG1', 'DG1;reboot', 'symdg expected the name of a device group, found "DG1;reboot"'],
-    ['000190300001', 'foo', 'symid expected the ID of a Symmetrix array, found "foo"'],
-    ['rdfg = 5', 'rdfg = five', 'rdfg expected'],
+    ['DG1', 'DG1;reboot', '"symdg" must be the name of a device group, but is "DG1;reboot"'],
+    ['000190300001', 'foo', '"symid" must be the ID of a Symmetrix array, but is "foo"'],
+    ['rdfg = 5', 'rdfg = five', '"rdfg" must be'],
   ])('is refused with %j as %j', (old, replacement, message) => {
     const said = own('svc1.env', lines.replace(old, replacement)).replaceAll(/\s+/g, ' ');
     expect(said).toContain(message);

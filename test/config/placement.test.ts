@@ -39,7 +39,7 @@ describe('the placement of a service', () => {
     expect(web!.parents).toEqual(['db@node2']);
     const message = 'parents names db@node3, but node3 is not a node of the service db';
     expect(errors({db: '', web: 'parents = db@node3\n'})).toContain(message);
-    expect(errors({db: 'children = web@node1\n', web: ''})).toContain('children expected names');
+    expect(errors({db: 'children = web@node1\n', web: ''})).toContain('"children" must list names');
   });
 
   test('may be by load, which the nodes tell each other only then', () => {
@@ -78,8 +78,8 @@ describe('the placement of a service', () => {
       {a: 'parents = b@node1\n', b: 'parents = a@node2\n'},
       'the parents form a cycle, so none of these services can start: a -> b -> a',
     ],
-    ['an unknown policy', {web: 'placement = best\n'}, 'placement expected'],
-    ['no policy at all', {web: 'placement = none\n'}, 'placement expected'],
+    ['an unknown policy', {web: 'placement = best\n'}, '"placement" must be'],
+    ['no policy at all', {web: 'placement = none\n'}, '"placement" must be'],
   ])('refuses %s', (_name, files, message) => {
     expect(errors(files)).toContain(message);
   });

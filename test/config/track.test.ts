@@ -75,7 +75,7 @@ describe('the clients of a service', () => {
         code: 'HA_CONF_BAD_VALUE',
         file: 'web.conf',
         line: 3,
-        message: 'track_interface expected names of interfaces, found "eth0,eth1"',
+        message: '"track_interface" must list interface names, but contains "eth0,eth1"',
       }),
     );
   });

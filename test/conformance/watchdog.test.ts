@@ -63,7 +63,8 @@ describe('a driver that answers nonsense', () => {
     const device = await openDriver({...mute, facts: () => Promise.resolve(facts)}, 5_000);
     expect(gradeWatchdog({...device, ...armed})).toEqual({
       proof: 'P2',
-      detail: 'new_wdt: killing the daemon may disarm the watchdog, so it may not reset the node',
+      detail:
+        'new_wdt: if the daemon is killed, the watchdog might be disarmed and not reset the node',
     });
     await device.release();
     expect(await kernel.state()).toBe('inactive');
@@ -73,7 +74,7 @@ describe('a driver that answers nonsense', () => {
     const kernel = new EmulatedWatchdog();
     await kernel.open();
     await expect(openDriver(kernel, 5_000)).rejects.toThrow(
-      'another program has it open, such as systemd if RuntimeWatchdogSec is set (EBUSY)',
+      'another program has it open, for example systemd when RuntimeWatchdogSec is set (EBUSY)',
     );
   });
 

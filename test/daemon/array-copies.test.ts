@@ -163,7 +163,7 @@ describe('clones within an array', () => {
 
   test('know fewer verbs, and are made anew only where the service is stopped', async () => {
     const desk = new Desk({restless: () => nodeName('node2')});
-    const unsafe = new RegExp(`^${exitCodes.unsafe} .*node2, but .* stopped before the update`);
+    const unsafe = new RegExp(`^${exitCodes.unsafe} .*node2. .* must be stopped before the update`);
     expect(await desk.run({service: both})).toMatch(unsafe);
     expect(desk.called).toEqual([]);
     expect(await desk.run({service: both, scheduled: true, rid: 'sync#3'})).toMatch(
@@ -181,7 +181,7 @@ describe('clones within an array', () => {
     const back = {service: both, verb: 'restore'} as const;
     const used = new Desk({restless: () => nodeName('node2')});
     expect(await used.run({...back, force: true})).toContain(
-      'node2. It must be stopped before the restore',
+      'node2. The service must be stopped before the restore',
     );
     const stopped = new Desk();
     expect(await stopped.run(back)).toBe(

@@ -167,7 +167,9 @@ describe('the files of a service', {timeout: 120_000}, () => {
     const refused = await sync(node1);
     expect(refused.exit).toBe(78);
     expect(refused.text).toContain('node2: refused, the old files are kept:');
-    expect(refused.text).toContain('old.conf:7: error: start expected the absolute path');
+    expect(refused.text).toContain(
+      'old.conf:7: error: "start" must name its program by an absolute path',
+    );
     expect(there('app.conf')).toBe(app());
     expect((await node2.view()).services.map(({name}) => name)).toContain('app');
   });

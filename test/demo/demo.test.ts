@@ -69,8 +69,8 @@ test('the demo plays its takeover and sees each step from outside', {timeout: de
   expect(steps).toMatchInlineSnapshot(`
     [
       "1. two daemons start, with the service frozen on both",
-      "2. ha unfreeze web on node1: it starts there",
-      "3. ha unfreeze web on node2: it stands by",
+      "2. ha unfreeze web on node1: web starts there",
+      "3. ha unfreeze web on node2: node2 stands by",
       "4. kill -9: node1 and its service are gone",
       "5. silence: node2 no longer hears node1",
       "6. proof: node2 waits until the disk lease has expired",
@@ -93,7 +93,7 @@ test(
     const launcher = join(directory, 'broken');
     writeFileSync(launcher, '#!/bin/sh\n[ "$1" = status ] && exit 3\n[ "$1" = stop ]\n');
     const played = await play(['--once', '--launcher', launcher]).ended;
-    expect(played.text).toContain('Step 2 failed: ha unfreeze web on node1: it starts there');
+    expect(played.text).toContain('Step 2 failed: ha unfreeze web on node1: web starts there');
     expect(played.text).toContain('HTTP is answered by node1; seen: nobody for');
     expectExit(played, 1);
     expectNothingLeft(played);

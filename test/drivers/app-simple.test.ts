@@ -168,7 +168,7 @@ describe('a program in the foreground', () => {
     const one = resource([await folder.script('bad', 'exit 7')]);
     const outcome = await driver().start(one, contextFor(one));
     expect(outcome).toMatchObject({kind: 'failed'});
-    expect(outcome.detail).toContain('ended right after its start (exit code 7)');
+    expect(outcome.detail).toContain('exited right after it was started (exit code 7)');
   });
 
   test('that is not there is not begun', async () => {
@@ -238,7 +238,7 @@ describe('a program in the foreground', () => {
     const context = contextFor(one);
     const later = {...one, runAs: {...asDaemon, ...missing}};
     expect(await driver().stop(later, context)).toMatchObject({kind: 'done'});
-    expect(context.lines.join('\n')).toContain(`the program gets SIGTERM: ${why}`);
+    expect(context.lines.join('\n')).toContain(`ha sends SIGTERM instead: ${why}`);
     expect((await look(one)).state).toBe('down');
     expect(await readdir(folder.path)).not.toContain('told');
   });

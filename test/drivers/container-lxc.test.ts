@@ -123,7 +123,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     const steps = ['probe ip#1', 'start ip#1', 'probe ip#1', 'stop ip#1', 'probe ip#1'];
     const answers = await host.drive(both, {}, 'start container#0', ...steps);
     const [, down, start, up, ...end] = answers;
-    expect(down?.detail).toBe('10.98.76.54 is on no interface of the container');
+    expect(down?.detail).toBe('10.98.76.54 is not on any interface of the container');
     const detail = expect.stringMatching(/^10\.98\.76\.54\/32 is up on lo(?:, |$)/) as string;
     expect(start).toMatchObject({kind: 'done', detail});
     expect(start?.lines.join('\n')).toContain('output: ip addr add 10.98.76.54/32 dev lo');

@@ -87,8 +87,8 @@ describe('the tags of a group', () => {
   it('of a host that is no node of the service keep it from being taken', () => {
     const orders = changesFor(judgeTags(['node3'], who), 'start', 'node1');
     expect(orders).toBe(
-      'is tagged node3, which is not a node of this service, ' +
-        'so a host outside the service may be using it',
+      'is tagged node3, which is not a node of this service. ' +
+        'Another host might be using the storage',
     );
   });
 });

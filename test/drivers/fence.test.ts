@@ -193,7 +193,7 @@ esac`;
 
   test('that can not be asked proves nothing either', async () => {
     const {report} = await fenceFirst([level(await agent('mute', 'exit 1'))]);
-    expect(report.detail).toContain('reports no power state, so it may not control node2');
+    expect(report.detail).toContain('reports no power state, so it might not control node2');
   });
 });
 

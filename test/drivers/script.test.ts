@@ -157,7 +157,7 @@ describe('the probe of a script', () => {
     [1, 'down', /exit code 1/],
     [3, 'down', /exit code 3/],
     [2, 'unknown', /its lock file exists \(LSB code 2\)/],
-    [4, 'unknown', /reports an unknown state \(LSB code 4\)/],
+    [4, 'unknown', /says that the state is unknown \(LSB code 4\)/],
     [5, 'unknown', /code 5 means neither up nor down/],
     [126, 'unknown', /not found or not executable/],
     [127, 'unknown', /not found or not executable/],

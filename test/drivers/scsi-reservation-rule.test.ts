@@ -48,16 +48,20 @@ describe('the next step of a start', () => {
 
 describe('hands off', () => {
   test.each([
-    ['a key of another cluster', seen([foreign]), /key .* belongs to no node of this service/],
+    [
+      'a key of another cluster',
+      seen([foreign]),
+      /key .* does not belong to any node of this service/,
+    ],
     [
       'a holder of another cluster',
       seen([own], foreign),
-      /key .* belongs to no node of this service/,
+      /key .* does not belong to any node of this service/,
     ],
     [
       'a start with a later epoch',
       seen([later]),
-      /node1 has begun a later start of the service and has registered its key \(epoch 9\)/,
+      /node1 has registered its key for a newer start of the service \(epoch 9\)/,
     ],
     ['another type of reservation', seen([peer], peer, 3), /type 3/],
     ['all registrants together', seen([peer], '0x0', 7), /type 7/],

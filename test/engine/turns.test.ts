@@ -226,7 +226,7 @@ describe('a turn of the engine', () => {
     expect(ends()).toEqual([]);
     desk.runUntil(45_000 + 36_000);
     expect(ends()).toEqual([
-      'reply 0: the daemon exits, but the other nodes may not have been informed',
+      'reply 0: the daemon exits, but the other nodes might not have been informed',
       'exit 0',
     ]);
   });

@@ -129,7 +129,7 @@ describe('a daemon that leaves its services running', () => {
     desk.command(keep);
     beat([desk], 60_000);
     expect(did(desk)).toEqual([
-      'reply 0: the daemon exits, but the other nodes may not have been informed; its ' +
+      'reply 0: the daemon exits, but the other nodes might not have been informed; its ' +
         'watchdog stays armed and will reset this node, because not all other nodes have ' +
         'acknowledged that the services keep running here',
       'exit 0',
@@ -248,7 +248,7 @@ describe('the watchdog', () => {
     expect(owner.engine.watchdog).toMatchObject({
       state: 'failed',
       detail:
-        'the watchdog timeout of 1000 ms is too short: this daemon may be blocked for up to ' +
+        'the watchdog timeout of 1000 ms is too short: this daemon might stall for up to ' +
         '1000 ms, and the node could then be reset by mistake (I6)',
     });
   });

@@ -139,7 +139,7 @@ describe('a sync group', () => {
     const scripts = text.replace('notify /opt/fw/any', 'notify /opt/fw/any nobody nogroup');
     expect(notesOf(await read(text), 'missing')).toBe('');
     expect(notesOf(await read(scripts), 'missing')).toBe(
-      'keepalived.conf:4: notify as nobody: ha runs this script as root. To keep the user, ' +
+      'keepalived.conf:4: notify as nobody: ha runs this script as root. To run it as nobody, ' +
         'put "runuser -u nobody -g nogroup --" before the command',
     );
   });
@@ -235,7 +235,7 @@ iface@node2 = ens3
   it('asks for the names of the nodes if it has those of keepalived -i', async () => {
     const text = both.replaceAll('node1', 'main').replaceAll('node2', 'spare');
     const refusal = await refusedOr(readKeepalived, {'keepalived.conf': text});
-    expect(refusal).toContain('lines for main,spare, but these are not known node names');
+    expect(refusal).toContain('lines for main,spare, but ha knows no nodes with these names');
     const {nodes} = accepted(await read(text));
     expect(nodes).toEqual(['node1', 'node2']);
   });

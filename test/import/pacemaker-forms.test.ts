@@ -137,7 +137,7 @@ describe('what is not converted', () => {
     const said = notesOf(await imported(readPacemaker, files), 'missing');
     expect(said).toBe(
       'corosync.conf:2: the quorum device is not imported: ' +
-        'set up an arbiter instead, with ha witness',
+        'set up an arbiter instead, with "ha witness"',
     );
   });
 

@@ -189,7 +189,7 @@ describe('the scores of nodes', () => {
     const result = await read(cibWith(dummy('a'), at('node1', '-INFINITY'), optIn));
     const [service] = accepted(result).services;
     expect(service).toMatchObject({name: 'a', nodes: ['node1', 'node2'], orchestrate: 'no'});
-    expect(notesOf(result, 'changed')).toContain('allow this service on no node');
+    expect(notesOf(result, 'changed')).toContain('ban this service from all nodes');
   });
 });
 

@@ -210,7 +210,7 @@ describe('ha join', () => {
     const [failed = '', repeated] = host.stderr.split('node3 (127.0.0.1) has joined');
     expect(failed).toContain('no node has joined: no space left');
     expect(failed).toContain(
-      'node2 does not know node3 yet. First repeat ha join on the new machine. ' +
+      'node2 does not know node3 yet. First run "ha join" again on the new machine. ' +
         'Then type on node1:\n  scp ',
     );
     expect(repeated).not.toContain('scp');

@@ -48,7 +48,7 @@ describe('the reader of XML', () => {
     ['<a>', 'expected </a>, found the end of the document'],
     ['<a>\n<b>\n</a>', 'line 3: expected </b>, found </a>'],
     ['</a>', 'line 1: </a> has no start tag'],
-    ['<a/><b/>', 'line 1: expected one root element, found <b> after it'],
+    ['<a/><b/>', 'line 1: the document has a second root element, <b>'],
     ['<a x="1" x="2"/>', 'line 1: <a> has the attribute x twice'],
     ['<a x=1/>', 'line 1: malformed or unsupported XML markup'],
     ['<a', 'line 1: malformed or unsupported XML markup'],

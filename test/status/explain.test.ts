@@ -98,7 +98,8 @@ describe('explain', () => {
       a takeover needs P2: an expired lease, a clean shutdown, fencing or confirm-dead
 
       node1 (here) STARTED for 12 min
-        why     start-done: the service was started, and no probe has found it down
+        why     start-done: the service was started, and no probe has found it stopped
+                since
                 app#1 was started and answers
         probe   up, 2.3 s ago (app#1 up)
 
@@ -166,9 +167,10 @@ describe('explain', () => {
     expect(text(view)).toContain('The wait has no time limit; an operator may have to act.');
     // What must be true stands before the command that believes it.
     const wanted =
-      '  try     Only if node2 has no power. Check its power button, its console or its\n' +
-      '          management port. If node2 still runs a service, that service will run\n' +
-      '          twice. If node2 has power, run "systemctl start ha" on it instead.\n' +
+      '  try     Run the next command only if node2 has no power. Check its power\n' +
+      '          button, its console or its management port. If node2 still runs a\n' +
+      '          service, that service will run twice. If node2 has power, run\n' +
+      '          "systemctl start ha" on it instead.\n' +
       '          ha confirm-dead node2 --i-have-checked\n';
     expect(text(view)).toContain(wanted);
   });

@@ -209,7 +209,7 @@ describe('the metrics', () => {
       ha_link_up{link="hb#2",node="node2",direction="tx"} 1
       ha_link_up{link="hb#3",node="node2",direction="rx"} 1
       ha_link_up{link="hb#3",node="node2",direction="tx"} 1
-      # HELP ha_link_age_seconds Age of the last valid heartbeat of a node on a link; absent if there was none.
+      # HELP ha_link_age_seconds Age of the last valid heartbeat, per node and link; absent if there was none.
       # TYPE ha_link_age_seconds gauge
       ha_link_age_seconds{link="hb#1",node="node2"} 0.4
       ha_link_age_seconds{link="hb#2",node="node2"} 0.4
@@ -232,7 +232,7 @@ describe('the metrics', () => {
       # TYPE ha_frames_dropped_total counter
       ha_frames_dropped_total{reason="bad-tag"} 0
       ha_frames_dropped_total{reason="replayed"} 2
-      # HELP ha_stalls_total Number of times that the daemon was blocked since it started.
+      # HELP ha_stalls_total Number of stalls of the daemon since it started.
       # TYPE ha_stalls_total counter
       ha_stalls_total 0
       # HELP ha_faults_total Internal errors that the daemon survived since it started.

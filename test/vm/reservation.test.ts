@@ -108,7 +108,7 @@ test('a machine takes the disk of another one, whose next write fails', async ()
     expect(await two.ask('write')).toContain('"code":0');
     expect(await one.ask('probe')).toContain('"lost":true');
     expect(await one.ask('start 7')).toContain(
-      'node2 has begun a later start of the service and has registered its key (epoch 8)',
+      'node2 has registered its key for a newer start of the service (epoch 8)',
     );
 
     expect(await two.ask('stop 8')).toContain('"kind":"done"');

@@ -68,7 +68,7 @@ describe('an order', () => {
   test('that can do harm needs the confirmation that the terminal asks for', async () => {
     const path = '/v1/services/web/takeover';
     expect(await order(path, {role: 'admin'})).toMatch(
-      /^428 .*starts web on node1, although the node that ran it does not answer/,
+      /^428 .*starts web on node1, although the service's old node does not answer/,
     );
     expect(await order(path, {role: 'operate', body: {confirm: true}})).toMatch(/^403 .*admin/);
   });

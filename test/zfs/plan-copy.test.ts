@@ -81,7 +81,7 @@ describe('what is sent', () => {
     ['z', '', 'it has no snapshot'],
     ['a z', 'a x', 'dr/a has @x, which tank/a does not have'],
     ['a z', 'a p q r s', 'dr/a has @q @r @s and 1 more, which tank/a does not have'],
-    ['a z', 'a x', 'type on the receiver: "zfs rollback -r dr/a@a"'],
+    ['a z', 'a x', 'run this on the receiver: "zfs rollback -r dr/a@a"'],
   ])('is nothing from %j to %j: %s', (source, target, why) => {
     const made = plan(source, target);
     expect(made.steps).toEqual([]);

@@ -12,7 +12,7 @@ test.each([
   [
     'those of others alone',
     ['Local+Descendent permissions:', `\tuser me ${all}`, `\tgroup ha-copy ${all}`],
-    `the account lacks the rights ${all}`,
+    `the account lacks these ZFS permissions: ${all}`,
   ],
   [
     'none on its snapshots',
@@ -24,7 +24,7 @@ test.each([
       'Descendent permissions:',
       '\tuser ha-copy destroy,mount',
     ],
-    'the account lacks the rights create,hold,readonly,receive,release,rollback,userprop',
+    'the account lacks these ZFS permissions: create,hold,readonly,receive,release,rollback,userprop',
   ],
 ])('an account with %s', (_title, lines, fault) => {
   const grants = readGrants(listed(head('dr/the web'), ...lines), 'ha-copy');
@@ -35,6 +35,6 @@ test('before the first copy it needs some on what the copy will lie in', () => {
   const below = [head('dr'), 'Descendent permissions:', `\tuser ha-copy ${all}`];
   const fault = (...more: readonly string[]): string | null =>
     rightsFault(readGrants(listed(...below, ...more), 'ha-copy'), {dataset: 'dr/a', exists: false});
-  expect(fault()).toBe('the account lacks the rights create,mount,receive');
+  expect(fault()).toBe('the account lacks these ZFS permissions: create,mount,receive');
   expect(fault('Local permissions:', '\tuser ha-copy create,mount,receive')).toBeNull();
 });

@@ -18,7 +18,7 @@ test.each([
     'strangers',
     '"zfs rename dr/a dr/a.old" on node2',
   ],
-  ['cannot receive: out of space', 'full', 'make room there'],
+  ['cannot receive: out of space', 'full', 'free some space there'],
   ['Host key verification failed.\r\n', 'way', 'ssh node2'],
   ['root@node2: Permission denied (publickey,password).', 'way', 'refused the ssh login'],
   ['cannot receive: permission denied', 'rights', 'zfs allow'],

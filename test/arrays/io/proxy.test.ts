@@ -85,7 +85,7 @@ describe('a proxy', {timeout: 60_000}, () => {
     const old = `array=array1&cmd=showrcopy+links&uuid=${uuid}&svcname=svc1`;
     expect(await post(proxy, old, '/api/cmd')).toMatch(/^200 \{"err": "", "ret": 0/);
     expect(await post(proxy, `${old}&cmd=showsys`)).toMatch(/^400 .*\\"cmd\\" occurs twice/);
-    expect(await post(proxy, `${old}&path=svc2`)).toMatch(/^400 .*name different services/);
+    expect(await post(proxy, `${old}&path=svc2`)).toMatch(/^400 .*refer to different services/);
     expect(await post(proxy, 'array=array1')).toMatch(
       /^400 .*the field path or svcname is missing/,
     );

@@ -8,14 +8,14 @@ import {Place, serve} from '../cli.ts';
 
 const web = (change: Partial<ServiceView>, peer = peerNode()): DaemonView =>
   healthy({nodes: [node(), peer], services: [service('web', change)]});
-const nobody = 'and no other node may start it automatically. To start it: ha start web';
+const nobody = 'and no other node can start it automatically. To start it: ha start web';
 const frozen = {instances: [own('STARTED'), other('FROZEN_STOP')]};
 const failed = {instances: [own('STARTED'), other('START_FAILED')]};
 const stuck = {instances: [own('STOPPED'), other('STOP_FAILED')]};
 const elsewhere = {instances: [own('STOPPED'), other('STARTED')]};
 
 test.each<[string, DaemonView, string]>([
-  ['is ready', web({}), 'The service is frozen on node1; node2 may run it now.'],
+  ['is ready', web({}), 'The service is frozen on node1; node2 can run it now.'],
   ['runs it', web(elsewhere), 'The service is frozen on node1; it still runs on node2.'],
   ['could not stop it', web(stuck), 'It may still run on node2, because node2 failed to stop it'],
   ['has it frozen', web(frozen), nobody],

@@ -242,7 +242,7 @@ describe('an order', () => {
         "stderr": "ha: warning: freeze web on node2: node2 is not reachable
       ",
         "stdout": "stop web on node1: freeze-stop: done
-      The service could not be frozen on node2, so it may start there when the daemon comes back. As soon as it does, type: ha freeze web --node node2
+      The service could not be frozen on node2, so it might start there when the daemon comes back. As soon as the daemon is back, type: ha freeze web --node node2
       ",
       }
     `);

@@ -63,8 +63,8 @@ describe('the questions of ha init', () => {
         eth0  192.0.2.1
         eth1  198.51.100.1
       Interfaces [eth0 eth1]: 
-      A disk that all nodes share can prove that a silent node has stopped.
-      Heartbeats overwrite the disk. These disks are empty:
+      With a shared disk, ha can prove that a silent node has stopped.
+      Heartbeats will overwrite the disk you choose. These disks are empty:
         1  DISK
       Number of the shared disk [none]: 
       "
@@ -133,8 +133,8 @@ describe('ha init', () => {
 
   it.each([
     [['--iface', 'eth0,eth0'], 'lists an interface twice'],
-    [['--iface', 'eth0:1'], 'found "eth0:1"'],
-    [['--disk', 'sdb'], 'an absolute path, found "sdb"'],
+    [['--iface', 'eth0:1'], 'but contains "eth0:1"'],
+    [['--disk', 'sdb'], 'an absolute path, but is "sdb"'],
     [['--disk', '/nowhere/sdb'], 'for heartbeats: ENOENT'],
   ])('refuses %j', async (options, expected) => {
     const {exit, stderr} = await new Place().ha(['init', ...options]);

@@ -138,8 +138,8 @@ const refusals: readonly (readonly [string, string])[] = [
   ['resource 20 { }', '1: expected the name of a resource, found "20"'],
   ['resource source { }', '1: expected the name of a resource, found "source"'],
   ['resource a { }\nresource a { }', '2: resource "a" is defined twice'],
-  ['timeout 0', '1: timeout expected a number of seconds above 0, found "0"'],
-  ['timeout 10s', '1: timeout expected a number of seconds above 0, found "10s"'],
+  ['timeout 0', '1: timeout must be a positive number of seconds, but is "0"'],
+  ['timeout 10s', '1: timeout must be a positive number of seconds, but is "10s"'],
   ['replication sync', '1: replication expected one of fullsync, memsync, async, found "sync"'],
   [
     'remote a',

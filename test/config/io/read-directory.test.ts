@@ -112,16 +112,16 @@ describe('the configuration directory', () => {
     expect(await findings()).toMatchInlineSnapshot(`
       "a.conf:0: error HA_CONF_FILE_UNREADABLE
         can not be read: not a regular file
-        -> The path must be a regular file that the daemon may read.
+        -> The path must be a regular file that the daemon can read.
       b.conf:0: error HA_CONF_FILE_UNREADABLE
         can not be read: not a regular file
-        -> The path must be a regular file that the daemon may read.
+        -> The path must be a regular file that the daemon can read.
       c.conf:0: error HA_CONF_FILE_TOO_LARGE
         the file is larger than the limit of 524288 bytes
         -> Check that this is really a configuration file, and not a log or other data.
       d.conf:0: error HA_CONF_FILE_UNREADABLE
         can not be read: missing
-        -> The path must be a regular file that the daemon may read."
+        -> The path must be a regular file that the daemon can read."
     `);
   });
 

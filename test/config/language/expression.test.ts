@@ -68,13 +68,13 @@ describe('an expression', () => {
     ['1 % 0', 'value: a division by zero'],
     ['10 ** 99', 'value: the result is too large or is not a number'],
     ['(0 - 8) ** 0.5', 'value: the result is too large or is not a number'],
-    ['1 + "a"', 'value: "+" expected two numbers'],
-    ['1 < "a"', 'value: "<" expected two numbers or two texts'],
+    ['1 + "a"', 'value: "+" needs two numbers'],
+    ['1 < "a"', 'value: "<" can only compare two numbers or two strings'],
     [
       `${'('.repeat(21)}1${')'.repeat(21)}`,
-      'value: expected at most 20 levels of parentheses and signs',
+      'value: the expression is nested too deeply: the limit is 20 levels',
     ],
-    [`${'-'.repeat(30)}1`, 'value: expected at most 20 levels of parentheses and signs'],
+    [`${'-'.repeat(30)}1`, 'value: the expression is nested too deeply: the limit is 20 levels'],
   ])('says why %s has no value', (text, expected) => {
     expect(value(text)).toBe(expected);
   });

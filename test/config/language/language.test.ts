@@ -130,7 +130,7 @@ describe('the limits', () => {
     const {read} = readerOf(`[env]\n${lines.join('\n')}\nk40 = x\n`);
     expect(read('env', 'k30')).toBe('x');
     expect(read('env', 'k0')).toBe(
-      '22 HA_CONF_REFERENCE: k20 needs a chain of more than 20 references',
+      '22 HA_CONF_REFERENCE: k20: references are nested more than 20 levels deep',
     );
   });
 

@@ -27,7 +27,7 @@ function follow(text: string, {line, hint, message}: Finding): string {
     return lines.toSpliced(at, old === -1 ? 0 : 1, `${key} = ${value}`).join('\n');
   }
   const word = /^Write ([\w./:#-]+)\.$/.exec(hint)?.[1];
-  const wrong = /^(\w+) expected/.exec(message)?.[1];
+  const wrong = /^"(\w+)" must /.exec(message)?.[1];
   const near = /^Did you mean "(.+)"\?$/.exec(hint)?.[1];
   if (word !== undefined && wrong !== undefined) {
     return lines.with(line - 1, `${wrong} = ${word}`).join('\n');

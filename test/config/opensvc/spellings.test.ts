@@ -281,7 +281,7 @@ describe('a service file', () => {
     const {codes, findings} = readService(`${head}[app#1]\nstart = /opt/a {dns[0]}\n`);
     expect(codes).toEqual(['4 HA_CONF_REFERENCE']);
     expect(findings[0]?.hint).toBe(
-      'Write your name servers into [cluster] of cluster.conf: dns = 192.0.2.53',
+      'List your name servers under [cluster] in cluster.conf: dns = 192.0.2.53',
     );
   });
 
@@ -365,7 +365,7 @@ describe('a type that is not supported', () => {
   it.each([
     ['[container#1]\ntype = kvm', 'Write [app#N] with start = virsh start NAME'],
     ['[ip#1]\ntype = route\nipname = 192.0.2.7\nipdev = eth0', 'Add the route in the [ip#N]'],
-    ['[sync#1]\ntype = s3', 'Write a [task#N]'],
+    ['[sync#1]\ntype = s3', 'Add a [task#N]'],
   ])('in %s is refused with what to write instead', (section, hint) => {
     const {service, findings} = readService(`${head}${app}${section}\n`);
     expect(service).toBeNull();

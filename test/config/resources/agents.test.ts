@@ -32,7 +32,7 @@ describe('[ocf#N]', () => {
   test.each(['ocf', '../../bin:sh', 'a:b:c', 'own:', 'a/b', 'ocf:own:.hidden'])(
     'refuses the agent %s',
     (type) => {
-      expect(complaint(`[ocf#1]\ntype = ${type}\n`)).toContain('expected an agent such as');
+      expect(complaint(`[ocf#1]\ntype = ${type}\n`)).toContain('must be an agent such as');
     },
   );
 
@@ -67,8 +67,12 @@ unpromoted = yes
       stop_timeout: '5',
       text: 'a b',
     });
-    expect(complaint('[ocf#1]\ntype = own:a\nparams = type\n')).toContain('expected NAME=VALUE');
-    expect(complaint('[ocf#1]\ntype = own:a\nparams = "a=b\n')).toContain('expected NAME=VALUE');
+    expect(complaint('[ocf#1]\ntype = own:a\nparams = type\n')).toContain(
+      'must be a list of NAME=VALUE',
+    );
+    expect(complaint('[ocf#1]\ntype = own:a\nparams = "a=b\n')).toContain(
+      'must be a list of NAME=VALUE',
+    );
   });
 
   test('is of class data unless its agent is known to hold none', () => {
@@ -121,7 +125,7 @@ describe('[rc#N]', () => {
   test('takes the name of a service', () => {
     expect(resource('[rc#1]\nservice = nginx\n')).toMatchObject({type: 'app.rc', service: 'nginx'});
     expect(complaint('[rc#1]\n')).toContain('lacks the key "service"');
-    expect(complaint('[rc#1]\nservice = a/b\n')).toContain('expected a name');
+    expect(complaint('[rc#1]\nservice = a/b\n')).toContain('must be a name');
   });
 });
 

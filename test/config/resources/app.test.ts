@@ -49,14 +49,14 @@ limit_vmem = 1g
   });
 
   test.each([
-    ['retcodes = 0', 'retcodes expected CODE:STATE'],
-    ['retcodes = 256:up', 'retcodes expected CODE:STATE'],
-    ['retcodes = 0:fine', 'retcodes expected CODE:STATE'],
-    ['environment = A', 'the key "environment" expected NAME=VALUE'],
-    ['environment = LD_PRELOAD=/x', 'may not set the reserved variable'],
-    ['environment = HA_NODE=x', 'may not set the reserved variable'],
-    ['limit_as = 50%FREE', 'limit_as expected a number of bytes'],
-    ['cwd = srv', 'cwd expected an absolute path'],
+    ['retcodes = 0', '"retcodes" must be a list of CODE:STATE'],
+    ['retcodes = 256:up', '"retcodes" must be a list of CODE:STATE'],
+    ['retcodes = 0:fine', '"retcodes" must be a list of CODE:STATE'],
+    ['environment = A', '"environment" must be NAME=VALUE'],
+    ['environment = LD_PRELOAD=/x', 'must not set the reserved variable'],
+    ['environment = HA_NODE=x', 'must not set the reserved variable'],
+    ['limit_as = 50%FREE', '"limit_as" must be a number of bytes'],
+    ['cwd = srv', '"cwd" must be an absolute path'],
   ])('refuses %s', (line, sentence) => {
     expect(complaint(`start = /opt/web start\ncheck = /opt/web status\n${line}\n`)).toContain(
       sentence,
@@ -72,7 +72,7 @@ limit_vmem = 1g
 
   test('of another type is refused', () => {
     const text = complaint('type = winservice\nstart = /opt/web\n');
-    expect(text).toContain('expected type to be one of simple forking, found "winservice"');
+    expect(text).toContain('"type" in [app#1] must be one of simple forking, but is "winservice"');
   });
 
   test('with type = simple is a program that stays', () => {
@@ -91,6 +91,6 @@ limit_vmem = 1g
       start: ['/etc/ha/web.d/web', 'start'],
       check: ['/etc/ha/web.d/web', 'status'],
     });
-    expect(complaint('type = simple\nstart = /opt/web\nkill = all\n')).toContain('kill expected');
+    expect(complaint('type = simple\nstart = /opt/web\nkill = all\n')).toContain('"kill" must be');
   });
 });

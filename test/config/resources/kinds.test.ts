@@ -38,26 +38,26 @@ describe('[ip#N]', () => {
   it.each([
     [
       'ipname = 10.0.0.300\nipdev = eth0',
-      'ipname expected an address or a host name, found "10.0.0.300"',
+      '"ipname" must be an address or a host name, but is "10.0.0.300"',
     ],
     ['', '[ip#0] lacks the key "ipname"'],
     ['ipname = 192.0.2.9\n', '[ip#0] lacks the key "ipdev"'],
-    ['ipname = -x-\nipdev = eth0\n', 'ipname expected an address or a host name, found "-x-"'],
+    ['ipname = -x-\nipdev = eth0\n', '"ipname" must be an address or a host name, but is "-x-"'],
     [
       'ipname = a\nipdev = et/h\n',
-      'ipdev expected the name of an interface, at most 15 characters, found "et/h"',
+      '"ipdev" must be the name of an interface, at most 15 characters, but is "et/h"',
     ],
     [
       'ipname = a\nipdev = sixteen-letters1\n',
-      'ipdev expected the name of an interface, at most 15 characters, found "sixteen-letters1"',
+      '"ipdev" must be the name of an interface, at most 15 characters, but is "sixteen-letters1"',
     ],
     [
       'ipname = 192.0.2.9\nipdev = eth0\nnetmask = 255.0.255.0\n',
-      'netmask expected a mask such as 255.255.255.0, or its length, found "255.0.255.0"',
+      '"netmask" must be a mask such as 255.255.255.0, or a prefix length, but is "255.0.255.0"',
     ],
     [
       'ipname = ::9\nipdev = eth0\nnetmask = 255.255.255.0\n',
-      'netmask expected the length of an IPv6 prefix, 1 to 128, found "255.255.255.0"',
+      '"netmask" must be the length of an IPv6 prefix, 1 to 128, but is "255.255.255.0"',
     ],
   ])('says of %j: %s', (lines, expected) => {
     expect(said(ip(lines))).toContain(expected);
@@ -76,14 +76,17 @@ describe('[ip#N] with type = carp', () => {
 
   it.each([
     ['ipname = 192.0.2.9\nipdev = eth0\n', '[ip#0] lacks the key "vhid"'],
-    [`${whole}netmask = 33\n`, 'netmask expected a mask such as 255.255.255.0, or its length'],
+    [
+      `${whole}netmask = 33\n`,
+      '"netmask" must be a mask such as 255.255.255.0, or a prefix length',
+    ],
     [
       whole.replace('eth0', 'eth0:1'),
-      'ipdev expected the name of an interface, at most 15 characters, found "eth0:1"',
+      '"ipdev" must be the name of an interface, at most 15 characters, but is "eth0:1"',
     ],
-    [whole.replace('192.0.2.9', '2001:db8::9'), 'found "2001:db8::9"'],
-    [whole.replace('= 7', '= 256'), 'found "256"'],
-    [`${whole}advskew = 254\n`, 'found "254"'],
+    [whole.replace('192.0.2.9', '2001:db8::9'), 'but is "2001:db8::9"'],
+    [whole.replace('= 7', '= 256'), 'but is "256"'],
+    [`${whole}advskew = 254\n`, 'but is "254"'],
     [
       'ipname = 192.0.2.9\nipdev = eth0\nvhid = 7\n',
       '[ip#0] lacks the key "password_file": ucarp needs a password',
@@ -158,13 +161,13 @@ describe('[fs#N]', () => {
     ['', '[fs#0] lacks the key "dev"'],
     ['type = ext4\nmnt = /a\n', '[fs#0] lacks the key "dev"'],
     ['type = none\ndev = /a\nmnt = /b\n', 'type = none needs mnt_opt = bind, found ""'],
-    ['type = ext4\ndev = sdb\nmnt = /b\n', 'dev expected an absolute path, found "sdb"'],
-    ['type = nfs\ndev = /a\nmnt = /b\n', 'dev expected HOST:/PATH, found "/a"'],
-    ['type = zfs\ndev = /dev/a\nmnt = /b\n', 'dev expected POOL/NAME, found "/dev/a"'],
-    ['type = ext4\ndev = /dev/x\nmnt = /\n', 'mnt expected an absolute path, found "/"'],
+    ['type = ext4\ndev = sdb\nmnt = /b\n', '"dev" must be an absolute path, but is "sdb"'],
+    ['type = nfs\ndev = /a\nmnt = /b\n', '"dev" must be HOST:/PATH, but is "/a"'],
+    ['type = zfs\ndev = /dev/a\nmnt = /b\n', '"dev" must be POOL/NAME, but is "/dev/a"'],
+    ['type = ext4\ndev = /dev/x\nmnt = /\n', '"mnt" must be an absolute path, but is "/"'],
     [
       'type = ext4\ndev = /dev/x\nmnt = /a/../b\n',
-      'mnt expected an absolute path, found "/a/../b"',
+      '"mnt" must be an absolute path, but is "/a/../b"',
     ],
   ])('says of %j: %s', (lines, expected) => {
     expect(said(fs(lines))).toContain(expected);
@@ -237,7 +240,7 @@ describe('[disk#N]', () => {
       device: String.raw`/dev/disk/by-label/data\x2f1`,
     });
     expect(device('UUID=1-2')).toMatchObject({device: '/dev/disk/by-uuid/1-2'});
-    expect(said(mounted('LABLE=data')).join()).toContain('dev expected an absolute path');
+    expect(said(mounted('LABLE=data')).join()).toContain('"dev" must be an absolute path');
   });
 
   it('of DRBD is not kept up by standby: its copy follows without it', () => {
@@ -253,8 +256,8 @@ describe('[disk#N]', () => {
 
   it('is refused with a type that there is no driver for', () => {
     expect(said('[disk#1]\ntype = vxvol\n')).toContain(
-      '[disk#1] expected type to be one of hp3par scsireserv loop vg lvm lv md crypt raw zpool ' +
-        'hast drbd, found "vxvol"',
+      '"type" in [disk#1] must be one of hp3par scsireserv loop vg lvm lv md crypt raw zpool ' +
+        'hast drbd, but is "vxvol"',
     );
     expect(said('[vg#1]\n')).toContain('[vg#1] lacks the key "name"');
     expect(said('[loop#1]\n')).toContain('[loop#1] lacks the key "file"');
@@ -295,7 +298,7 @@ describe('[container#N]', () => {
       {name: 'c1', folder: '/srv/lxc', configFile: '/srv/c1', ping: '192.0.2.9'},
     ]);
     expect(said('[container#0]\ntype = kvm\n')).toContain(
-      '[container#0] expected type to be one of lxc docker podman oci, found "kvm"',
+      '"type" in [container#0] must be one of lxc docker podman oci, but is "kvm"',
     );
   });
 
@@ -344,7 +347,7 @@ describe('[container#N]', () => {
     [
       '[app#1]\nstart = /a\nuser = www\n',
       'app#1 can not run inside a container: ha can not look up the group of the user inside ' +
-        'the container. Write the key "group" too',
+        'the container. Set the key "group" too',
     ],
     [
       '[container#1]\ntype = lxc\n[app#1]\nstart = /a\n',
@@ -388,11 +391,17 @@ describe('[container#N] of an image', () => {
   });
 
   it.each([
-    ['run_args = --restart=always', 'run_args must not let the engine restart the container'],
-    ['run_args = --restart always', 'run_args must not let the engine restart the container'],
-    ['run_args = --restart=no --restart=always', 'the container, found "--restart=always"'],
+    [
+      'run_args = --restart=always',
+      '"run_args" contains "--restart=always", but only ha may restart',
+    ],
+    [
+      'run_args = --restart always',
+      '"run_args" contains "--restart=always", but only ha may restart',
+    ],
+    ['run_args = --restart=no --restart=always', 'contains "--restart=always", but only ha'],
     ['command = a | b', 'command can not be split into words'],
-    ['image@node1 = -v', 'the key "image" expected the name of an image, found "-v"'],
+    ['image@node1 = -v', '"image" must be the name of an image, but is "-v"'],
   ])('refuses %j', (line, expected) => {
     expect(said(`${image}${line}\n`).join('\n')).toContain(expected);
   });

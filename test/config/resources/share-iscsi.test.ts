@@ -67,12 +67,12 @@ describe('[share#N] with iscsi', () => {
   });
 
   test.each([
-    [`${ends}portals = 192.0.2.1;rm\n`, 'portals expected up to 16 addresses'],
-    [`${ends}naa = 500144f0c49b910000004cbd12340abc\n`, 'naa expected 32 hexadecimal digits'],
-    [`${ends}vendor = SUNSUNSUN\n`, 'vendor expected at most 8 letters and digits'],
-    [`${ends}serial = a,vendor_id=b\n`, 'serial expected at most 32 letters and digits'],
-    [ends.replace('ALL', '--force'), 'clients expected up to 64 addresses or names'],
-    [ends.replace('iqn.2026-01', 'disk'), 'iqn expected the name of a target'],
+    [`${ends}portals = 192.0.2.1;rm\n`, '"portals" must list up to 16 addresses'],
+    [`${ends}naa = 500144f0c49b910000004cbd12340abc\n`, '"naa" must be 32 hexadecimal digits'],
+    [`${ends}vendor = SUNSUNSUN\n`, '"vendor" must be at most 8 letters and digits'],
+    [`${ends}serial = a,vendor_id=b\n`, '"serial" must be at most 32 letters and digits'],
+    [ends.replace('ALL', '--force'), '"clients" must list up to 64 addresses or names'],
+    [ends.replace('iqn.2026-01', 'disk'), '"iqn" must be the name of a target'],
     ['dev = /dev/sdb\n', '[share#1] lacks the key "iqn"'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);

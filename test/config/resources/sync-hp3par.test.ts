@@ -63,10 +63,10 @@ describe('a remote copy group', () => {
   it.each([
     ['', '[sync#1] lacks the key "array" for node1'],
     [group, '[sync#1] lacks the key "mode" for node1'],
-    [`${group}mode = both\n`, 'mode expected async or sync, found "both"'],
+    [`${group}mode = both\n`, '"mode" must be async or sync, but is "both"'],
     [
       `${group.replace('MYRCG\n', 'MYRCG;reboot\n')}mode = sync\n`,
-      'rcg expected the name of a remote copy group, found "MYRCG;reboot"',
+      '"rcg" must be the name of a remote copy group, but is "MYRCG;reboot"',
     ],
     [
       `${group.replace('array2', 'arary2')}mode = sync\n`,

@@ -40,13 +40,13 @@ describe('[sync#N] with rsync', () => {
   });
 
   test.each([
-    ['dst = /\nsrc = /srv\ntarget = nodes\n', 'dst expected an absolute path'],
-    ['dst = /srv\nsrc = /srv\ntarget = nodes\n', 'dst must be at least two folders deep'],
+    ['dst = /\nsrc = /srv\ntarget = nodes\n', '"dst" must be an absolute path'],
+    ['dst = /srv\nsrc = /srv\ntarget = nodes\n', 'dst = /srv must be at least two folders deep'],
     ['dst = /srv/a\ndstfs = /data\nsrc = /srv\ntarget = nodes\n', 'must be a path below dstfs'],
     ['dst = /srv/ab\ndstfs = /srv/a\nsrc = /srv\ntarget = nodes\n', 'must be a path below dstfs'],
     ['dst = /srv/a\nsrc = /srv\ntagret = nodes\n', '[sync#1] lacks the key "target"'],
     ['dst = /srv/a\nsrc = /srv\ntarget = nodez\n', '"target" accepts only nodes, drpnodes, local'],
-    [`${ends}snap = yes\noptions = -vL\n`, 'with the option -vL, rsync would follow links'],
+    [`${ends}snap = yes\noptions = -vL\n`, 'with the option -vL, rsync would follow symlinks'],
     [`${ends}snap = yes\noptions = --copy-unsafe-links\n`, 'out of the snapshot'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);

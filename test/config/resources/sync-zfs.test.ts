@@ -61,11 +61,11 @@ describe('[sync#N] with zfs', () => {
   test.each([
     ['target = nodes\n', '[sync#1] lacks the key "src"'],
     ['src = tank/web\n', '[sync#1] lacks the key "target"'],
-    ['src = tank/web@now\ntarget = nodes\n', 'src expected the name of a dataset'],
-    ['src = /tank/web\ntarget = nodes\n', 'src expected the name of a dataset'],
-    ['src = -rf/web\ntarget = nodes\n', 'src expected the name of a dataset'],
-    ['src = tank/web\ndst = dr//web\ntarget = nodes\n', 'dst expected the name of a dataset'],
-    ['src = a/b\ntarget = nodes\nkeep_dst = daily\n', 'keep_dst expected rules such as'],
+    ['src = tank/web@now\ntarget = nodes\n', '"src" must be the name of a dataset'],
+    ['src = /tank/web\ntarget = nodes\n', '"src" must be the name of a dataset'],
+    ['src = -rf/web\ntarget = nodes\n', '"src" must be the name of a dataset'],
+    ['src = tank/web\ndst = dr//web\ntarget = nodes\n', '"dst" must be the name of a dataset'],
+    ['src = a/b\ntarget = nodes\nkeep_dst = daily\n', '"keep_dst" must list rules such as'],
     ['src = tank/web\ntarget = local\n', 'src and dst must not overlap'],
     ['src = tank/web\ndst = tank/web/copy\ntarget = local\n', 'src and dst must not overlap'],
   ])('refuses %j', (lines, message) => {

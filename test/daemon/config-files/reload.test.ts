@@ -42,7 +42,7 @@ test('what the engine can not take now leaves the former configuration in force'
   const busy = 'the daemon is overloaded: try again in a moment';
   expect(await reload.run('test')).toEqual({
     exit: exitCodes.busy,
-    text: `the new configuration is not used; the daemon continues with the old one\n${busy}`,
+    text: `the new configuration was not applied; the daemon continues with the old one\n${busy}`,
   });
   expect(notes).toEqual([`config-refused: reload by test: ${busy}`]);
 });

@@ -20,7 +20,7 @@ test.each<[string, number, [string, string], string | null]>([
     'both end too early',
     600,
     ['90\n', '120\n'],
-    '1m30s to stop, but they may need 10m. To raise the limit, type: ' +
+    '1m30s for the services to stop, but they may need 10m. To raise the limit, type: ' +
       'sysrc rcshutdown_timeout=600; ' +
       'sysrc -f /etc/sysctl.conf kern.init_shutdown_timeout=600',
   ],

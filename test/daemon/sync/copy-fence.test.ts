@@ -149,7 +149,7 @@ describe('a copy that was cut off', () => {
       'no service of this node uses the DRBD resource r9',
     );
     expect((await fence({}, {peers: ['node3']})).text).toBe(
-      'can not tell which node DRBD lost its connection to: DRBD reports node3, ' +
+      'can not identify the disconnected DRBD peer: DRBD reports node3, ' +
         'but the nodes of web are node1 node2',
     );
     expect((await fence({proved: [true]}, {peers: []})).fate).toBe('off');

@@ -94,7 +94,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(mounted).toMatchObject({code: 0, stderr: ''});
     try {
       await folder.script('disk/web', 'exit 0');
-      expect(await faultOf(`${disk}/web`)).toMatch(/web: it may not be executed: .* noexec/);
+      expect(await faultOf(`${disk}/web`)).toMatch(/web: it can not be executed: .* noexec/);
     } finally {
       await run({argv: ['umount', disk], deadlineMs: 10_000});
     }

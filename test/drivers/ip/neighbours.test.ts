@@ -49,7 +49,7 @@ describe('the neighbours of a link', () => {
     ['ppp0', pair, {}],
     ['wg0', ['POINTOPOINT', 'NOARP', 'UP', 'LOWER_UP'], {}],
   ])('learn nothing on %s', (name, flags, more) => {
-    expect(there(name, flags, more)).toBe(`hosts on ${name} do not use ARP`);
+    expect(there(name, flags, more)).toBe(`the interface ${name} does not use ARP`);
   });
 
   it('are not spoken to in a language that we do not know', () => {

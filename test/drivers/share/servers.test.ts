@@ -149,7 +149,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(emulator.targets.size).toBe(0);
 
     emulator.hostGroups.set('esx', [client, 'iqn.1998-01.com.vmware:vh1']);
-    expect(await start(here)).toContain('no way to keep out iqn.1998-01.com.vmware:vh1, ');
+    expect(await start(here)).toContain('no way to deny access to iqn.1998-01.com.vmware:vh1, ');
     emulator.hostGroups.clear();
     emulator.targets.set(own.iqn, {isOnline: true, auth: 'none', tpg: 'default'});
     expect(await start(here)).toContain(
@@ -199,7 +199,9 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(await start(here)).toContain(
       'already exists, but it has no lun 3. The target was left unchanged',
     );
-    expect(await stop(here)).toContain('Its disks: a disk of a hand-written target in ctl.conf');
+    expect(await stop(here)).toContain(
+      'Its disks: unknown (the target was added to ctl.conf by hand)',
+    );
   });
 
   test('by iscsitgt: it is told by the properties of its service', async () => {
@@ -257,7 +259,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(await stop(here)).toMatch(/^done/);
     const text = await start(here);
     expect(text).toMatch(/^failed/);
-    expect(text).toContain('with this kernel the naa must begin with 6001405');
+    expect(text).toContain('on this kernel, "naa" must begin with 6001405');
   });
 
   test('by a kernel before 5.2: not at all, and the message names the version', async () => {

@@ -210,8 +210,8 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
 
     expect(await showLuns(at({...own, clientsElsewhere: [name]}))).toEqual([
       `the test clone of share#1 is not served, because the clients ${name} ` +
-        'could also reach the original disk and confuse the two: ' +
-        'set clients@dr1 to the clients of this site only',
+        'could also reach the original disk and mistake the clone for it: ' +
+        'in the key "clients@dr1", list only this site\'s clients',
     ]);
     await folder.file('kept', `${share.iqn} 3 600144f0 SN0001 SUN COMSTAR`);
     expect(await showLuns(at(own))).toMatch(

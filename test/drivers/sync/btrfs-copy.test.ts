@@ -179,7 +179,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
       const refused = await drive('node2', 2, start, {gone: ['node1'], proof: 'P4', forced});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused.detail).toContain(
-        'no complete copy of it. To copy it, start web on the node where',
+        'no complete replica. To get a replica, start web on the node where',
       );
     }
     await unlink(`${pair.folder.path}/cut`);

@@ -62,7 +62,7 @@ test('an account has the rights that copies need, and in the end no others', asy
 
     pair.node2.grants = pair.node2.grants.map((one) => ({...one, below: false}));
     expect(await faults()).toEqual([
-      `dr/site/a: the account lacks the rights ${copyRights.join(',')}`,
+      `dr/site/a: the account lacks these ZFS permissions: ${copyRights.join(',')}`,
     ]);
   } finally {
     await rig.end();

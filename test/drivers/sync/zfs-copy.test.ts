@@ -78,7 +78,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       expect(await startOn('node2', 2, forced)).toMatchObject({
         kind: 'failed',
         untouched: true,
-        detail: 'dr/site/a was not copied completely, so the service can not start with it',
+        detail: 'dr/site/a was not copied completely, so the service can not use this replica',
       });
     }
     expect(await startOn('node1', 2)).toMatchObject({kind: 'done'});
@@ -185,7 +185,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const refused = await start();
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toContain(
-      'could not read which start of the service last wrote to tank/a: ',
+      'could not read the epoch in which the service last wrote to tank/a: ',
     );
     node1.run = run;
     expect(await start()).toMatchObject({kind: 'done'});
@@ -333,11 +333,11 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
 
     const forecast = await rig.copier.forecast!(zfsCopy, nodeName('node2'), rig.context());
     expect(forecast.map((line) => line.replaceAll(/ha\.web\.\S+Z/g, 'OURS'))).toEqual([
-      'would send tank/a from @OURS to @NEW, with all snapshots between',
+      'would send tank/a from @OURS to @NEW, with intermediate snapshots',
       'here, tank/a@OURS is kept: held',
       'on node2, dr/site/a@OURS is kept: held',
       'on node2, dr/site/a@OURS is kept: cloned as dr/look',
-      'on node2, dr/site/a@OURS would be deleted: no rule keeps it',
+      'on node2, dr/site/a@OURS would be deleted: no retention rule keeps it',
       'on node2, dr/site/a@OURS is kept: held',
     ]);
     expect(rig.target().snapshots).toHaveLength(4);

@@ -137,7 +137,9 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     expect(refused.detail).toContain(
       'dr/site/s exists on the receiver, but is not a copy of tank/s',
     );
-    expect(refused.detail).toContain('type on the receiver: "zfs rename dr/site/s dr/site/s.old"');
+    expect(refused.detail).toContain(
+      'run this on the receiver: "zfs rename dr/site/s dr/site/s.old"',
+    );
     expect(await node2.run('cat', `${folder.path}/node2/dr/site/s/theirs`)).toBe('x\n');
   });
 
@@ -146,7 +148,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     const big = ['if=/dev/urandom', `of=${folder.path}/node1/tank/f/big`, 'bs=1M', 'count=80'];
     await node1.run('dd', ...big);
     expect((await copy('f', 'nosuch/f')).detail).toMatch(/a pool or dataset is missing/);
-    expect((await copy('f', 'small/f')).detail).toMatch(/out of space.* make room there/);
+    expect((await copy('f', 'small/f')).detail).toMatch(/out of space.* free some space there/);
     await way.close();
     expect((await copy('f')).detail).toMatch(/node2 can not be reached by ssh now/);
     await way.open();

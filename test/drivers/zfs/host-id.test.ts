@@ -195,7 +195,8 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     const [refused] = await again.drive(conf, {}, 'start disk#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused?.detail).toContain(
-      'This host has that name too, but a different host id. If no other host is named node1',
+      'This host is also named node1, but has a different host id. ' +
+        'If no other host is named node1',
     );
     const [taken] = await again.drive(conf, {proof: 'P4'}, 'start disk#1');
     expect(taken?.kind).toBe('done');

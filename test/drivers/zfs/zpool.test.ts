@@ -171,7 +171,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(old?.kind).toBe('failed');
     expect(old?.detail).toContain(
-      'tank was already used by a later start of web (epoch 3), so this start (epoch 2) is',
+      'web has already used tank with a higher epoch (3), so this start (epoch 2) is',
     );
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
   });

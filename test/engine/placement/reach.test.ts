@@ -84,7 +84,7 @@ describe('a service whose clients do not reach it', () => {
     live(both, 9_000);
     expect(states(both)).toEqual(stays);
     expect(local(both.one)).toEqual({
-      waits: `${lost}; if this lasts, the service moves to node2, which clients can reach`,
+      waits: `${lost}; if this lasts, the service will move to node2, where clients can reach it`,
       alarms: [`CLIENTS_CUT_OFF: clients can not reach web on node1: ${lost}`],
     });
     live(both, 3_000);

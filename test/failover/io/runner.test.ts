@@ -291,7 +291,7 @@ describe('a start that leaves a process which can not be ended', () => {
     use(driverOf({start, probe: () => Promise.resolve(down)}));
     const outcome = await rig.run(named('web'));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain('a process from its start can not be killed');
+    expect(outcome.detail).toContain('its start left a process that can not be killed');
   });
 
   test('nor is a stop that leaves one, which is not tried again', async () => {

@@ -72,10 +72,7 @@ describe('no schedule', () => {
     ['* * * %2+1+1', 'found "%2+1+1"'],
     ['* * * %0', 'found "%0"'],
     ['* mon 1 jan more', 'expected at most 4 fields (times, days, weeks, months), found 5'],
-    [
-      '! *@10',
-      'an exclusion (an entry that starts with "!") can not contain "~" or "@", found "*@10"',
-    ],
+    ['! *@10', '"~" and "@" are not allowed in an entry that starts with "!", found "*@10"'],
     ['["@10"', 'expected a list such as ["@10", "! 12:00-14:00"], found "["@10""'],
     ['[1]', 'expected a list'],
     [`["${'@1","'.repeat(40)}@1"]`, 'expected at most 32 entries, found 41'],
