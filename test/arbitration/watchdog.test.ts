@@ -70,7 +70,8 @@ describe('a watchdog', () => {
     [
       'that does not tell what it does',
       {options: null},
-      'P2: iTCO_wdt: if the daemon is killed, the watchdog might be disarmed and not reset the node',
+      'P2: iTCO_wdt: if the daemon is killed, ' +
+        'the watchdog might be disarmed and not reset the node',
     ],
     [
       'that does not tell, and is known',

@@ -434,7 +434,11 @@ View Entry: 0
     [ctl.replace('auth-group ag0\n', 'auth-group ag1\n'), 8, 'the auth-group "ag1" is not defined'],
     [ctl.slice(0, -3), 16, 'this block has no closing }'],
     [`${ctl}}\n`, 21, 'this } has no matching {'],
-    [printed.slice(0, printed.indexOf('View Entry: ')), 9, 'the output of "stmfadm list-view -l 6'],
+    [
+      printed.slice(0, printed.indexOf('View Entry: ')),
+      9,
+      'add the output of "stmfadm list-view -l 6',
+    ],
     [
       printed.replace('Host Group: esx', 'Host Group: all'),
       16,

@@ -169,7 +169,8 @@ describe('service', () => {
   test('-a says each thing that the daemon refuses in a line of its own', async () => {
     const place = openhaPlace();
     const text =
-      'the new configuration was not applied; the daemon continues with the old one\nservices:2: error';
+      'the new configuration was not applied; ' +
+      'the daemon continues with the old one\nservices:2: error';
     await serve(place, p26(), (_request, exchange) =>
       exchange.reply({kind: 'end', exit: 78, text, data: null}),
     );

@@ -94,7 +94,7 @@ esac`,
     ['is missing', (path: string) => rm(path), 'no such file'],
     ['others can read', (path: string) => chmod(path, 0o640), 'others can read it'],
     ['others can replace', (path: string) => chmod(dirname(path), 0o777), 'everybody'],
-    ['is no text', (path: string) => writeFile(path, Buffer.of(0xff)), 'not a text'],
+    ['is no text', (path: string) => writeFile(path, Buffer.of(0xff)), 'not valid UTF-8 text'],
   ])('does not start with a secret that %s', async (_, spoil, words) => {
     await spoil(`${folder.path}/secrets/web/word`);
     const outcome = await (await app()).start();

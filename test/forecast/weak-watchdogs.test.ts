@@ -44,7 +44,8 @@ describe('a watchdog that proves less than it is configured for', () => {
     const driver = {options: 0x8180, nowayout: false, action: null, limitsMs: [1_000, 0]} as const;
     expect(weak({...hardware, driver})).toEqual([]);
     expect(weak({...hardware, driver: {...driver, options: 0x8080}})).toEqual([
-      'node1: iTCO_wdt: if the daemon is killed, the watchdog is disarmed and does not reset the node',
+      'node1: iTCO_wdt: if the daemon is killed, ' +
+        'the watchdog is disarmed and does not reset the node',
     ]);
     expect(weak({...hardware, identity: 'iamt_wdt', driver: {...driver, options: null}})).toEqual([
       'node1: iamt_wdt: the watchdog only raises an alarm, and does not reset the node',

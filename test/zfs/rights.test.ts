@@ -24,7 +24,8 @@ test.each([
       'Descendent permissions:',
       '\tuser ha-copy destroy,mount',
     ],
-    'the account lacks these ZFS permissions: create,hold,readonly,receive,release,rollback,userprop',
+    'the account lacks these ZFS permissions: ' +
+      'create,hold,readonly,receive,release,rollback,userprop',
   ],
 ])('an account with %s', (_title, lines, fault) => {
   const grants = readGrants(listed(head('dr/the web'), ...lines), 'ha-copy');

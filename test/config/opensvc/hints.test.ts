@@ -16,7 +16,7 @@ function follow(text: string, {line, hint, message}: Finding): string {
   const end = next === -1 ? lines.length : next;
   if (/remove this section/i.test(hint)) return lines.toSpliced(start, end - start).join('\n');
   const [, key, value] =
-    /[Ww]rite (\w+(?:@\w+)?) = (\S(?:.*?\S)?)(?: in (?:that section|\[DEFAULT\]))?[.,](?: |$)/.exec(
+    /[Ww]rite (\w+(?:@\w+)?) = (\S(?:.*?\S)?)(?: in (?:that section|\[[\w#]+\]))?[.,](?: |$)/.exec(
       hint,
     ) ?? [];
   const there = /backing disk of ([\w#]+), write/.exec(hint)?.[1];

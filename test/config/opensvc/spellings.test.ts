@@ -351,7 +351,7 @@ describe('a section of OpenSVC', () => {
       '[sync#1]\nsrc = /a/\ndst = /a/b\ntarget = nodes\nsnap = yes\noptions = -L',
       'Write snap = no, or',
     ],
-    ['[sync#1]\ntype = btrfs\nsrc = data:web\ntarget = local', 'Write type = btrfssnap'],
+    ['[sync#1]\ntype = btrfs\nsrc = data:web\ntarget = local', 'write type = btrfssnap'],
     ['[sync#1]\ntype = btrfs\nsrc = d:w\ntarget = nodes\nrecursive = yes', 'for each subvolume'],
     ['[sync#1]\ntype = btrfssnap\nsubvol = web', 'Write subvol = data:web.'],
     ['[sync#1]\ntype = zfssnap', 'Write dataset = tank/web.'],

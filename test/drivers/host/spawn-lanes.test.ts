@@ -111,7 +111,7 @@ describe('a process that hangs in its exec', () => {
     const {signal} = controller;
     const result = await run({argv: ['/bin/true'], deadlineMs, startChild, signal});
     expect(result).toMatchObject({kind: 'spawn-failed', began: false});
-    expect(result.fault).toContain('no memory');
+    expect(result.fault).toContain('not enough memory');
   });
 
   test('keeps a lane; with none left others are not begun, and come later', async () => {

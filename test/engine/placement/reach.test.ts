@@ -186,7 +186,7 @@ describe('a service whose clients do not reach it', () => {
   it.each<readonly [string, Partial<ServiceConfig>, Partial<ClusterConfig>, string]>([
     ['moves by command only', {orchestrate: 'no'}, {}, 'orchestrate = no'],
     ['waits for a person everywhere', {}, {takeover: 'manual'}, 'takeover = manual'],
-    ['is needed here', {}, {services: [serviceConfig({track}), other]}, 'app needs web'],
+    ['is needed here', {}, {services: [serviceConfig({track}), other]}, 'app depends on web'],
     ['is not watched', {track: undefined!}, {}, ''],
   ])('stays where it %s', (_title, service, change, why) => {
     const both = pairOf(service, change);
