@@ -11,8 +11,8 @@ export type Store = 'configs' | 'secrets';
 /** One word of `secrets_environment` or `configs_environment`, or a reference in `environment`. */
 export interface StoredWord {
   /**
-   * The variable's name. Null if `key` is a pattern; each matching key then gives its name to one
-   * variable.
+   * The variable's name. Null if `key` is a wildcard pattern. Then one variable is set for each
+   * matching key, and is named after that key (see `naming`).
    */
   readonly name: string | null;
   readonly object: string;
@@ -65,8 +65,9 @@ export const variableOf = ({name, naming = '*'}: StoredWord, key: string): strin
 export function fitsPattern(key: string, pattern: string): boolean {
   const [first = '', ...others] = pattern.replaceAll('.', '\\.').replaceAll('?', '.').split('*');
   const last = others.pop();
-  // The regex engine never backtracks into a lookahead, so each part of the pattern matches only at
-  // its first occurrence.
+  // Prevent exponential backtracking. Each piece of the pattern between two `*` is captured in a
+  // lookahead and then consumed by a backreference. This acts as an atomic group: the piece matches
+  // at its first occurrence, and later occurrences are never tried.
   const middle = others.map((part, at) => `(?=(?<p${at}>.*?${part}))\\k<p${at}>`).join('');
   return new RegExp(`^${first}${middle}${last === undefined ? '' : `.*${last}`}$`).test(key);
 }
@@ -77,12 +78,16 @@ export const storedPath = ({folder, key}: Pick<StoredValue, 'folder' | 'key'>): 
 
 /** Variables that change how a program is loaded, or that the daemon or the system sets. */
 export const reservedNames = /^(?:LD_|HA_|OPENSVC_|PATH$|IFS$|BASH_ENV$|ENV$)/;
-/** Variables for the C library and for lxc-attach(1), which runs as root on the host. */
+/**
+ * More reserved variables. A stored value must not set them, because they would affect the C
+ * library or lxc-attach(1), which runs as root on the host.
+ */
 const ofWrappers = /^(?:LXC_|GCONV_PATH$|GLIBC_TUNABLES$)/;
 /**
- * Variables that configure docker and podman themselves. They could select another server or
- * storage, and ha could then neither probe nor stop the container. `DOCKER_INFLUXDB_*` is allowed,
- * because these variables are meant for the InfluxDB image.
+ * Variables that docker and podman read as their own settings. A stored value must not set them for
+ * a container: they could point docker or podman to another server or storage, where ha could
+ * neither probe nor stop the container. `DOCKER_INFLUXDB_*` is allowed, because these variables are
+ * meant for the InfluxDB image.
  */
 const ofEngines = [
   /^(?:DOCKER_(?!INFLUXDB_)|_?PODMAN_|_?CONTAINERS?_|BUILDAH_|CNI_|NETAVARK_|_?LIBCRUN_|_OCI_)/,

@@ -32,7 +32,10 @@ export interface DaemonPorts {
   readonly step: StepFunction;
   /** Random delays for timers. Null if all timers run on time. */
   readonly lateness: Chance | null;
-  /** The random generator for provoking rare events (see rough.ts). Null if none are provoked. */
+  /**
+   * The random generator with which the daemon injects rare events, such as late results and lost
+   * packets (see rough.ts). Null if no such events are injected.
+   */
   readonly rough: Chance | null;
   readonly send: (link: LinkId, bytes: Uint8Array) => void;
   readonly onReply: (id: number, answer: Answer) => void;

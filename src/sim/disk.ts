@@ -17,8 +17,9 @@ const recordBytes = 512;
 const imagesMax = 32;
 
 /**
- * The content of one node's slot on the disk. `writtenMs` says when the slot's heartbeat was
- * written. It is null if the heartbeat is incomplete, or if the disk was rolled back.
+ * The content of one node's slot on the disk. `writtenMs` is the time at which the heartbeat in the
+ * slot was written. It is null if that heartbeat is no sign of life, because it was only partly
+ * written or because the disk was rolled back to an older image.
  */
 export interface SlotImage {
   readonly bytes: Uint8Array;
@@ -107,7 +108,10 @@ export class SharedDisk {
     });
   }
 
-  /** Writes `bytes` into the slot of `node`, or only a part of them if `tearsNext` is set. */
+  /**
+   * Writes `bytes` into the slot of `node`. If a torn write was ordered for this node
+   * (`tearsNext`), only the beginning of `bytes` is written.
+   */
   land(node: NodeName, bytes: Uint8Array): void {
     const path = this.#path(node);
     this.#keepImage();

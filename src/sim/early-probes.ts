@@ -49,8 +49,8 @@ export class SimEarlyProbes {
   }
 
   /**
-   * Removes and returns the early probe for a start. Null if there is no such probe, or if the
-   * probe is too old.
+   * Returns the probe that was run ahead of time for the start `plan`, and forgets it so that it is
+   * used only once. Null if there is no such probe, or if the probe is too old.
    */
   take(plan: PlanId): Ahead | null {
     const one = this.#ahead.get(plan);

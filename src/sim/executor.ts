@@ -1,8 +1,10 @@
 /**
- * Executes the decisions of a simulated engine in the same way as the real daemon. The decisions of
- * one engine turn form a batch, and batches are executed in order. Within a batch, a record must be
- * on disk BEFORE any later decision is executed. If the write fails, the rest of the batch is
- * dropped. A heartbeat waits only for the records of its own batch, not for earlier batches.
+ * Executes the decisions of a simulated engine in the same way as the real daemon.
+ *
+ * The decisions of one engine turn form a batch, and batches are executed in order. Some decisions
+ * are records that must be saved. Such a record must be on disk BEFORE any later decision of its
+ * batch is executed. If the write fails, the rest of the batch is dropped. Heartbeats are an
+ * exception to the order of batches: a heartbeat waits only for the records of its own batch.
  */
 
 import {SlotOrder} from '../engine/turn/slot-order.ts';
@@ -42,8 +44,8 @@ export class SimExecutor {
   #committing = false;
   #failed = false;
   /**
-   * Unsaved state changes from batches whose write failed. The engine does not send them again, so
-   * they are added to the next write.
+   * State changes that could not be saved, because the write of their batch failed. The engine
+   * emits each change only once, so they are kept here and added to the next write.
    */
   #remembered: DurableEffect[] = [];
 

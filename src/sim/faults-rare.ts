@@ -77,8 +77,9 @@ const state: FaultKind = (draw) => {
 };
 
 /**
- * F18: the ways in which one node's configuration may differ from the others. The service class is
- * excluded, because the check of rule S1 needs one agreed class per service.
+ * F18: the ways in which one node's configuration can differ from that of the other nodes in a
+ * random run. The service class never differs: the exceptions to rule S1 depend on the class, so
+ * its check needs all nodes to agree on it.
  */
 const skewsDrawn = skewKinds.filter((kind) => kind !== 'class');
 

@@ -9,8 +9,8 @@ import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';
 
 /**
- * The maximum retry delay in clusters with short delays, ms. It is short enough for several retries
- * during the fault-free end of a run.
+ * The maximum delay between start retries, in ms, for the clusters that `withShortPauses` changes.
+ * It is short enough for several retries during the fault-free end of a run.
  */
 const shortPauseMs = 20_000;
 

@@ -109,7 +109,8 @@ const cutAllLinks: FaultKind = (draw) => {
 };
 
 /**
- * Selects the direction of a cut: from all nodes to all nodes, or only from one node to the others.
+ * Picks the senders and receivers whose packets a cut blocks, as `[from, to]`. `*` means all nodes.
+ * The cut blocks either all packets, or only those that one node sends.
  */
 function direction({chance, nodes}: Draw): readonly [string, string] {
   if (chance.percent(50)) return ['*', '*'];

@@ -40,7 +40,8 @@ export class SimFencer {
 
   /**
    * Starts fencing `node`. A fence device is trusted only if it has reported the node as "on"
-   * before. `known` is true if the node's first device reported "on" before this daemon started.
+   * before, because it might otherwise control the wrong machine. Pass `known` if the node's first
+   * fence device already gave such a report before this daemon started.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     const {life} = this.#ports;

@@ -4,9 +4,9 @@ import {at} from '../heartbeat/layout.ts';
 const framesMax = 2 ** 26;
 
 /**
- * Returns a number by which the heartbeats of one sender can be sorted in order of creation. The
- * order of sending can differ, because some heartbeats wait for a disk write. A receiver ignores a
- * heartbeat that arrives after a newer one.
+ * Returns a number by which the heartbeats of one sender can be sorted in order of creation. They
+ * can be sent in a different order, because some heartbeats wait for a disk write. The order of
+ * creation matters because a receiver ignores a heartbeat that arrives after a newer one.
  */
 export function frameOrder(bytes: Uint8Array): number {
   return read48(bytes, at.incarnation) * framesMax + read48(bytes, at.sequence);

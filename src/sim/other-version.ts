@@ -39,9 +39,10 @@ export function asVersion(bytes: Uint8Array, version: Version, auth: Authenticat
 }
 
 /**
- * Rewrites an incoming heartbeat so that the receiver behaves like the previous version. After a
- * freeze, the current version asks its peers to probe the service and waits for their replies. The
- * previous version did not wait. To imitate that, this function inserts fake replies.
+ * Rewrites an incoming heartbeat so that the receiving engine behaves like the previous version of
+ * ha. After an unfreeze, the current version asks its peers to probe the service, and waits for
+ * their replies. The previous version did not wait. So this function inserts a fake reply into the
+ * heartbeat, which ends the wait.
  */
 export function asRead(
   bytes: Uint8Array,

@@ -119,9 +119,9 @@ export class PlanRun {
   }
 
   /**
-   * Returns the state of a resource before its start. An earlier probe result is reused unless it
-   * says "up". In that case the resource is probed again, because it may have stopped in the
-   * meantime.
+   * Finds out whether a resource is already up, before it is started. To save time, an earlier
+   * probe result is reused if there is one. An earlier "up" is not trusted, because the resource
+   * may have stopped since then, so the resource is probed again.
    */
   *#lookBefore(step: PlanStep, index: number): Work<ProbeOutcome> {
     const ahead = index === 0 ? this.#job.seenAhead() : null;

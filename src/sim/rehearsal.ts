@@ -43,7 +43,7 @@ export interface StandingOrder {
 
 /** The state of the cluster when the first fault happens. */
 export interface Standing {
-  /** The node of each service. If a service is missing here, it runs on its preferred node. */
+  /** The node on which each service runs. A service without an entry runs on its preferred node. */
   readonly owners: ReadonlyMap<ServiceName, NodeName>;
   /** These commands are given once every service is on its node. */
   readonly orders: readonly StandingOrder[];
@@ -66,8 +66,8 @@ const placeMs = 45_000;
 const ordersMs = 52_000;
 
 /**
- * Returns the configuration without tasks and replication resources, which are not started as part
- * of a service.
+ * Returns the configuration without tasks and replication resources, because these are not started
+ * as part of a service. A service that has no other resources is left unchanged.
  */
 function whatRuns(config: ClusterConfig): ClusterConfig {
   const services = config.services.map((service) => {

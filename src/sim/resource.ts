@@ -57,8 +57,9 @@ const refuseMs = 5;
 /** After starting a script, the daemon takes this many ms to save the script's pid. */
 const enteringMs = 2;
 /**
- * The directory in which the daemon records its running scripts. It must be the state directory,
- * because systemd may delete the run directory when the daemon exits.
+ * The directory in which the daemon records its running scripts, so that the next daemon can find
+ * and kill them. It must be the state directory, because systemd may delete the run directory when
+ * the daemon exits.
  */
 const records: {readonly place: 'state' | 'run'} = {place: 'state'};
 
@@ -167,12 +168,18 @@ export class Resource {
     return this.#entered.length > 0 ? 'stop' : null;
   }
 
-  /** True if at least one script in the record of running scripts is in fact still running. */
+  /**
+   * True if a script that the daemon recorded as started, but not as finished, is really still
+   * running.
+   */
   get mayBeLeft(): boolean {
     return this.#entered.some((one) => this.#processes.has(one.process));
   }
 
-  /** True if a previous daemon has left a script running that the next daemon can not kill. */
+  /**
+   * True if a previous daemon has left a script running that its successor can not kill, because
+   * the script is stuck in the kernel or its pid was never saved.
+   */
   get lingers(): boolean {
     return this.#entered.some((one) => this.#isBeyondReach(one));
   }

@@ -7,8 +7,8 @@ import type {Input} from '../engine/state/types.ts';
 import type {Chance} from '../kernel/chance.ts';
 
 /**
- * The input types that may be delayed and reordered. They come from independent sources, so a real
- * daemon has no guarantee about their order either.
+ * The types of engine input that the simulator delays at random, which changes their order. They
+ * come from independent sources, so they can reach a real daemon in any order too.
  */
 const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
   'plan-result',
@@ -23,7 +23,10 @@ const latePercent = 10;
 const lateMsMax = 1_500;
 const refusedPercent = 3;
 const lostPercent = 3;
-/** Maximum number of packets that are queued while the daemon is paused. The rest are dropped. */
+/**
+ * Maximum number of packets that are queued while the daemon is paused. The rest are dropped. The
+ * limit `rough` applies while rare events are provoked, and `smooth` at other times.
+ */
 const packetsMax = {smooth: 200, rough: 3};
 
 export class Roughness {

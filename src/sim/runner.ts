@@ -23,8 +23,8 @@ import {drive} from './work.ts';
 import type {Work} from './work.ts';
 
 /**
- * The part of `parallelMax` that starts may use, as in failover/io. The rest is kept free for
- * stops.
+ * `parallelMax` limits how many starts and stops run at once. Starts can use only this fraction of
+ * that limit, as in failover/io, so that the rest is kept free for stops.
  */
 const startShare = 7 / 8;
 
@@ -99,7 +99,8 @@ export class SimRunner {
   }
 
   /**
-   * Checks whether the resources that refused an earlier start (`refusedBy`) would still refuse it.
+   * Checks whether a refused start could succeed now. `refusedBy` lists the resources that refused
+   * it. The result is passed to `onObstacle` after a short delay.
    */
   lookForObstacle(service: ServiceName, refusedBy: readonly ResourceId[]): void {
     const ports = this.#ports;

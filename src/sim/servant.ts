@@ -102,9 +102,9 @@ export class Servant {
 
   #write(round: Round, bytes: Uint8Array): void {
     const {disk, node, life, chance, nowMs, isPowered} = this.#ports;
-    // Simulate a race in half of the writes. The real process first checks the deadline and then
-    // writes. If the disk hangs between these two steps, the data still reaches the disk, no matter
-    // how late.
+    // Simulate a race in half of the writes. The real helper process checks that the write's
+    // deadline has not passed, and then writes. If the disk hangs after that check, the data still
+    // reaches the disk, no matter how late. So if `isInside` is true, the deadline is ignored.
     const isInside = chance.percent(50);
     const work = (): string | null => {
       if (!isPowered()) return 'no power';

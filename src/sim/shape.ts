@@ -53,8 +53,9 @@ export interface ServiceShape {
   readonly monitorMs: number;
   readonly restarts: number;
   /**
-   * The configured `failure_memory`, ms. If null (not configured), a failed start is retried
-   * automatically.
+   * The configured `failure_memory`: how many ms a failed start blocks the next start on that node.
+   * If null (not configured), a failed start is retried automatically, with growing delays.
+   * With 0, the start stays blocked until an operator clears the failure.
    */
   readonly failureMemoryMs: number | null;
   /**
@@ -92,7 +93,10 @@ export interface ClusterShape {
    * timeout expires. The default is `magic-close`.
    */
   readonly watchdogKind?: WatchdogKind;
-  /** True if the nodes are virtual machines, so that a watchdog stops together with its node. */
+  /**
+   * True if the nodes are virtual machines. Suspending such a node also suspends its watchdog, so
+   * the watchdog does not reset it.
+   */
   readonly virtual?: true;
   /** True to provoke rare events in the daemons (see rough.ts). */
   readonly rough?: true;

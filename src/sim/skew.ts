@@ -4,7 +4,13 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 
-/** The ways in which a node's configuration can differ. With `digest`, only its checksum does. */
+/**
+ * The ways in which a node's configuration can differ from that of the other nodes:
+ * - `digest`: only the checksum of the configuration differs.
+ * - `class`: all services have the class `none`.
+ * - `times`, `long-times`: the dead times and the waits for disk leases are shorter or longer.
+ * - `nodes`: the node list of each service is reversed.
+ */
 export const skewKinds = ['digest', 'class', 'times', 'long-times', 'nodes'] as const;
 export type SkewKind = (typeof skewKinds)[number];
 

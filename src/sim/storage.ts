@@ -83,8 +83,8 @@ export class StateDirectory {
 
   /**
    * Replaces the saved state with an older copy, as a restore from backup would. The incarnation
-   * number (the counter of daemon starts) is rolled back too, so the next daemon has to derive its
-   * incarnation number from the date.
+   * number (the counter of daemon starts) is rolled back too. To get a number that was not used
+   * before, the next daemon then has to derive it from the date.
    */
   goBack(ageMs: number): void {
     const dueMs = this.#clock.nowMs() - ageMs;

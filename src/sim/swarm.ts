@@ -1,7 +1,8 @@
 /**
  * Generates random runs. The seed selects a cluster layout, a few types of faults, and a few points
- * in time. Faults are injected in bursts at these times, so that they overlap. Many runs with a few
- * fault types each find more defects than one run with all types.
+ * in time. Faults are injected in bursts at these times, so that they overlap. Each run uses only a
+ * few fault types ("swarm testing"), because many such runs find more defects than one run that
+ * mixes all types.
  */
 
 import {serviceClasses} from '../config/types.ts';
@@ -100,7 +101,10 @@ function withDisasterSites(seed: number, shape: ClusterShape): ClusterShape {
   return {...shape, services};
 }
 
-/** Picks the number of shared disks: one to three, or none if `disks` is 0. */
+/**
+ * Picks a random number of shared disks, from one to three. `disks` only says whether the cluster
+ * has shared disks at all: if it is 0, so is the result.
+ */
 function drawDisks(seed: number, disks: number): number {
   return disks === 0 ? 0 : new Chance(seed ^ 0xd15c).pick([1, 1, 2, 3]);
 }
@@ -145,8 +149,8 @@ function drawShape(chance: Chance, options: SwarmOptions): ClusterShape {
     dampingMs: chance.pick([0, 30_000, 300_000]),
     services,
   } as const;
-  // Keep the `chance` calls inside these conditions. Drawing a random number that was not drawn
-  // before would change the rest of the run for existing seeds.
+  // Do not move the `chance` calls out of the conditions below. They would then draw random numbers
+  // in runs that draw none here today, and existing seeds would give different runs.
   const withEtcd =
     options.etcd === true || chance.percent(20)
       ? {...shape, etcd: true as const, disks: chance.percent(75) ? 0 : shape.disks}

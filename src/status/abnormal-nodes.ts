@@ -71,10 +71,12 @@ function clusterItems(view: DaemonView): readonly Item[] {
 }
 
 /**
- * Returns the start of the UNPROTECTED warning, such as `web, mail would not`. The warning names
- * the services that could not fail over, for lack of proof that the failed node is off.
- * Returns null if there are no such services. Also returns null if takeovers are blocked anyway by
- * a freeze, a drain or the lack of a live peer, because these conditions have separate warnings.
+ * Returns the first words of the UNPROTECTED warning, such as `web, mail would not`. The caller
+ * appends "be taken over automatically". The warning names the services that could not fail over,
+ * for lack of proof that the failed node is off.
+ *
+ * Returns null if there are no such services. Also returns null if a freeze, a drain or the lack of
+ * a live peer blocks takeovers anyway, because these conditions have separate warnings.
  */
 function unprovenServices(view: DaemonView): string | null {
   const own = view.nodes.find((node) => node.local);
@@ -96,9 +98,9 @@ function base(
 }
 
 /**
- * Explains that services of class `exclusive` or `data` are not started, because a peer has sent no
- * heartbeat since this daemon started. Returns nothing if there are no such services, or if the
- * peer is proven dead.
+ * Returns a sentence for the report about a peer that has sent no heartbeat since this daemon
+ * started. It says that this daemon does not start services of class `exclusive` or `data` for now.
+ * Returns an empty list if there are no such services, or if the peer is proven dead.
  */
 function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
   const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));

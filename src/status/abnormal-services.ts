@@ -197,8 +197,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 
 /**
  * Finds the peer that keeps this node from starting a service, so that messages can name it.
- * `waiting` says why the start is blocked. Prefers a peer whose verdict has the same reason code as
- * `waiting`. Otherwise returns the first silent or dead node, or null.
+ * `waiting` says why the start is blocked. If this node's verdict about a peer gives the same
+ * reason as `waiting`, returns that peer. Otherwise returns the first silent or dead node, or null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -206,8 +206,9 @@ export function peerOf(
   view: Pick<DaemonView, 'nodes'>,
 ): string | null {
   const judged = local.verdicts.find((entry) => entry.verdict.cause.reason === waiting.reason);
-  // With the reason `other-site`, the service waits for a move between sites. A node that is proven
-  // dead does not block such a move, so only silent nodes are candidates then.
+  // The reason `other-site` means that the service waits for a move between the main site and the
+  // disaster site. A silent node can block such a move, but a node that is proven dead can not. So
+  // dead nodes are not named for this reason.
   const isOut = ({state}: DaemonView['nodes'][number]): boolean =>
     state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
   const silent = view.nodes.find(isOut);
@@ -313,8 +314,8 @@ function isAtRest({state}: InstanceView): boolean {
 
 /**
  * Reports resources that are up on a node where their service is stopped. The suggested command
- * stops just these resources. `ha restart` would be wrong here, because it acts on the node that
- * runs the service.
+ * stops just these resources. `ha restart` would not help, because it acts on the node that runs
+ * the service, not on the node with the leftover resources.
  */
 function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
   const up = (local?.probe?.resources ?? []).filter(({state}) => state === 'up');

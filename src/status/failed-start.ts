@@ -16,8 +16,8 @@ export function nextTryAt(view: Pick<DaemonView, 'at'>, local: LocalInstanceView
 }
 
 /**
- * True if a temporary obstacle blocks the start. The service starts automatically once the obstacle
- * is gone.
+ * True if a temporary obstacle blocks the start, so that it was refused before anything was
+ * changed. The service starts automatically once the obstacle is gone.
  */
 export function isInTheWay(local: LocalInstanceView | null): boolean {
   return local?.waiting?.reason === 'not-possible-now';

@@ -78,9 +78,9 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
 }
 
 /**
- * Returns the alarms about configuration files that the daemon has rejected. The headline includes
- * them even if there is a worse fault. Otherwise a rejected file often goes unnoticed until the
- * next start fails.
+ * Returns the alarms that say that the daemon does not use the configuration files on disk,
+ * typically because it has rejected them. They are appended to the headline even if it reports a
+ * worse fault. Otherwise a rejected file often goes unnoticed until the next start fails.
  */
 function filesFault({alarms}: DaemonView): readonly string[] {
   const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER'];
@@ -135,8 +135,9 @@ function dualActive(view: DaemonView): string | null {
 }
 
 /**
- * True if the service should run, but no node runs it or is about to start it. A service on a node
- * in maintenance does not count as down, because it keeps running without the daemon.
+ * True if the service should run, but no node runs it or is about to start it. A service does not
+ * count as down if its node is in maintenance: that node's daemon has exited, but has left the
+ * service running.
  */
 export function isDown(service: ServiceView): boolean {
   if (runningNodes(service).length > 0) return false;
@@ -190,9 +191,10 @@ function criticalAlarm(view: DaemonView): string | null {
 }
 
 /**
- * Reports a possible split brain: a service runs on one node while its stop has failed on another.
- * A failed stop on a node that has since gone away is ignored, because that node's state is stale.
- * A failed stop with no other running instance is reported by `down` instead.
+ * Reports a possible split brain: a service runs on one node, and may still run on a second node
+ * because its stop failed there. Returns null if the second node is no longer heard, because its
+ * reported state is then stale. If the service runs on no node, the function `down` reports the
+ * failed stop instead.
  */
 function secondCopy({nodes, services}: DaemonView): string | null {
   const present = new Set(nodes.filter(isPresent).map(({name}) => name));
@@ -267,8 +269,9 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 /**
- * After a node comes up, its fence device has this many ms to report the node as "on". After that,
- * the status shows a warning. The time usually covers three power status requests.
+ * The status warns if a node has been up for this many ms, and its fence device has still not
+ * reported it as "on". This is usually long enough to ask the device for the power status three
+ * times.
  */
 const fenceAskedMs = 300_000;
 

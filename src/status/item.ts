@@ -8,8 +8,9 @@ import {wrap} from './text.ts';
 
 export interface Item {
   /**
-   * The type of problem. Items of the same kind are grouped. If the kind starts with an alarm code
-   * such as `DOWN`, the item is shown instead of that alarm.
+   * The type of problem. Items of the same kind are grouped. If the first word of the kind is an
+   * alarm code such as `DOWN`, the status shows this item and hides the engine's alarm with that
+   * code.
    */
   readonly kind: string;
   readonly severity: 'critical' | 'warning' | 'note';

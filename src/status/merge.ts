@@ -76,9 +76,10 @@ function addCodes(left: Code, right: Code): Code {
 }
 
 /**
- * Returns the overall state of a service on one node, following OpenSVC's documentation. Problems
- * with heartbeats (`hb`) or replication (`sync`) count only if the resources (`avail`) are `up` or
- * `warn`. Otherwise the result is the state of the resources:
+ * Returns the overall state of a service on one node, following OpenSVC's documentation. `avail` is
+ * the combined state of the service's resources. If it is `up` or `warn`, it is merged with the
+ * states of the heartbeats (`hb`) and of replication (`sync`). Otherwise `avail` is returned
+ * unchanged, and is one of these:
  * - `down` if the service is stopped
  * - `n/a` if the service has no resources on the node
  * - `stdby up` or `stdby down` if it has only standby resources there

@@ -130,7 +130,7 @@ export function formatWait(waitMs: number): string {
 export interface LinkCount {
   readonly up: number;
   readonly total: number;
-  /** The number of working links to the worst-connected live peer. Null if no peer is alive. */
+  /** The number of working links to the live peer that has the fewest. Null if no peer is alive. */
   readonly left: number | null;
 }
 

@@ -9,8 +9,8 @@ import type {MediumView, ServiceView} from '../engine/state/view.ts';
 import {padTo, printable} from './text.ts';
 
 /**
- * One line of OpenHA's `monitor` file, which configures the heartbeats. `hb -s` lists the line as a
- * sender on the node that it names, and as a receiver on all other nodes.
+ * One line of OpenHA's `monitor` file, which configures the heartbeats. Each line names a sending
+ * node. On that node, `hb -s` shows a sender for the line. On all other nodes it shows a receiver.
  */
 export interface OpenhaLine {
   /** The node that sends these heartbeats. All other nodes receive them. */

@@ -178,8 +178,9 @@ function stateOf(label: ResourceLabel, seen: Seen): Said {
   if (!probe.verifiable) return unverified(probe.detail, seen);
   if (probe.state !== 'up' && isBeforeItsTurn(label, seen)) return {state: 'n/a', logs: []};
   if (probe.state === 'unknown') return {state: 'warn', logs: [probe.detail]};
-  // Details are shown only if the state is unexpected, so work out the expected state. Replication
-  // and standby resources should be up on every node, even where the service is stopped.
+  // Work out which state is expected, because the probe's details are shown only for an unexpected
+  // state or an impaired resource. Replication and standby resources should be up on every node,
+  // even where the service is stopped.
   const isKept = familyOf(label.rid) === 'sync' || label.standby === true;
   const wanted = isKept || seen.running ? 'up' : 'down';
   const held = isHeld(label, seen) ? ['stopped by command, not monitored until it is started'] : [];
@@ -202,9 +203,9 @@ function unverified(detail: string, {local, running}: Seen): Said {
 }
 
 /**
- * True for an `app` resource if the service is stopped and some of the service's disks or addresses
- * are not up. Probing an application is meaningless without these resources, so the caller shows
- * any result other than "up" as `n/a`.
+ * True if `label` is an `app` resource of a stopped service, and some of the service's disks or
+ * addresses are not up. The application depends on them, so its probe result means little. The
+ * caller then shows any result other than "up" as `n/a`.
  */
 function isBeforeItsTurn(label: ResourceLabel, {local, labels, running}: Seen): boolean {
   if (running || label.standby === true || familyOf(label.rid) !== 'app') return false;

@@ -33,7 +33,8 @@ export function mayStillRunOn(view: DaemonView, service: ServiceView): readonly 
 /**
  * True if a `DUAL_ACTIVE` (split brain) alarm is obsolete, because an operator has stopped one of
  * the two instances. This is assumed if the service's state is known on all nodes and at most one
- * node runs it. The service remains frozen, but the status reports that separately.
+ * node runs it. The service is still frozen after the split brain, but the status has a separate
+ * entry for that freeze.
  */
 export function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
   if (code !== 'DUAL_ACTIVE') return false;

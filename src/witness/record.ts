@@ -46,9 +46,9 @@ export const witnessPort = 7_719;
 /** Maximum number of clusters. The etcd limits in conf/witness are sized for this many clusters. */
 export const clustersMax = 100;
 /**
- * Maximum number of certificates that a witness issues. This keeps the revocation list below 1 MiB,
- * the most that systemd can pass to HAProxy. The list never shrinks, because certificates stay
- * valid until 2049.
+ * Maximum number of certificates that a witness issues. Each of them can end up on the revocation
+ * list, and is never taken off it, because certificates stay valid until 2049. This limit keeps the
+ * list below 1 MiB, the most that systemd can pass to HAProxy.
  */
 export const passesMax = 10_000;
 /** The user that manages etcd. No cluster may have this name. */

@@ -47,9 +47,10 @@ export function sendCommand({from, step, modern, encrypted}: Transfer): readonly
 /** Properties that a replica never receives from its source. */
 const left = ['mountpoint', 'sharenfs', 'sharesmb'];
 /**
- * The `zfs receive` options that make the replica read-only and exclude the source's mount point
- * and shares. With the source's mount point, the next boot would mount the replica over a directory
- * that is in use. A ZFS volume has no such properties; in that case ZFS only prints a warning.
+ * The `zfs receive` options that make the replica read-only and keep it from receiving the source's
+ * mount point and shares. If the replica had the source's mount point, the next boot would mount it
+ * over a directory that is in use. A ZFS volume has no mount point or shares; for a volume, ZFS
+ * only prints a warning about these options.
  */
 export const chosenProperties: readonly string[] = [
   '-o',
@@ -58,9 +59,10 @@ export const chosenProperties: readonly string[] = [
 ];
 
 /**
- * Returns the `zfs receive` options that mark the dataset as a replica and exclude the source's
- * `ha:run` and `ha:final` properties. These options keep an incomplete replica from later being
- * mistaken for the primary dataset.
+ * Returns the `zfs receive` options that mark the dataset as a replica, and keep it from receiving
+ * the source's `ha:run` and `ha:final` properties. These two properties say how current a dataset's
+ * data is. Without these options, an incomplete replica could later be mistaken for the primary
+ * dataset.
  */
 function marks(mark: string): readonly string[] {
   return ['-o', `${markProperty}=${mark}`, '-x', runProperty, '-x', finalProperty];

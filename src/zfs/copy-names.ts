@@ -18,9 +18,9 @@ export interface CopyName {
 export const markProperty = 'ha:copy';
 
 /**
- * The ZFS user property in which the service's epoch (its start counter) is recorded when the
- * service starts on a dataset. Only a locally set value counts (property source `local`), because a
- * received or inherited value was recorded for another dataset.
+ * The ZFS user property that records the service's epoch (its start counter) when the service
+ * starts on a dataset. The value counts only if it was set on this dataset itself (property source
+ * `local`). A received or inherited value describes a start on another dataset.
  */
 export const runProperty = 'ha:run';
 /**

@@ -27,8 +27,8 @@ export interface PromotionFacts {
   /** True if an operator has accepted the data loss and forced the start. */
   readonly forced: boolean;
   /**
-   * True if the configuration allows the loss, and there is proof that the nodes with more data are
-   * off.
+   * True if the configuration (`auto_takeover`) allows a start with data loss, and there is proof
+   * that the nodes with newer data are off.
    */
   readonly allowed: boolean;
   /** The service starts automatically only if the replica is at most this many ms old. */
@@ -36,10 +36,10 @@ export interface PromotionFacts {
 }
 
 /**
- * True if a dataset has all of the service's data. The epoch counts the starts of the service:
- * `epoch` belongs to the current start, and `lastEpoch` to the newest data in the dataset. A gap
- * between the two means that the service has run on another node, and the dataset lacks the data
- * from that run.
+ * True if a dataset has all of the service's data. The epoch goes up with each start of the
+ * service. `epoch` belongs to the current start, and `lastEpoch` to the run that wrote the newest
+ * data in the dataset. If `lastEpoch` is more than one behind, the service has run on another node
+ * in between, and the dataset lacks the data from that run.
  */
 export function isWhole(epoch: number, lastEpoch: number | null): boolean {
   return lastEpoch !== null && (lastEpoch === epoch || lastEpoch + 1 === epoch);

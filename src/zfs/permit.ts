@@ -115,9 +115,10 @@ function strayOf(target: string, meant: Verb['target'], roots: readonly string[]
 }
 
 /**
- * True for a `zfs receive` command that would accept the source's mount point. That is risky,
- * because the next boot would mount the replica at that path. Such a command is allowed only if the
- * receiver's ZFS is too old to exclude properties.
+ * True for a `zfs receive` command that lacks the options in `chosenProperties`, so that the
+ * replica would get the source's mount point. That is risky, because the next boot would mount the
+ * replica at that path. The caller allows such a command only if the receiver's ZFS is too old to
+ * exclude properties.
  */
 export function takesAllProperties(words: readonly string[]): boolean {
   const isReceive = words[1] === 'receive' && !words.includes('-A');

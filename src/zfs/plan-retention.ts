@@ -46,8 +46,8 @@ export function planRetention(
 
 function keptBy(own: readonly Point[], {period, count, all}: KeepRule): readonly Point[] {
   const periods = new Map<number, Point[]>();
-  // Remember the current period to save a map lookup per snapshot. Consecutive snapshots usually
-  // fall into the same period.
+  // The number of the period (such as the day) of the previous snapshot. Consecutive snapshots
+  // usually fall into the same period, so remembering it saves most lookups in `periods`.
   let current = Number.NaN;
   let points: Point[] = [];
   for (const point of own) {

@@ -23,8 +23,9 @@ export class StallBarrier implements Observer {
     if (event === 'down') this.#barred.delete(node);
     if (event !== 'resumed') return;
     const {beatMs, stallMs} = this.#ledger.world.config.timing;
-    // Apply the rule only to pauses that are long enough for the engine to detect. The engine runs
-    // once per heartbeat interval, and detects a pause only if a run is more than `stallMs` late.
+    // Ignore pauses that are too short for the engine to detect. The engine runs once per heartbeat
+    // interval (`beatMs`), and notices a pause only if it runs more than `stallMs` late. So only a
+    // pause longer than the sum of these two times is certain to be noticed.
     if (atMs - this.#ledger.blind(node).sinceMs > (beatMs + stallMs) * 1.01) this.#barred.add(node);
   }
 

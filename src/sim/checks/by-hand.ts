@@ -1,10 +1,11 @@
 /**
- * Decides when rule S1 ("at most one node runs a service") may be broken because somebody has
- * started a second instance manually, outside of ha. The second instance is tolerated:
+ * Decides when a violation of rule S1 ("at most one node runs a service") is tolerated because
+ * somebody has started a second instance manually, outside of ha. The second instance is tolerated:
  * - until the daemons have had time to notice it and stop one of the instances, or
  * - while the service is frozen, because the daemons must not stop a frozen service.
- * There is no exception if a daemon starts the service when it should already know of the manual
- * instance.
+ *
+ * It is not tolerated if the manual instance came first, and a daemon that should already have
+ * known of it started the service on another node.
  */
 
 import type {Effect} from '../../engine/state/types.ts';
@@ -51,9 +52,10 @@ export class ByHand implements Observer {
     for (const other of world.nodes) {
       const sinceMs = other === node ? null : this.#sinceMs(other, service.name);
       if (sinceMs === null) continue;
-      // After an unfreeze, a node must ask its peers to probe the service before it starts the
-      // service. So if the unfreeze came after the manual start, the node should already know of
-      // the manual instance. Otherwise, allow time for the next periodic probe.
+      // Decide whether `node` should already know of the manual instance on `other`. After an
+      // unfreeze, a node must ask its peers to probe the service before it starts the service. So
+      // if `node` was unfrozen after the manual start, that probe should have found the instance.
+      // Otherwise, allow time for the next periodic probe on `other`.
       const hasAsked = (this.#liftedMs.get(`${node}/${service.name}`) ?? -Infinity) >= sinceMs;
       const fromMs = this.#visibleMs(other, service, sinceMs);
       const isKnown = atMs >= (hasAsked ? fromMs : this.#seenMs(other, service, sinceMs));
@@ -111,7 +113,9 @@ export class ByHand implements Observer {
   }
 
   /**
-   * Returns the earliest time at which a probe on `node` could detect the manually started service.
+   * Returns the earliest time at which a probe on `node` could detect the service that was started
+   * manually at `sinceMs`. A probe needs a working status script and a daemon that is running and
+   * not paused.
    */
   #visibleMs(node: NodeName, {name}: ServiceConfig, sinceMs: number): number {
     const resources = this.#ledger.world.machine(node).resourcesOf(name);

@@ -22,7 +22,10 @@ import type {Report} from './rule.ts';
 interface Way {
   isOpen: boolean;
   sinceMs: number;
-  /** The last time at which `isOpen` had the opposite value. -Infinity if it has never changed. */
+  /**
+   * When `isOpen` last changed, which is the last time at which it had the opposite value.
+   * -Infinity if it has never changed.
+   */
   otherMs: number;
 }
 
@@ -33,7 +36,8 @@ const lookEveryMs = 1_000;
  */
 const orderMs = 60_000;
 /**
- * The expected minimum times are multiplied by this factor, to tolerate clock drift between nodes.
+ * Rule L10 demands a minimum time between two moves. That time is multiplied by this factor, so
+ * that a node whose clock runs slightly fast does not violate the rule.
  */
 const clockShare = 0.998;
 
@@ -44,8 +48,8 @@ export class Clients implements Observer {
   readonly #ways = new Map<NodeName, Way>();
   readonly #moves = new Map<ServiceName, {count: number; atMs: number}>();
   /**
-   * For each affected service, the start of an avoidable outage: clients can not reach the service,
-   * but could reach another node.
+   * For each `node/service`, the time since which clients can not reach the service on that node,
+   * although it could move to a node that they can reach.
    */
   readonly #outMs = new Map<string, number>();
   #nextMs = 0;
@@ -89,8 +93,8 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the last time, up to `atMs`, at which clients could reach the node. If `isOpen` is
-   * false, returns the last time at which they could not.
+   * Returns the last time, up to `atMs`, at which the node was reachable for clients (if `isOpen`
+   * is true) or unreachable (if `isOpen` is false). Returns -Infinity if it never was.
    */
   #lastMs(node: NodeName, isOpen: boolean, atMs: number): number {
     const way = this.#ways.get(node);
@@ -103,8 +107,9 @@ export class Clients implements Observer {
     const service = services.find((one) => one.name === name);
     if (service?.track === undefined || name === null) return;
     const {to} = data['command'] as {readonly to: NodeName};
-    // The longest time that a node needs to notice a change in its reachability for clients. The
-    // node checks its network interface, and then sends up to three pings to a gateway.
+    // The longest time that a node needs to notice that clients can no longer reach it, or can
+    // reach it again. To find out, the node checks its network interface, and then sends up to
+    // three pings to a gateway.
     const newsMs = interfaceLookMs + 4 * timing.beatMs + timing.stallMs;
     const wordMs = newsMs + 3 * timing.deadMs;
     if (atMs - this.#lastMs(node, false, atMs) > newsMs) {
@@ -168,9 +173,9 @@ export class Clients implements Observer {
   }
 
   /**
-   * Returns the deadline, in ms, for moving a service that clients can not reach. It consists
-   * mainly of the service's `track_delay` and the hold-down time of a repaired network.
-   * `track_delay` doubles with each move.
+   * Returns how many ms the daemons get to move a service that clients can not reach. The main
+   * parts are the service's `track_delay`, which doubles with each earlier move, and the hold-down
+   * time, during which a repaired network is not yet trusted.
    */
   #boundMs({name, track}: ServiceConfig): number {
     const {deadMs, graceMs, holdDownMsMax} = this.#world.config.timing;
@@ -180,8 +185,8 @@ export class Clients implements Observer {
   }
 
   /**
-   * True if nothing prevents the move: all nodes hear each other, nothing is frozen, and the
-   * service is stopped on the other node.
+   * True if nothing prevents moving the service from `node` to `to`: all nodes hear each other,
+   * nothing is frozen, and the service is stopped on `to`.
    */
   #couldMove(service: ServiceConfig, node: NodeName, to: NodeName): boolean {
     const world = this.#world;

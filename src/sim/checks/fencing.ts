@@ -45,8 +45,9 @@ export class FenceFirst implements Observer {
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
     this.#shots.delete(`${node}/${over}`);
-    // Each call of the fence agent needs its own saved decision, so consume the entry. Otherwise a
-    // restarted daemon, which reuses attempt numbers, could pass this check with an old entry.
+    // `#ordered` holds the saved decisions to fence. Each call of the fence agent needs its own
+    // decision, so delete the entry when it is used. A restarted daemon reuses attempt numbers, and
+    // could otherwise pass this check with a decision of the previous daemon.
     if (this.#ordered.delete(`${node}/${over}/${attempt}`)) return;
     this.#fail(
       node,

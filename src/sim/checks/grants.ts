@@ -168,10 +168,10 @@ export class Grants implements Observer {
   }
 
   /**
-   * Checks rule S3: a new start must have a higher epoch than every earlier start that this node
-   * knows of. Unknown starts are exempt. For example, a peer may start the service and go silent
-   * before reporting it. Two starts can then have the same epoch, and the order of the nodes
-   * decides which node keeps the service.
+   * Checks rule S3: a new start must have a higher epoch than every earlier start that the starting
+   * node knows of. Earlier starts that it could not know of are ignored. For example, a peer may
+   * start the service and go silent before reporting that start. Both starts can then have the same
+   * epoch, and the order of the nodes decides which node keeps the service.
    */
   #checkEpoch({node, plan, atMs}: Start): void {
     const known = this.#starts.get(plan.service) ?? [];
@@ -213,7 +213,10 @@ export class Grants implements Observer {
   }
 }
 
-/** A service start, with the time of the decision or of the first script call. */
+/**
+ * A start of a service on a node. Depending on the check, `atMs` is the time of the engine's
+ * decision or the time at which the first script was called.
+ */
 interface Start {
   readonly node: NodeName;
   readonly plan: ActionPlan;

@@ -76,8 +76,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * True if the service is known to be down on this node. A failed start also counts as down,
-   * because another node may still be able to start the service.
+   * True if the node's daemon is running and knows that the service is down on this node.
+   * START_FAILED counts as down too, because another node may still be able to start the service.
    */
   #rests(node: NodeName, service: ServiceConfig): boolean {
     const {world} = this.#ledger;
@@ -109,9 +109,10 @@ export class Idle implements Observer {
     if (isLeased && !this.#hasMajority(node)) return false;
     const daemon = world.daemon(node);
     if (daemon === null) return false;
-    // This node is not expected to start the service while it waits for a peer with an older
-    // version. After a freeze, a node asks its peers to probe the service before starting it. Older
-    // versions never respond to that request, so an operator may have to step in.
+    // After an unfreeze, a node asks its peers to probe the service, and starts the service only
+    // when they have answered. A peer with an older version of ha never answers, so an operator may
+    // have to step in. While this node waits for such a peer, it is not expected to start the
+    // service.
     const hasOlder = others.some((other) => world.version(other) === 'older');
     const isAsking = daemon.engine.byName.get(service.name)?.look.question !== 0;
     if (hasOlder && isAsking) return false;
@@ -127,8 +128,8 @@ export class Idle implements Observer {
   }
 
   /**
-   * True if this node is able to start the service. After a failed start it is not, if a retry must
-   * wait for `ha clear` or for a repair of the start script.
+   * False if an earlier start has failed on this node and no retry can succeed yet, because an
+   * operator must first run `ha clear` or the start script is still broken. Otherwise true.
    */
   #canStart(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): boolean {
     const {world} = this.#ledger;

@@ -1,7 +1,8 @@
 /**
  * Checks safety rule S5: if a node takes over because a peer's lease has expired, that lease must
- * really have expired (inequality I5 in docs/safety.md). Clocks drift apart, so the check uses the
- * clock of the lease holder. That is the clock by which the holder decides to stop its services.
+ * really have expired (inequality I5 in docs/safety.md). The clocks of the nodes drift apart, so
+ * the check measures the lease on the peer's clock. That clock is the one that matters, because the
+ * peer uses it to decide when to stop its services.
  */
 
 import {isLeased, Rights} from '../../engine/proof/rights.ts';
@@ -45,9 +46,9 @@ export class LeaseMonotony implements Observer {
     if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
     const state = this.#ledger.state(holder, call.plan.service)?.state;
     if (state !== 'STARTED' && state !== 'STARTING') return;
-    // Skip the check if the daemon that holds the lease was recently paused or restarted. Such a
-    // daemon is allowed about one lease duration to renew the lease. Rule S1 has a similar
-    // exception (see SingleEffect).
+    // Skip the check if the daemon that holds the lease was recently paused or restarted. It could
+    // not act during that time, so it gets about one lease duration afterwards to renew the lease.
+    // Rule S1 has a similar exception (see SingleEffect).
     if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;

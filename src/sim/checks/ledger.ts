@@ -38,8 +38,9 @@ interface HeardRun {
 interface Ear {
   run: HeardRun | null;
   /**
-   * When the receiver last saw any heartbeat of the sender, or -Infinity. Unlike the field `run`,
-   * this also counts a possibly stale heartbeat from the first read of a shared disk.
+   * When the receiver last saw any heartbeat of the sender, or -Infinity. This includes a heartbeat
+   * found on the first read of a shared disk. The field `run` ignores such a heartbeat, because it
+   * may have been written long ago.
    */
   seenMs: number;
   /**
@@ -62,8 +63,8 @@ export interface KnownState {
   readonly state: ServiceState;
   readonly sinceMs: number;
   /**
-   * The value of `Ledger.turn` when this state began. Heartbeats created in that turn or later
-   * report the new state.
+   * The value of the logical clock `Ledger.turn` when the service entered this state. A heartbeat
+   * reports this state if it was created at that value or later.
    */
   readonly turn: number;
 }
@@ -112,9 +113,9 @@ export class Ledger implements Observer {
   heardMs(to: NodeName, from: NodeName): number {
     const run = this.#ears.of(to, from).run;
     if (run === null) return -Infinity;
-    // If the last heartbeat arrived at exactly the current time, use the previous one. The
-    // simulator runs timers before it delivers packets with the same time, so the decision that is
-    // being checked was made without that heartbeat.
+    // The simulator runs timers before it delivers packets that are due at the same instant. So a
+    // heartbeat that arrived at exactly the current time came too late for the decision that is
+    // being checked. In that case, use the previous heartbeat.
     return run.lastMs < this.world.clock.nowMs() ? run.lastMs : run.beforeMs;
   }
 

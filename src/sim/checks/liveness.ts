@@ -118,8 +118,8 @@ function checkTrue(
 }
 
 function checkRuns(views: Views, service: ServiceConfig, report: Report): void {
-  // Include nodes that are not configured for the service if they report an instance of it. That
-  // happens after a manual start.
+  // Look at the nodes that are configured for the service, and also at any other node that reports
+  // an instance of it. Such an instance exists if somebody started it manually.
   const instances = [...views]
     .map(([node, seen]) => ({node, seen, own: instance(seen, service, node)}))
     .filter(({node, own}) => own !== undefined || service.nodes.includes(node));

@@ -1,8 +1,8 @@
 /**
- * Checks rule L8: a service must not keep restarting without a cause. Each fault, repair or command
- * may lead to only a few starts. Two cases are left to other rules:
+ * Checks rule L8: a service must not keep restarting without a cause. After each fault, repair or
+ * command, only a few starts are allowed. This check ignores two cases, which other rules cover:
  * - retries after a failed start (L9)
- * - services of class `address` or `none`, which may move repeatedly under packet loss (L3)
+ * - services of class `address` or `none`, which packet loss can cause to move repeatedly (L3)
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';

@@ -17,8 +17,8 @@ import type {Report} from './rule.ts';
 interface Taken {
   readonly atMs: number;
   /**
-   * Maps each node that has started the service since this takeover to the `Ledger.turn` of its
-   * start.
+   * The other nodes that have started the service since this takeover. Each is mapped to the time
+   * of its start, on the logical clock `Ledger.turn`.
    */
   readonly since: Map<NodeName, number>;
 }
@@ -68,8 +68,8 @@ export class Restraint implements Observer {
   }
 
   #noteRecord({kind, node, service, cause, data}: RecordEntry, atMs: number): void {
-    // Ignore commands that the daemon has issued itself. Only an operator's command permits a
-    // second takeover.
+    // Ignore commands that the daemon has issued itself. A command lifts the ban on a quick second
+    // takeover (rule L3), but only if it comes from an operator.
     if (data['actor'] === 'understudy') return;
     if (service === null) {
       // A command for a whole node also counts for each of its services.

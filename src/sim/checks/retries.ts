@@ -20,8 +20,9 @@ export class Retries implements Observer {
   constructor(services: readonly ServiceConfig[], report: Report) {
     this.#report = report;
     for (const {name, retry, failureMemoryMs} of services) {
-      // The limit must allow for both failed and refused starts, since both lead to START_FAILED.
-      // Without `retry` in the configuration, a refused start is retried with the default delays.
+      // Add up how often a start can fail and how often it can be refused, since both lead to
+      // START_FAILED. If `retry` is configured, its delays apply to both. Otherwise a failed start
+      // is retried after `failureMemoryMs`, and a refused start with the default delays.
       const failures = retry === undefined ? triesWithin(failureMemoryMs) : 0;
       const most = failures + pausesWithin(retry ?? retryDefaults);
       this.#mostOf.set(name, most);
@@ -69,9 +70,9 @@ function triesWithin(memoryMs: number): number {
 }
 
 /**
- * Returns the maximum number of failed starts in ten minutes, given the retry delays. The number is
- * doubled as a margin: the backoff resets after a period without failures, and refused starts have
- * a separate backoff.
+ * Returns how many failed starts are allowed in ten minutes, given the retry delays, which double
+ * after each failure. The result is twice the computed number, for two reasons: the delay is reset
+ * after a period without failures, and refused starts have a separate series of delays.
  */
 function pausesWithin({startRetries, retryDelayMs, retryDelayMaxMs}: StartRetries): number {
   let pauses = 0;

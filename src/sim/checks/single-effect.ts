@@ -30,8 +30,9 @@ const commitMsMax = 5_000;
 interface Dual {
   readonly sinceMs: number;
   /**
-   * Nodes with a frozen instance that is exempt from rule S1. The exemption applies if the other
-   * node did not know of the freeze when it started or kept its own instance.
+   * Nodes that run the service while it is frozen there, and are exempt from rule S1. A node is
+   * added if a second node runs the service too, and has not yet received a heartbeat that reports
+   * the freeze.
    */
   readonly frozen: Set<NodeName>;
 }
@@ -164,9 +165,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * Returns how long a daemon may take to begin stopping the service after a pause or a restart:
-   * one lease duration, one probe and a few seconds. If the previous daemon was killed during a
-   * start or stop, the timeouts of all start and stop scripts are added.
+   * Returns how many ms a daemon gets, after a pause or a restart, to begin stopping a service that
+   * now also runs on another node: one lease duration, one probe and a few seconds. If the previous
+   * daemon was killed during a start or stop, the timeouts of all start and stop scripts are added.
    */
   #returnMs(service: ServiceConfig, node: NodeName): number {
     const leases = leasesOf(this.#ledger.world.config);
@@ -184,7 +185,8 @@ export class SingleEffect implements Observer {
 
   /**
    * True if the service still runs on this node only because its stop is slow or has failed. A slow
-   * stop must have begun in time (inequality I4 in docs/safety.md).
+   * stop counts only if it began in time. The node is meant to begin early enough for the stop to
+   * finish before its lease expires (inequality I4 in docs/safety.md).
    */
   #stopsTooLong(service: ServiceConfig, node: NodeName, dual: Dual): boolean {
     const known = this.#ledger.state(node, service.name);

@@ -24,9 +24,9 @@ type Told = Pick<Moment, 'tone' | 'title'> | null;
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
   /**
-   * The proof for a start is in journal records that come after the start itself. So this map keeps
-   * the index in `moments` of the latest start, to attach the proof later. Its keys have the form
-   * "SERVICE NODE".
+   * A start appears in the journal before the records that hold its proof (`verdict` and `plan`).
+   * To add the proof to the start later, this map remembers where the latest start is: it maps
+   * "SERVICE NODE" to an index in `moments`.
    */
   const starts = new Map<string, number>();
   for (const record of records) {

@@ -104,8 +104,9 @@ export class Front {
       return;
     }
     const isMetrics = route.kind === 'ask' && route.question.kind === 'metrics';
-    // Skip the cross-site check for static files, and check only their Host header. Users can then
-    // open the page from a link on another site. The files reveal nothing about the cluster.
+    // For static files, check only the Host header and skip the cross-site check, so that users can
+    // open the page from a link on another site. This is safe because the files reveal nothing
+    // about the cluster.
     const shown = route.kind === 'file' ? {host: headers.host} : headers;
     const refusal = isForAll || isMetrics ? null : strangerFault(shown, this.#settings);
     if (refusal === null) await this.#follow(route, talk);

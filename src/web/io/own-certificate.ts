@@ -23,7 +23,8 @@ const {oids, der, sequence, octets, extension} = x509;
 export interface OwnNames {
   readonly cluster: string;
   /**
-   * The host names of all nodes, plus any extra names. This list must be the same on every node.
+   * The host names of all nodes, plus any extra names. The list is part of the CA certificate that
+   * each node generates for itself, so it must be the same on every node.
    */
   readonly names: readonly string[];
   /** The addresses of this node. Only private IPv4 addresses can be certified. */

@@ -18,8 +18,8 @@ const unsentBytesMax = 1_024 * 1_024;
 const heldMax = 1_000;
 /**
  * Live records are kept for this many ms, for clients that connect later. A new client may get its
- * history from a cached response, and these records fill the gap since that response. So this time
- * must be longer than the lifetime of the cache.
+ * history from a cached response, which lacks the records written since it was cached. The kept
+ * records fill that gap, so this time must be longer than the lifetime of the cache.
  */
 const recentMs = 2_000;
 /**
@@ -57,8 +57,10 @@ export class Streams {
   /**
    * Starts an event stream: sends the client the history, and then live records. Live records that
    * arrive while the history is being read are queued.
-   * If no other client is connected, the history is read without the cache. No live records were
-   * collected in `#recent` while nobody was listening, so a cached history could leave a gap.
+   *
+   * A cached history lacks the newest records, which are normally added from `#recent`. But
+   * `#recent` is filled only while a client is connected. So for the first client, the history is
+   * read without the cache.
    */
   async open(
     response: ServerResponse,

@@ -58,8 +58,9 @@ export function watchTls(
   {renew, say}: {readonly renew: (tls: TlsTexts) => void; readonly say: (text: string) => void},
 ): NodeJS.Timeout {
   let used = first;
-  // The system time at which the certificate was created. A negative age means that the clock was
-  // set back, so the certificate may not be valid yet. It is then renewed too.
+  // The system time at which the current certificate was created, used to compute its age. If the
+  // age is negative, the clock was set back and the certificate may not be valid yet. So it is
+  // renewed in that case too.
   let sinceMs = Date.now();
   const look = async (): Promise<void> => {
     const ageMs = Date.now() - sinceMs;

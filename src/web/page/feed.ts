@@ -39,8 +39,8 @@ const leastMsMax = 4_000;
 /** The polling interval while the browser tab is in the background. */
 const hiddenMs = 30_000;
 /**
- * The minimum interval between reloads of the other nodes' journals, ms. A reload is triggered by a
- * new event.
+ * After a new event, the page reloads the journals of the other nodes, but at most once in this
+ * many ms.
  */
 const othersMs = 5_000;
 const lagsMs = 60_000;

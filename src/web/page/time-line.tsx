@@ -18,7 +18,7 @@ const hourMs = 3_600_000;
 const spans = [1, 6, 24, 168] as const;
 const spanNames = {1: '1 hour', 6: '6 hours', 24: '1 day', 168: '1 week'} as const;
 const lanesMax = 20;
-/** If there are more services than this, those that did not move are left out. */
+/** If there are more services than this, the timeline shows only those that have moved. */
 const calmMax = 8;
 const momentsShown = 12;
 

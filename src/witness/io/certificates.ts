@@ -20,8 +20,9 @@ const {oids, der, sequence, octets, extension} = x509;
 const dayMs = 86_400_000;
 const portDays = 397;
 /**
- * The expiry date of the CA certificate and of all cluster certificates. Because this date is so
- * far away, a removed cluster is locked out with a revocation list.
+ * The expiry date of the CA certificate and of all cluster certificates. The certificate of a
+ * removed cluster stays valid until then, so the witness needs a revocation list to lock that
+ * cluster out.
  */
 const authorityUntilMs = Date.UTC(2049, 11, 31);
 const issuer = 'understudy witness';
