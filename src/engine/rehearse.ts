@@ -126,8 +126,9 @@ function takeFrom(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
 }
 
 /**
- * Returns the last probe results of a service's resources. If the service was started or stopped
- * after that probe, the results are changed to up or down accordingly.
+ * Returns the states of a service's resources, as far as they are known without a new probe.
+ * Normally these are the last probe results. If the service has become started since that probe,
+ * the resources are returned as up. If it has become stopped, they are returned as down.
  */
 function lastSeen(service: ServiceRuntime): readonly ResourceProbe[] {
   const {probe, probeAtMs, sinceMs, state, config} = service;

@@ -45,12 +45,13 @@ export function reloadBarrier(
 }
 
 /**
- * True if the node is off, or has stopped all its services and shut down. A service that is frozen
- * while running continues to run after its node has shut down.
+ * True if the peer runs no service: it is known to be off, or its daemon has shut down and reported
+ * every service as down. A shutdown alone is not enough, because it leaves frozen services running.
  */
 function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
   if (isOff(peer)) return true;
-  // This daemon has never heard the node, so it relies on what the previous daemon saved.
+  // No heartbeat of the peer has arrived since this daemon started. So use the saved `holder` of
+  // each service, which is the peer that was last known to run it.
   if (peer.incarnation === 0) return services.every(({holder}) => holder !== peer.name);
   const shared = services.filter(({config}) => config.nodes.includes(peer.name));
   return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
@@ -125,14 +126,14 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
 }
 
 /**
- * Called at a reload. Prevents a takeover from peers that may still use the old configuration, if
- * that configuration makes the takeover unsafe. Such peers get `isSkewed`, so that their silence
- * proves nothing. There are two cases:
- * - Under the old configuration, the peer does not stop a service when its lease expires. This is
- *   so if the peer was the service's only node at its site, or if the service's class needed no
- *   proof.
- * - The new configuration moves the peer to the other site. Under the old configuration, the peer
- *   may still start the service automatically.
+ * Called at a reload. Normally, an expired lease proves that a peer has stopped its services. But a
+ * peer may still use the old configuration, under which it could run a service without a lease.
+ * This function sets `isSkewed` for such a peer, which prevents a takeover based on its silence.
+ * There are two cases:
+ * - Under the old configuration, the peer does not stop the service when its lease expires. This is
+ *   so if the peer was the service's only node at its site, or if the class needed no proof.
+ * - The new configuration puts the peer and this node at different sites, and the old one did not.
+ *   The peer may then still start the service automatically.
  */
 function doubtOldFiles({peers, config, node}: Engine, before: ClusterConfig): void {
   const wanted = config.services.filter((one) => one.nodes.includes(node) && needsProof(one));
@@ -164,9 +165,9 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
-      // If the service failed to start, a changed configuration may fix it. The state is tested
-      // first, because comparing the configurations of a thousand services would block the event
-      // loop.
+      // If the service failed to start, the new configuration may have fixed the cause, so consider
+      // a retry. `isOther` is slow, so it is only called for failed services. Calling it for a
+      // thousand services would block the event loop.
       if (service.state === 'START_FAILED' && isOther(before, service.config)) {
         reconsider(engine, service, before);
       }

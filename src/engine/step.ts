@@ -166,9 +166,10 @@ function act(engine: Engine): void {
 }
 
 /**
- * Marks the services whose timer (`dueMs`) has expired as dirty, so that they are evaluated. A
- * timer that seems to have expired is recomputed first, because it may be outdated. With `all`,
- * which is set at each heartbeat, the timers of all services are recomputed.
+ * Marks the services whose timer (`dueMs`) has expired as dirty, so that they are evaluated.
+ * `dueMs` is a cached value, and the real deadline may have moved since. So an expired timer is
+ * recomputed before it counts. With `all`, which is set at each heartbeat, all timers are
+ * recomputed.
  */
 function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: boolean}): void {
   let laterMs = Infinity;

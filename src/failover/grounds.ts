@@ -31,7 +31,9 @@ export interface Grounds {
    * node is then outdated.
    */
   readonly stale?: boolean;
-  /** For a stop: true if another part of the service may still run, and may still write. */
+  /**
+   * For a stop: true if an earlier step failed to stop its resource, which may still be writing.
+   */
   readonly stillRuns?: boolean;
 }
 

@@ -12,8 +12,9 @@ interface End {
 }
 
 /**
- * Adds `refusedBy` to the result if the start was rolled back cleanly, and none of the failed steps
- * changed anything. `ends` holds the step results of the stage in which the start failed.
+ * Adds `refusedBy` to the result if the start was refused rather than failed. That is so if the
+ * failed steps changed nothing, and the earlier steps were rolled back cleanly. `ends` holds the
+ * step results of the stage in which the start ended.
  */
 export function withRefusal<Ended extends Omit<PlanOutcome, 'durationMs'>>(
   ended: Ended,

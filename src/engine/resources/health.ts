@@ -63,8 +63,8 @@ export const atRest: readonly ServiceState[] = [
 ];
 
 /**
- * Finds an address that is still up although the service does not run here. Clients may then reach
- * the wrong node.
+ * Returns `stray` if the resource is an IP address that is still up here, although the service does
+ * not run here. Clients may then reach the wrong node. Otherwise returns null.
  */
 function strayKind(engine: Engine, service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
   const config = service.config.resources.find(({rid}) => rid === seen.rid);

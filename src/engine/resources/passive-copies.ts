@@ -72,9 +72,9 @@ function adriftDebt(service: ServiceRuntime): Debt | null {
 
 /**
  * Finds local replicas that are outdated: they are disconnected while the active node keeps
- * writing. A disconnect alone does not show this, because the active node may have crashed, and
- * then no writes are missed. So a replica only counts as outdated if the active node still sends
- * heartbeats one dead time after the disconnect.
+ * writing. A replica also disconnects when the active node crashes, but then it misses no writes.
+ * To rule out a crash, the active node must have been heard at least one dead time after the
+ * disconnect was found.
  */
 function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
   const rids = those(service, ({severed}) => severed === true);

@@ -123,10 +123,11 @@ function waitForOthers(engine: Engine, service: ServiceRuntime, detail: string):
 }
 
 /**
- * Handles a failed resource of a service that was started here by hand. Such a service may also be
- * running on a silent node, so a restart is not safe. Returns true if the resource must not be
- * restarted now.
- * - If the whole service is down, it counts as stopped, and the usual rules decide where it starts.
+ * Handles a failed resource of a service that this daemon found running and did not start. Nobody
+ * checked at its start that it runs nowhere else, so it may also be running on a silent node.
+ * Returns true if the resource must not be restarted now. If every peer is alive and does not run
+ * the service, the restart is allowed. Otherwise:
+ * - If the whole service is down, it is stopped, and the usual rules decide where it starts.
  * - If only some resources are down, their restart waits until it is certain that no other node
  *   runs the service.
  */
@@ -213,9 +214,9 @@ function restart(
 }
 
 /**
- * Runs the service's `monitor_action`. `given` lists the failed resources that have no restarts
- * left. If some of the service's resources have `monitor = yes`, the action only runs if one of
- * those is in `given`.
+ * Runs the service's `monitor_action`, because the failed resources in `given` have no restarts
+ * left. `monitor = yes` limits which resources can trigger this action: if any resource of the
+ * service has that setting, failures of resources without it trigger nothing.
  */
 function giveUpOn(
   engine: Engine,
@@ -303,9 +304,9 @@ function endOwnNode(
 }
 
 /**
- * Resets this node after a failed stop, if the configuration asks for it. `monitor_action` can list
- * two actions. If the first one fails to stop the service, this function runs the second one,
- * provided that it is `reboot` or `crash`.
+ * Called after a stop of the service has failed. `monitor_action` can name a second action as a
+ * fallback, for the case that its first action fails to stop the service. If that fallback is
+ * `reboot` or `crash`, this function runs it, which resets this node.
  */
 export function fallBack(engine: Engine, service: ServiceRuntime): void {
   const {fallback} = service;

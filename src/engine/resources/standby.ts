@@ -59,7 +59,8 @@ function followActive(
 ): void {
   const name = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   const last = service.activePeer === null ? undefined : engine.peers.get(service.activePeer);
-  // Keep `activePeer` while that node is silent, because it may still be running the service.
+  // If the node that ran the service is silent, it may still be running it. Keep `activePeer`, so
+  // that the node's return is not mistaken for a new start of the service.
   if (name === null && last !== undefined && !isAlive(last)) return;
   if (name !== null && name !== service.activePeer)
     for (const rid of standby) service.restarts.delete(rid);
@@ -96,9 +97,10 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Called before the standby resources are stopped, to handle a start or stop of individual
- * resources that is still running. A start is cancelled. A stop is left to finish, because it may
- * be marking a replica as outdated. In both cases, the waiting command gets its response now.
+ * Called before the standby resources are stopped. Another action on individual resources may still
+ * be running. If that action is a start, it is cancelled. If it is a stop, it runs to its end,
+ * because it may be marking a replica as outdated. In both cases, the command that requested the
+ * action gets its response now.
  */
 function leaveRunning(
   engine: Engine,

@@ -214,17 +214,18 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
 }
 
 /**
- * Returns how long this node waits before it fences `peer`, ms. The delay keeps two nodes from
- * fencing each other. The node whose running services have the higher total weight fences at once.
- * In a tie, the node that comes first in `nodes` fences at once.
+ * Returns how many ms this node waits before it fences `peer`. The delay keeps two nodes from
+ * fencing each other. Each node adds up the `weights` of the services that it runs, and of those
+ * that the other node runs. The node with the higher total fences at once. In a tie, the node that
+ * comes first in `nodes` fences at once.
  *
- * If the last heartbeats were lost, the two nodes may compute different weights. To be safe, a node
+ * If the last heartbeats were lost, the two nodes may compute different totals. To be safe, a node
  * counts one of its own services only if the peer has acknowledged that service's state. So the
- * nodes never both fence at once, but both may wait.
+ * nodes never both fence at once, but each may conclude that it must wait.
  *
  * If both wait, their delays must differ. So the node that comes later in `nodes` waits about twice
- * as long. Exception: if the peer knows that this node runs no service, the peer does not wait, and
- * the normal delay is enough.
+ * as long. This node skips that extra wait if it runs no service and the peer knows this, because
+ * the peer then fences at once.
  */
 function turnMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node} = engine;

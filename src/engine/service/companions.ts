@@ -66,8 +66,9 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
 }
 
 /**
- * True if the state of the service `one` blocks the move of its group. The main service (`first`)
- * must still be STARTED. Any other service must be STARTED, STOPPING, or already being handed over.
+ * True if the service `one` blocks the move of its group. The main service (`first`) blocks the
+ * move if it is no longer STARTED. Any other service blocks it if it is neither STARTED nor
+ * STOPPING, unless its handover has already begun.
  */
 function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   const {state, handTo} = one;
@@ -86,9 +87,9 @@ function advance(engine: Engine, move: GroupMove): void {
     const {state, handTo, config, takenOverAtMs} = service;
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
     handOver(engine, service, config.nodes.indexOf(move.to));
-    // Automatic takeovers are rate-limited, based on the time of the last one. `handOver` has just
-    // cleared that time, which is right for an operator's move. But a move because clients can not
-    // reach this node is automatic, so restore the time to keep the limit in force.
+    // Automatic takeovers are rate-limited, counted from `takenOverAtMs`. `handOver` has just
+    // cleared that field, because an operator's move resets the limit. But `clients-elsewhere` is
+    // an automatic move, made because clients can not reach this node. So restore the field.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
     else service.handUntilMs = engine.nowMs + budgetMs;
@@ -123,10 +124,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 }
 
 /**
- * Sends a service of a group to `runner`, the node on which the group's main service has started.
- * This is needed if the main service started on a node other than the planned target. Without a new
- * handover, a `runner` at the other site would not start the service. Returns false if the service
- * can not be redirected.
+ * Redirects the handover of `service`, because the main service of its group has started on
+ * `runner` instead of the planned target. This matters if `runner` is at the other site, where a
+ * node does not start a service unless it is handed over or an operator orders it. Returns false if
+ * the service can not be redirected.
  */
 function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);
@@ -142,9 +143,9 @@ function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): bool
 function comeBack(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
-  // Bring the service back to this node. Both calls below stop announcing the target node. That is
-  // enough if the service starts here automatically. If it does not, for example at a disaster
-  // site, it also needs an explicit start request, which `withdrawHandOver` adds.
+  // Cancel the handover, so that the service can start on this node again. `endHandOver` is enough
+  // if this node starts the service automatically. If it does not, for example at a disaster site,
+  // use `withdrawHandOver`, which also requests the start.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
   else withdrawHandOver(engine, service);

@@ -1,7 +1,7 @@
 /**
- * Handles a service that runs on two nodes (docs/safety.md, D20). The node that started the service
- * first stops it. A service of class `data` is frozen on both nodes instead, because the copies of
- * the data may differ and only an operator can choose one.
+ * Handles a service that runs on two nodes (docs/safety.md, D20). The older instance is stopped,
+ * and the newer one keeps running. A service of class `data` is frozen on both nodes instead,
+ * because the copies of the data may differ and only an operator can choose one.
  */
 
 import {announceService} from '../state/claims.ts';
@@ -30,12 +30,12 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
     return false;
   }
   const {peer, claim} = rival;
-  // While a freeze is in force, do not resolve a conflict in which one of the two instances was
-  // started by hand.
+  // During a freeze, an operator may be moving the service by hand. So if one of the two instances
+  // was started by hand, leave both running until the freeze ends.
   const isByHand = service.byHand || !claim.owner;
   if (isByHand && isHandsOff(engine, service)) return false;
-  // A service of class `data` that runs twice is frozen here. This also applies if the peer reports
-  // FROZEN_START, because the peer may have noticed the conflict first.
+  // A service of class `data` that runs twice is frozen on both nodes. If the peer noticed the
+  // conflict first, it already reports FROZEN_START. This node must then still freeze its instance.
   if (
     service.config.serviceClass === 'data' &&
     service.state === 'STARTED' &&

@@ -75,9 +75,9 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
   retry.obstacle = null;
   if (from === 'UNKNOWN') retry.failures = afterRestart(failures, nowMs, config);
   else {
-    // `mayStay` allows an immediate retry on this node. There is no immediate retry in two cases:
-    // - An operator requested the start. The operator sees the failure and decides what to do.
-    // - The service was being moved here. The previous node may take the service back.
+    // `mayStay` allows this node to retry at once, before another node gets a chance. It is false:
+    // - if an operator requested the start. The operator sees the failure and decides what to do.
+    // - if the service was being moved here, so that the previous node can take it back.
     const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);

@@ -36,11 +36,13 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const next = service.config.nodes[target]!;
-  // The wait before the move counts from the latest of three events. The first event: the target
-  // node became reachable for clients.
+  // The service moves after a delay. The delay counts from the latest of these three times:
+  // - when clients became able to reach the target node (`servedMs`),
+  // - when clients became unable to reach this node (`reach.sinceMs`),
+  // - when the service started here (`service.sinceMs`).
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // The other two: this node became unreachable, and the service started here. The start counts
-  // because an operator may have started the service here on purpose, despite the outage.
+  // So a service that an operator has started here on purpose during the outage gets the full
+  // delay.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -57,8 +59,8 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Returns how many ms to wait before moving the service to a node that clients can reach. The wait
- * doubles with each recent move. It is at least one dead time, so that a fault that affects both
- * nodes is noticed on both before the service moves.
+ * doubles with each recent move. It is at least one dead time, because the same fault may also cut
+ * the target node off from the clients. The target needs that time to notice and report it.
  */
 function patienceMs({nowMs, config}: Engine, {reach, config: {track}}: ServiceRuntime): number {
   const leastMs = Math.max(track?.delayMs ?? 0, config.timing.deadMs);

@@ -66,9 +66,9 @@ export function noteHolder(
   const {node, state, isCurrent} = said;
   const isHeld = activeStates.includes(state);
   if (isHeld === (service.holder === node)) return false;
-  // A report that the service is down only counts if its sender has already heard this daemon.
-  // Otherwise it could be an old record on the shared disk, written before the service started
-  // there.
+  // Ignore a report that the service is down, unless it acknowledges a heartbeat of this daemon
+  // (`isCurrent`). Without that sign, the report could be an old record on the shared disk, written
+  // before the peer started the service.
   if (!isHeld && (state === 'UNKNOWN' || !isCurrent)) return false;
   service.holder = isHeld ? node : null;
   return true;

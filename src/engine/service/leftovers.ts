@@ -59,9 +59,9 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
   service.leftover = now;
   if (!isNews) return;
   const why = tell(engine, service, {level: 'alarm', what: lingeringText(service, now)});
-  // If the previous daemon recorded a failed stop, the service must go to STOP_FAILED. Normally the
-  // result of the first probe causes that transition. But no probe runs while the previous daemon's
-  // script is still there, so send the state machine the probe result `unknown` instead.
+  // If the previous daemon recorded a failed stop, the service must go from UNKNOWN to STOP_FAILED.
+  // The state machine makes that transition when it gets the first probe result. But no probe runs
+  // while the previous daemon's script may still be running. So send a made-up result, `unknown`.
   if (service.state === 'UNKNOWN' && service.failed === 'stop') {
     sendEvent(engine, service, {type: 'probe.done', probed: 'unknown', cause: why});
   }

@@ -61,9 +61,9 @@ function enter(
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
-  // `leftover` is a script of the previous daemon that may still run. It blocks all probes, so only
-  // an operator can take the service out of UNKNOWN or STOP_FAILED, by declaring its state. Once
-  // that has happened, stop waiting for the script.
+  // `leftover` is a script of the previous daemon that may still run. While it is set, the service
+  // is not probed. So if the service leaves UNKNOWN or STOP_FAILED other than by a stop, an
+  // operator must have declared its state. Trust the operator, and stop waiting for the script.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
   if (to === 'STARTED') noteFound(engine, service, from);
@@ -89,8 +89,9 @@ function enter(
   }
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
-    // Automatic takeovers are rate-limited. Restart that period now that the service is up, unless
-    // the start was based on proof P4.
+    // After a takeover, this node waits for `dampingMs` before it takes the service over again.
+    // Count that time from now. A start with proof P4 (the peers are off or report a stop) is
+    // exempt.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
   if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = nextProbe(engine, service);

@@ -101,8 +101,8 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const detail =
     'the start is delayed, because this node recently lost its lease or its contact with the ' +
     'other nodes; waiting until the lease or contact is stable';
-  // Check again no later than when our lease or the peers' acknowledgements expire. Otherwise a
-  // brief loss of both could go unnoticed during the wait.
+  // The lease or the contact must last for the whole wait, and a loss is only noticed when this
+  // function runs. So run it again no later than when they would expire (`leftMs`).
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};
 }
 
@@ -125,8 +125,8 @@ function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | nul
 
 /**
  * True if the local replica may lack the latest writes. This is assumed whenever the service last
- * ran on another node that is still alive. Replication may have been interrupted without being
- * reported, for example during the last stop.
+ * ran on another node that is still alive, even if no replication fault is known. The reason:
+ * replication can fail unnoticed, for example while that node was stopping the service.
  */
 export function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.ahead ?? lastOwner(engine, service);
@@ -154,7 +154,10 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
   };
 }
 
-/** If the service is taken over from several nodes, the weakest of the proofs is recorded. */
+/**
+ * Returns the verdict with the weakest proof among the nodes in `over`, or null if there are none.
+ * A takeover from several nodes is recorded with that proof.
+ */
 export function weakest(over: readonly Over[]): Verdict | null {
   let least: Verdict | null = null;
   for (const {verdict} of over) {

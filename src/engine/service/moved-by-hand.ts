@@ -42,7 +42,10 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }
 
-/** If the service is down here and runs on another node, this node reports it as stopped. */
+/**
+ * Detects that the service was moved away by hand: its state here says that it runs, but our probe
+ * finds it down, and a living peer reports that it runs it. This node then reports it as stopped.
+ */
 export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, probe, look} = service;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return;
@@ -57,8 +60,9 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Handles the first probe after a freeze has ended. If the service is down, it becomes STOPPED,
- * whatever its state was. It can then be started as usual if no other node runs it.
+ * Handles the first probe after a freeze has ended. An operator may have stopped the service by
+ * hand during the freeze. So if the probe finds it down, it becomes STOPPED, even if its state said
+ * that it runs. It can then be started as usual if no other node runs it.
  */
 export function isFoundStopped(
   engine: Engine,

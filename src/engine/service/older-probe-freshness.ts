@@ -65,8 +65,8 @@ export function hasLookedUnasked(
 }
 
 /**
- * True if a change of the peer's reported state from `from` to `to` shows that the peer has probed
- * the service. Only two changes can happen without a probe: a change to UNKNOWN, and the freezing
+ * True if the peer's reported state can only have changed from `from` to `to` because the peer has
+ * probed the service. This holds for every change except two: a change to UNKNOWN, and the freezing
  * of a stopped service.
  */
 function tellsOfLook(from: Kind, to: Kind): boolean {
@@ -74,11 +74,10 @@ function tellsOfLook(from: Kind, to: Kind): boolean {
 }
 
 /**
- * True if a peer that runs the previous version would tell us if its probe found the service
- * running. Only then can we trust its report of STOPPED. This needs two conditions:
- * - The peer receives our heartbeats.
- * - No other node reports the service as running. If one does, the previous version does not report
- *   its probe results.
+ * True if we can trust a report of STOPPED from a peer that runs the previous version. That version
+ * does not always report that its probe has found the service running. It does so if:
+ * - the peer receives our heartbeats, and
+ * - no other node reports the service as running.
  */
 function wouldTell(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.hearsQuestions || !peer.proven) return false;
@@ -97,10 +96,13 @@ function runsHere({state, look, probe}: ServiceRuntime): boolean {
 }
 
 /**
- * Returns for how many ms a peer must report STOPPED before we can assume that it has probed the
- * service. Returns Infinity if the service has no regular probes. It also returns Infinity for
- * class `data`, because the service could be running on a peer whose probe gave no clear result.
- * That risk is too high for this class.
+ * A peer with the previous version ignores probe requests, so we must wait for its next regular
+ * probe. Returns how many ms the peer must keep reporting STOPPED until that probe must have run.
+ * The wait is short if our own probe has found the service running here. Otherwise it is Infinity
+ * in two cases:
+ * - The service has no regular probes.
+ * - Its class is `data`. The peer may go on reporting STOPPED after a probe without a clear result,
+ *   although the service runs there. That risk is too high for this class.
  */
 function lookedAfterMs({config}: Engine, service: ServiceRuntime): number {
   const {monitorMs, serviceClass, resources} = service.config;

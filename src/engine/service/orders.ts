@@ -40,8 +40,9 @@ export function openOrder(
   },
 ): void {
   if (engine.orders.size >= ordersMax) {
-    // The command is refused, so cancel the start that it requested. A restart is not cancelled,
-    // because its stop has already begun and the service would stay down.
+    // Too many commands are waiting, so refuse this one and cancel the start that it has requested.
+    // A restart is not cancelled, because its stop has already begun and the service would stay
+    // down.
     if (service.ordered !== 'restart') withdrawStart(service);
     reply(
       engine,
@@ -149,7 +150,8 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   // second.
   const {reason} = service.waiting;
   if (reason === 'stalled' || reason === 'waiting-for-probe') return null;
-  // The other node reports the state of a newly configured service only after a probe.
+  // If the service was just added to the configuration, a peer does not know its state until it has
+  // probed it. So wait up to `reportMsMax` for the peer's report, instead of failing at once.
   const reportMs = order.startedMs + reportMsMax;
   if (reason === 'peer-state-unknown' && engine.nowMs < reportMs) {
     service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, reportMs);
@@ -164,8 +166,8 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
 }
 
 function refusalExit(reason: ReasonCode): number {
-  // `journal-refused` means that the state directory can not be written. The exit code must not say
-  // that a proof is missing, because a proof would not help.
+  // `journal-refused` means that the state directory can not be written. Report a plain failure.
+  // The default, `noProof`, would wrongly suggest that fencing a node could help.
   if (reason === 'journal-refused') return exitCodes.failed;
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
@@ -237,8 +239,9 @@ function withCompanions(engine: Engine, {service, along}: Order, node: NodeName)
 }
 
 /**
- * Called if the target node of `ha switch` has not started the service. Usually this node then
- * restarts it automatically. In two cases it would not, so this function requests the start:
+ * Called if the target node of `ha switch` has not started the service. The service must then start
+ * on this node again. Usually that happens automatically. This function requests the start in the
+ * two cases where it does not:
  * - The service does not have `orchestrate = ha`.
  * - This node is at the disaster recovery site, and was the last one to run the service.
  */
@@ -260,9 +263,9 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
 }
 
 /**
- * Returns another node that is alive and reports that it runs the service, or null. It does not
- * matter when the service was started there: a node may have kept running it while it was
- * unreachable.
+ * Returns another node that is alive and reports that it runs the service, or null. The epoch of
+ * the report is not checked, so this also finds an old instance that kept running while its node
+ * was unreachable.
  */
 export function runnerOf(
   engine: Engine,

@@ -46,8 +46,8 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
 /**
  * True if `starter`, a node of the main site, may start the service without proof about `peer`, a
  * silent node of the disaster site. This is safe if the peer's last heartbeat reported the service
- * as down. The peer can not have started the service since then: it would have needed our
- * acknowledgement, or proof that the service is down at the main site.
+ * as down. To start the service after that, the peer would have needed either our acknowledgement
+ * or proof that the service is down at the main site. So it can not have started it unnoticed.
  */
 export function isDownByWord(
   engine: Engine,

@@ -45,9 +45,9 @@ export function passPeers(
 }
 
 /**
- * True if a planned move to this node would fail: there is no proof that a silent node has stopped
- * the service, and waiting will not produce one. This node announces the result, so that it is not
- * chosen as the target of a move.
+ * True if this node could not start the service after a planned move to it. That is so if a silent
+ * node is not proven to have stopped the service, and waiting will not bring that proof. This node
+ * then reports that it is unable to start the service, so that it is not chosen as a target.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -89,8 +89,9 @@ export function unprovenPeers(
 }
 
 /**
- * True if the proof will arrive by itself, for example because the peer's lease is about to expire.
- * All nodes must wait for the same proof, so this node keeps its place in the start order.
+ * True if the missing proof only takes time, for example because the peer's lease is about to
+ * expire. Every other node would have to wait just as long, so this is no reason to prefer another
+ * node for the start.
  */
 function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
   return decision === 'wait' && !renewsLease(engine, peer.name);
@@ -110,9 +111,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // Get the service's last known state on the silent peer. The state that we saved (`peerLatch`)
-  // has priority over the peer's last report. If the two differ, the report is an old record from a
-  // shared disk, because a fresh report would have updated `peerLatch`.
+  // Get the service's last known state on the silent peer. If the peer has reported FROZEN_START or
+  // STOP_FAILED, that state is saved in `peerLatch` until a fresh report replaces it. So a report
+  // that contradicts `peerLatch` is an old record from a shared disk, and `peerLatch` wins.
   const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
@@ -125,8 +126,8 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // No takeover while this daemon recovers from a stall. `stalled` includes the time for the next
-  // check, because no heartbeat of the silent peer will trigger one.
+  // No takeover while this daemon recovers from a stall. The refusal from `stalled()` sets a timer
+  // to check again. Without it nothing would trigger that check, because the peer is silent.
   if (reading.own.stalled) return stalled(engine);
   if (verdict.decision !== 'take') {
     const {cause: why} = verdict;
@@ -184,8 +185,8 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
     return no('config-skew', `the configuration of ${name} differs from ours`);
   }
   if (engine.peerView.hasStranger(name, engine.nowMs)) {
-    // Two machines use the same name, so one machine's reports hide what the other one runs. The
-    // service can start only after no second machine has been seen for some time.
+    // Two machines send heartbeats under this peer's name. One may report the service as stopped
+    // while the other runs it. So refuse the start until the duplicate has been gone for some time.
     const detail = `two machines, or two daemons of one machine, use the name ${name}`;
     const why = cause('duplicate-node', detail);
     const waitMs = engine.config.timing.holdDownMsMax;

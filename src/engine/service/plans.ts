@@ -63,14 +63,17 @@ export function startPlan(
   runPlan(engine, service, {plan, why: intent.cause, data: {repair}});
 }
 
-/** True if this start was ordered with `--force`. Later starts do not inherit this. */
+/**
+ * True if this is a start that an operator ordered with `--force`. The option applies only to that
+ * one start, not to a later repair or automatic start.
+ */
 function isForced(service: ServiceRuntime, {type}: ServiceIntent, repair: boolean): boolean {
   return type === 'start' && !repair && service.ordered === 'start' && service.startForced;
 }
 
 /**
- * Which resources the action includes. Resources that a start leaves out count as stopped by the
- * operator.
+ * Returns which resources the start or stop includes. If an operator starts only a part of the
+ * service, the remaining resources are added to `held`, as if the operator had stopped them.
  */
 function extentOf(
   engine: Engine,

@@ -38,7 +38,9 @@ const notYet = 0xffff;
 
 /** How many ms to wait before repeating a probe that gave no clear result. */
 const againMs = 5_000;
-/** If there is no answer within this many dead times, the start is refused. */
+/**
+ * How many dead times a start waits for the peers to answer a probe request before it is refused.
+ */
 const patienceDeads = 2;
 
 /**
@@ -156,8 +158,8 @@ export function hearLooks(
   const isAnswer = numberOf(claim.looks, engine.hash) === look.question && heard > 0;
   if (!isAnswer && !hasLookedUnasked(engine, service, word)) return;
   look.answeredBy.add(peer.name);
-  // If the restart of a failed resource was waiting for this response, probe now so that the
-  // restart can go ahead.
+  // This node may have postponed the restart of a failed resource until the peer answered. Restarts
+  // are triggered by a probe result, so probe now.
   const isDead = service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
   if (isDead) service.nextProbeMs = engine.nowMs;
   markDirty(engine, service);
@@ -219,8 +221,8 @@ function closeIfAnswered(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * True if the peer has probed the service since the last freeze ended, or if this node has no open
- * probe request.
+ * When a freeze ends, this node asks its peers to probe the service again. True if this peer has
+ * answered, or if no such request is open.
  */
 export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
   return look.question === 0 || look.answeredBy.has(peer.name);
@@ -284,9 +286,9 @@ export function awaitedLook(
 const ours = {isOurs: true} as const;
 
 /**
- * True if `peer` is the only peer that has not probed the service yet. In that case this node can
- * not start the service, but `peer` itself may be able to, because it does not have to wait for
- * another peer.
+ * True if every peer except `peer` has answered our probe request. This node can not start the
+ * service without the missing answer. But `peer` only needs answers from the other nodes, so it may
+ * be able to start the service, and should not wait for this node.
  */
 function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

@@ -58,8 +58,8 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
 const placedWaits = 2;
 
 /**
- * Uses the placement policy of the service. If the preferred node does not start the service in
- * time, the order of nodes decides.
+ * Returns a refusal if the placement policy prefers another node. If that node does not start the
+ * service within `placedWaits` dead times, the policy is ignored and the order of `nodes` decides.
  */
 function placed(engine: Engine, service: ServiceRuntime): Refusal | null {
   if (service.state === 'START_READY') return null;

@@ -16,7 +16,7 @@ export interface Failure {
    * detected.
    */
   readonly sinceMs: number;
-  /** True if the start may be repeated here before another node tries it. */
+  /** True if this node may retry the start at once, instead of letting another node try first. */
   readonly mayStay: boolean;
 }
 
@@ -69,9 +69,9 @@ export function pauseAfter(
 }
 
 /**
- * True if the earlier failures are forgotten, so that a failure at `sinceMs` begins a new series.
- * For this, the service must have run without a failure for the maximum retry delay, counted from
- * when the last retry was due.
+ * True if a failure at `sinceMs` counts as a first failure again, because the earlier ones were
+ * long ago. That is so if at least the maximum retry delay has passed between the time when the
+ * last retry was due (`nextMs`) and this failure.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
   const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;

@@ -75,9 +75,9 @@ function tendObstacle(
   const {refusals, isSeen, sinceMs, isAsked, isGone, detail} = obstacle;
   const waits = cause('not-possible-now', detail);
   if (isGone) {
-    // The last check found no obstacle. But a check can miss an obstacle, so normally the retry
-    // comes after a pause. Retry at once only if an earlier check did see this obstacle (`isSeen`),
-    // and the start has been refused only once.
+    // The last check found no obstacle. Either it is gone, or the check is unable to detect it. So
+    // normally pause before the retry. Skip the pause if the check has proven reliable: it did find
+    // this obstacle earlier (`isSeen`), and no retry has been refused since the first refusal.
     const isCertain = isSeen && refusals === 1;
     const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
     if (hasNews || nowMs >= sinceMs + pauseMs) {
@@ -91,7 +91,7 @@ function tendObstacle(
   }
   const isDue = hasNews || nowMs >= obstacle.nextLookMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
-    // If a check is still running (`isAsked`), keep waiting for its result, which always arrives.
+    // If a check is running (`isAsked`), do not begin a second one. Every check returns a result.
     return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
   }
   const nextLookMs = nowMs + lookMs;
@@ -127,9 +127,9 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 }
 
 /**
- * True if the daemon may clear START_FAILED automatically. False for a service that only an
- * operator may start. If the configuration uses the older option `failure_memory` (then `retry` is
- * undefined), the failure is always cleared automatically after that time.
+ * True if the daemon may clear START_FAILED automatically, so that the start is retried. This
+ * applies to a service that starts automatically. It also applies to any service that uses the
+ * older option `failure_memory`, in which case `retry` is undefined.
  */
 function movesByItself({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;

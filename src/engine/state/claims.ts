@@ -132,9 +132,9 @@ export function forgetClaims(peer: PeerRuntime): void {
 
 /**
  * True if the peer knows the service states that we sent in heartbeat number `sequence`. The peer
- * must have acknowledged that heartbeat or a later one. If our states do not fit into one
- * heartbeat, the peer must also report that it has all of them. False if `sequence` is 0, which
- * means "not sent yet".
+ * must have acknowledged that heartbeat or a later one. If our states are spread over several
+ * heartbeats, one acknowledgement is not enough: the peer must also report that it is missing no
+ * states. False if `sequence` is 0, which means "not sent yet".
  */
 export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;

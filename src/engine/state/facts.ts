@@ -53,9 +53,9 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // `latched` is only saved if this particular failure needs an operator. If the configuration
-  // requires an operator after every failure, it is not saved, because the configuration may
-  // change.
+  // `latched` means that the start is not retried until an operator clears the failure. Save it
+  // only if the kind of failure is the reason. Do not save it if the reason is
+  // `failure_memory = 0`, because the next daemon may have a configuration that allows the retry.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

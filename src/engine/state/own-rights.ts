@@ -117,8 +117,9 @@ export type Leases = ReturnType<typeof leasesOf>;
 
 /**
  * A snapshot, taken at a reload, of when this node's leases and the peers' acknowledgements expire.
- * The other nodes still rely on these expiry times. So each of them stays in force until the lease
- * or acknowledgement is renewed under the new configuration.
+ * After these times the peers may take over, even if the new configuration has longer timeouts. So
+ * each old expiry time applies until that lease or acknowledgement is renewed under the new
+ * configuration.
  */
 export interface RightsLeft {
   readonly atMs: number;

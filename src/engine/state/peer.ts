@@ -102,8 +102,8 @@ export interface PeerRuntime {
 /** A verdict, and the input from which it was computed. */
 export interface Judged {
   /**
-   * The input of the verdict. It names one service, but the verdict applies to every service of the
-   * same class.
+   * The input from which the verdict was computed. It names the service for which the verdict was
+   * requested, but the verdict is valid for every service of the same class.
    */
   readonly question: JudgeQuestion;
   readonly verdict: Verdict;
@@ -117,8 +117,9 @@ export interface JudgedRuntime {
    */
   written: string;
   /**
-   * Like `written`, but also set if the rate limit kept the verdict out of the journal. This way,
-   * `leftOut` counts a skipped verdict only once, not in every turn.
+   * The last verdict in the same form as `written`, whether it was written or the rate limit
+   * skipped it. A verdict is computed again in every turn. This field lets `leftOut` count it only
+   * once.
    */
   seen: string;
   /**
@@ -178,25 +179,27 @@ export interface PowerLook {
   /** True if the device has reported "on" while the node was alive. */
   trusted: boolean;
   /**
-   * Remembers across daemon restarts which fence device has reported "on" while the node was alive.
-   * The value is a checksum of that device's settings. Null if no device has reported "on".
+   * A checksum of the settings of the fence device that has reported "on" while the node was alive.
+   * Null if no device has. Unlike `trusted`, this is saved across restarts of the daemon.
    */
   known: string | null;
   /** True while a request for the power state is pending. There is only one at a time. */
   asked: boolean;
   /**
-   * A counter that identifies the current fencing delay. Responses from earlier delays are ignored.
+   * The number of the current fencing delay. Each power query carries it, so that a late response
+   * to a query from an earlier delay can be ignored.
    */
   attempt: number;
   /** The earliest time of the next request. */
   dueMs: number;
   /**
-   * Counts the power queries that did not return the state we are waiting for.
-   * - While the node is alive, we wait for "on". Each other response doubles the polling interval.
-   * - During a fencing delay, we wait for "off". Polling stops when the count reaches a limit.
+   * Counts the power queries, to limit the polling of the fence device.
+   * - While the node is alive, the device is polled until it reports "on". Each other response
+   *   doubles the polling interval.
+   * - During a fencing delay, the count starts at 0, and polling stops when it reaches a limit.
    */
   vain: number;
-  /** The node is not fenced before this time, even if the device reports "off". */
+  /** If the device reports "off", the fencing delay ends early, but never before this time. */
   freeMs: number;
   /** True if the device has reported "off" since the wait began. */
   off: boolean;

@@ -17,7 +17,8 @@ export interface EngineOptions {
   /** 32 random bits that are new at each start of the daemon. */
   readonly nonce: number;
   /**
-   * Identifies the current boot of the machine. It is needed for resources that can not be probed.
+   * Identifies the current boot of the machine. A service that can not be probed is assumed to be
+   * in the state that its last start or stop left, but only if the machine has not rebooted since.
    */
   readonly bootId: string;
   readonly facts: DurableFacts;

@@ -49,7 +49,9 @@ export interface ServiceFacts {
   readonly peerLatch: PeerLatch | null;
   /** Resources that an operator stopped while the service ran. Absent if there are none. */
   readonly held?: readonly ResourceId[];
-  /** Set if our replica is incomplete: the node that ran the service last and has newer data. */
+  /**
+   * The node that ran the service last, if it has newer data than our replica. Otherwise absent.
+   */
   readonly ahead?: NodeName;
   /**
    * The peer that most recently reported the service as running or possibly running. Absent if

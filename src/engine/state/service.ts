@@ -172,8 +172,9 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /**
-   * The last time at which this node had neither a lease nor contact with its peers. It is only set
-   * if the service was stopped for that reason, and is used to delay the next start.
+   * If the service was stopped because this node had neither a lease nor contact with its peers:
+   * the last time at which both were missing. The next start is delayed until some time after this.
+   * Otherwise null.
    */
   rightlessMs: number | null;
   /**
@@ -204,9 +205,9 @@ export interface ServiceRuntime {
    */
   announceLeft: number;
   /**
-   * `orchestrate = start` allows one automatic start each time the daemon starts. True if that
-   * start is no longer allowed, because the service has since run on some node or an operator has
-   * stopped it.
+   * With `orchestrate = start`, the service is started automatically at most once after the daemon
+   * has started. True if that start is used up: the service has since run on some node, or an
+   * operator has stopped it.
    */
   autostarted: boolean;
 }
@@ -253,9 +254,9 @@ export interface ResourceFault {
 export interface SaidSince {
   readonly state: ServiceState;
   /**
-   * When the peer began to report STOPPED without interruption. Only reports that can be trusted
-   * count (see `wouldTell`). After enough time, we assume that one of the peer's regular probes has
-   * confirmed the state.
+   * Since when the peer has been reporting STOPPED without interruption. A report that can not be
+   * trusted (see `wouldTell`) resets this time. A peer with the previous version ignores probe
+   * requests, so we use this time to tell when one of its regular probes must have run.
    */
   readonly sinceMs: number;
 }
@@ -297,7 +298,9 @@ export interface LookRuntime {
    * another one follows.
    */
   dueMs: number;
-  /** True if a freeze of this node has ended since the last probe. */
+  /**
+   * True if a freeze or drain has ended here, or a failure was cleared, and no probe has followed.
+   */
   isThawed: boolean;
   /** The probe requests and responses to put into our heartbeats. */
   told: readonly LookNumber[];
@@ -403,8 +406,8 @@ export interface Obstacle {
   readonly isAsked: boolean;
   readonly nextLookMs: number;
   /**
-   * Copy of the service's `probeAtMs` from the last check of the obstacle. If the two differ, a new
-   * probe has run, and the obstacle is checked again.
+   * When the service had last been probed, as of the latest obstacle check. Each new probe triggers
+   * another check. A new probe is detected by comparing this field with the service's `probeAtMs`.
    */
   readonly probeAtMs: number | null;
 }

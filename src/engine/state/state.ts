@@ -53,8 +53,8 @@ export interface MediumRuntime {
   writeMs: number | null;
   readMs: number | null;
   /**
-   * When this daemon began to use the link or disk. Until the first write to a disk succeeds, the
-   * lease on this disk counts from this time.
+   * When this daemon began to use the link or disk. A disk lease normally counts from the last
+   * successful write. Before the first such write, it counts from this time.
    */
   readonly bornMs: number;
   /** Since when this node has watched the link or disk without interruption. */
@@ -102,8 +102,8 @@ export interface Engine {
   /** When `peerView` was created: at the start or by a reload. */
   viewSinceMs: number;
   /**
-   * When the leases that this node held at the last reload expire. Null if the configuration has
-   * not changed since the daemon started.
+   * The expiry times of the leases that this node held at the last reload. Null if the
+   * configuration has not changed since the daemon started.
    */
   rightsLeft: RightsLeft | null;
   readonly peers: Map<NodeName, PeerRuntime>;
@@ -275,8 +275,9 @@ export interface Drain {
   readonly staying: readonly string[];
   readonly deadlineMs: number;
   /**
-   * During a move, there is a gap in which a service has stopped here but does not run on the
-   * target node yet. The drain waits until this time for the target to start the service.
+   * The drain waits until this time for the moved services to start on their target nodes. Without
+   * the wait, it could end in the gap in which a service has stopped here but runs nowhere else
+   * yet.
    */
   restMs: number;
 }

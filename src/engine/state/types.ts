@@ -131,7 +131,8 @@ export type Input =
   /** The response to `look-for-obstacle`: a message that says what prevents a start, or null. */
   | {readonly type: 'obstacle'; readonly service: ServiceName; readonly detail: string | null}
   /**
-   * The fate of the previous daemon's actions. After the state `lingers`, more results may follow.
+   * Says whether the actions that the previous daemon left running have ended. `lingers` means that
+   * one may still be running. In that case, another input of this type may follow.
    */
   | {
       readonly type: 'leftover';
@@ -306,8 +307,9 @@ export type Effect =
   /** Opens the watchdog, sets its timeout and reads it back. The result is the input `watchdog`. */
   | {readonly type: 'arm-watchdog'; readonly config: WatchdogConfig}
   /**
-   * Feeds the watchdog, but only before `untilMs` (monotonic clock). That is the deadline by which
-   * this node must have stopped its services, and a later feed would postpone the reset.
+   * Feeds the watchdog, unless `untilMs` (monotonic clock) has passed. By that time this node must
+   * have stopped its services. If it has not, the watchdog must reset it, and a late feed would
+   * postpone the reset.
    */
   | {readonly type: 'feed-watchdog'; readonly untilMs: number}
   | {readonly type: 'release-watchdog'}
@@ -321,7 +323,8 @@ export type Effect =
       readonly attempt: number;
       /**
        * True if the node's first fence device has ever reported "on", even before this daemon
-       * started. Without that, its "off" proves nothing.
+       * started. A device that never has may be controlling a different machine, so its "off"
+       * proves nothing.
        */
       readonly known?: true;
     }

@@ -224,8 +224,8 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 }
 
 /**
- * Distinguishes a failed link from a crashed peer. True if one link has failed and a heartbeat has
- * arrived on another link since then. In a crash, all links go silent together.
+ * True if a link to the peer has failed while the peer itself is alive: a heartbeat has arrived on
+ * another link since the failure. If the peer had crashed, all links would be silent.
  */
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);

@@ -47,17 +47,17 @@ export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolea
 }
 
 /**
- * True if the service should run, so that the alarm applies. There is no alarm if an operator has
- * stopped or frozen the service. There is also no alarm while the node of the service is in
- * maintenance, because the service then runs there without a daemon.
+ * True if the service is expected to run, so that an outage deserves an alarm. False without
+ * `orchestrate = ha`, or if an operator has stopped or frozen the service. It is also false while
+ * the service's node is in maintenance, because the service then runs there without a daemon.
  */
 function isMeant({freeze, waiting, config}: ServiceRuntime): boolean {
   return freeze === null && config.orchestrate === 'ha' && waiting?.reason !== 'peer-maintenance';
 }
 
 /**
- * True if this state rules out the alarm: the service is running, or might be. Other alarms cover
- * the uncertain states.
+ * True if a node in this state runs the service, or might. No DOWN alarm is raised then. The
+ * uncertain states, such as UNKNOWN, have their own alarms. STARTING does not count as running.
  */
 function runs(state: ServiceState): boolean {
   return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');

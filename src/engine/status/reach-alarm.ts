@@ -1,7 +1,7 @@
 /**
  * The alarm for a service that runs here although clients can not reach it. If the service can not
- * move to another node, the alarm says why. If a move is scheduled, the alarm does not say so: the
- * move may be cancelled, and other nodes could go on showing the outdated text.
+ * move to another node, the alarm says why. The alarm does not mention a scheduled move, because
+ * other nodes show a copy of the text, which would be wrong if the move were cancelled.
  */
 
 import {isUpState} from '../placement/relations.ts';

@@ -237,9 +237,10 @@ function go(
 }
 
 /**
- * Returns the proof on which the start is based: the weakest proof about the nodes in `over`. If
- * `over` is empty, every peer is alive and has reported that it does not run the service. That
- * counts as the strongest proof (P4).
+ * Returns the proof on which the start is based. `over` lists the peers that are silent or have
+ * shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty, the
+ * peers themselves have reported that they do not run the service. That counts as P4, the strongest
+ * proof.
  */
 function groundsFor(over: readonly Over[]): Grounds {
   return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
@@ -259,9 +260,9 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns the minimum for the new epoch after a takeover with an arbiter: the highest etcd revision
- * at which we marked one of the nodes in `over` as dead, or 0. An epoch of at least this number is
- * higher than that of every earlier start on those nodes.
+ * Returns a lower bound for the new epoch after a takeover with an arbiter, or 0. Before such a
+ * takeover, we mark the silent nodes (`over`) as dead in etcd. The bound is the highest etcd
+ * revision of these marks. It is higher than the epoch of every earlier start on those nodes.
  */
 function revisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
@@ -316,8 +317,8 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const failed = service.state === 'STOP_FAILED';
   if (!arrived && !gone && !late && !failed) return;
-  // If the start at the other site has failed, the service would not return automatically. So it is
-  // explicitly started here again.
+  // If the target is at the other site and its start has failed, this node would not take the
+  // service back automatically. So `withdrawHandOver` requests a start here.
   const isRefused = claim?.state === 'START_FAILED' && isAcross(service.config, engine.node, node!);
   if (isRefused && !failed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);

@@ -121,9 +121,9 @@ function sendOnLinks(engine: Engine, all: boolean): void {
 }
 
 /**
- * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true.
- * Normally a service's state only counts as sent once it was in a network heartbeat. In a cluster
- * without network links, a write to a slot counts instead.
+ * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true. If
+ * the cluster has no network links, this also marks the written service states as sent. Otherwise
+ * only a network heartbeat does that.
  */
 function writeSlots(engine: Engine, now: boolean): void {
   const isAlone = engine.config.links.length === 0;
@@ -183,9 +183,9 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
 }
 
 /**
- * True if another node has the same configuration, but this node does not know the states of all
- * its services yet. Nodes with a different configuration do not count. They may have services that
- * are unknown here, so their states would never be complete.
+ * True if this node is still missing some service states of a peer, and should ask for them. Peers
+ * with a different configuration are ignored. They may have services that are unknown here, so this
+ * node would never get a complete set and would keep asking.
  */
 function lacksClaims(engine: Engine): boolean {
   for (const peer of engine.peers.values()) {

@@ -133,8 +133,8 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
   peer.left = false;
-  // Take the end of the peer's maintenance from our saved data, not from the heartbeat. The
-  // heartbeat may be an old disk record, written before the peer announced the maintenance.
+  // If this peer daemon has announced maintenance, restore the end time from our saved data. The
+  // heartbeat at hand may lack the announcement, because it can be an older record from a disk.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
   peer.confirmedDead = null;
   forgetFence(peer);

@@ -97,9 +97,10 @@ export function onProbeResult(
 }
 
 /**
- * After a freeze, the peers ask this node to probe the service. Returns true if this probe answers
- * their request. It does so if it has found the service down. If this node reports the service as
- * running, any result will do, because no peer will start the service anyway.
+ * After a freeze, the peers ask this node to probe the service, to be sure that it does not run
+ * here unreported. Returns true if this probe settles that question. If this node reports the
+ * service as stopped, the probe must have found it down. If it reports the service as running, any
+ * result will do, because no peer will start the service anyway.
  */
 function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
@@ -167,7 +168,7 @@ function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
  */
 function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
   const dead = deadIn(service, probe);
-  // `dead` does not include resources that an operator has stopped, so they are not repaired.
+  // If only resources that an operator has stopped are down, `dead` is empty. Repair nothing then.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
   const isPart = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
   const isBeside = probe.state === 'up' && dead.length > 0;
@@ -198,10 +199,11 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 }
 
 /**
- * Gets a service out of the state UNKNOWN if one of its resources reports that it has failed. More
- * probes would only give the same result. If the service ran here before, it is adopted as running
- * and then repaired. Otherwise it is stopped, which is always safe. Returns false and does nothing
- * if, for example, the service is frozen or the state of another resource is unknown.
+ * Handles a service that is in the state UNKNOWN because a resource reports that it has failed.
+ * More probes would give the same result, so the service would stay UNKNOWN forever. If it last ran
+ * here, it is adopted as running and then repaired. Otherwise it is stopped, which is always safe.
+ * Returns false and does nothing if, for example, the service is frozen or the state of another
+ * resource is unknown.
  */
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
@@ -294,9 +296,10 @@ export function believe(
 }
 
 /**
- * True if this is a node of the disaster site that has never run the service, and on which every
- * resource is down or not installed. Probing a program that is not installed gives `unknown`, and
- * that would block every start at the main site. So such a service counts as down here.
+ * True if the service may be treated as down although some probes say `unknown`, because their
+ * programs are not installed here. This only applies on a node of the disaster site that has never
+ * run the service, and only if all other resources are down. Without this exception, the service
+ * would be UNKNOWN here, which would block every start at the main site.
  */
 function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, lastAction, owner, interrupted} = service;

@@ -9,8 +9,8 @@ import type {PlanId, ProbeOutcome} from '../types.ts';
 /** The maximum age of a usable result, ms. The age counts from the beginning of the probe. */
 const freshMs = 500;
 /**
- * Maximum number of early probes at once. If many services start together, early probes would not
- * save time.
+ * Maximum number of early probes at once. It is low, because early probes only speed up a few
+ * starts. When many services start together, they save no time.
  */
 const aheadMax = 4;
 

@@ -230,9 +230,9 @@ class PlanRun {
   }
 
   /**
-   * Resolves when the resource that was started in step `index` may be probed. Normally that is at
-   * once, because the next step waits for the probe. The last resource's probe holds up no step, so
-   * it is delayed while starts of other services are queued.
+   * Resolves when the probe that confirms the start in step `index` may run. Normally that is at
+   * once, because the next step can not begin without it. No step waits for the probe of the last
+   * resource, so that probe is postponed while starts of other services are queued.
    */
   #turnToLook(index: number): Promise<void> {
     const {plan, lastLook} = this.#execution;
@@ -287,8 +287,9 @@ class PlanRun {
   }
 
   /**
-   * Returns how many ms of this step's timeout the `pre_stop` commands have used up. They only
-   * share the timeout of the first stage of a stop, so the result is 0 for later steps.
+   * The `pre_stop` commands have no timeout of their own: their duration is deducted from the
+   * timeout of the first stage of the stop. Returns the ms to deduct for this step, which is 0 in
+   * later stages.
    */
   #spentMs({stage}: PlanStep): number {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;

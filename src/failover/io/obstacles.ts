@@ -34,9 +34,9 @@ export async function findObstacle(
 }
 
 /**
- * True if the resource may depend on something that only exists during a start: an earlier
- * resource, or the effect of a command such as `pre_start`. Checking it while the service is
- * stopped could then report a false obstacle.
+ * True if the resource may depend on something that an earlier part of the start provides: another
+ * resource, or the effect of a command such as `pre_start`. While the service is stopped, that
+ * thing is missing, so a check of the resource could report a false obstacle.
  */
 function mayStandOnOthers(
   {resources, triggers = []}: ServiceConfig,

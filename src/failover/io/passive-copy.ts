@@ -1,8 +1,8 @@
 /**
- * Decides whether the stop action must run for a resource that is already down. For a replicated
- * resource, that action also sets up the passive role. For example, after a boot it makes a DRBD
- * resource secondary. So a stop of individual resources runs the action if the passive role is not
- * set up yet. A stop of the whole service always skips a resource that is down.
+ * Decides whether the stop action must run for a resource that is already down. Normally such a
+ * resource is skipped. But for a replicated resource, the stop action also sets up the passive
+ * role: after a boot, for example, it makes a DRBD resource secondary. So if that role is not set
+ * up yet, a stop of individual resources runs the action. A stop of the whole service does not.
  */
 
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
@@ -23,8 +23,8 @@ export async function leaveDown(actor: Actor, found: Found): Promise<StepOutcome
     return {kind: 'done', detail: `already down, stop skipped (${before.detail})`, durationMs: 0};
   }
   const outcome = await stopOnce(actor, step, signal);
-  // `stopOnce` only checks that the resource is down, which it was before. To see whether the stop
-  // action has worked, probe again and check that the passive role is now set up.
+  // `stopOnce` succeeds if the resource is down. That proves nothing here, because it was down
+  // already. So probe again, and check that the passive role is now set up.
   const isSettled = outcome.kind !== 'done' || !owes(plan, await look(actor, step.probeMs, signal));
   return isSettled ? outcome : {...outcome, kind: 'failed'};
 }
