@@ -83,8 +83,8 @@ function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
 
 /**
  * Rule I2: the dead time of a heartbeat disk must be long enough that a healthy node never looks
- * dead. It must allow for two slow writes by the node, and for a late read by a peer, which reads
- * the disk only once per renewal interval.
+ * dead. So the dead time must cover two slow writes by that node, plus the time until a peer
+ * notices the write. A peer reads the disk only once per renewal interval.
  */
 export function diskDeadRows({disks}: TimedConfig): readonly Row[] {
   return disks.map((disk) => {
@@ -270,8 +270,8 @@ export function watchdogRows({watchdogs, timing}: TimedConfig): readonly Row[] {
 
 /**
  * Rule I11: two nodes must not fence each other at the same time. The node that runs more services
- * fences immediately. The other node must delay its attempt for at least as long as that fencing
- * can take.
+ * fences its peer immediately. The peer waits for the fence delay before it tries to fence back.
+ * This delay must be long enough for one attempt to switch the peer off.
  */
 export function fenceRows(config: TimedConfig): readonly Row[] {
   const nodes = [...new Set(config.fences.map(({node}) => node))];

@@ -44,8 +44,8 @@ export interface SafetyRule {
 }
 
 /**
- * The `rows` of a rule that is never evaluated: either the daemon satisfies the rule by design, or
- * `ha` does not know the values in the formula.
+ * Used as `rows` for a rule that is never evaluated. Either the daemon satisfies such a rule by
+ * design, or `ha` does not know the values in the rule's formula.
  */
 const none = (): readonly Row[] => [];
 const because = (why: string) => (): string => why;

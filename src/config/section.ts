@@ -37,8 +37,9 @@ export interface SectionContext {
    */
   readonly fate?: (key: string, section: string) => KeyFate;
   /**
-   * Evaluates references such as `{name}` in values. Only service files have this. In other files,
-   * the `@` suffix of a key is also restricted: it must be `@nodes` or `@` and a node name.
+   * Evaluates references such as `{name}` in values. It is set only for service files. If it is
+   * absent, references are not supported, and a key can only have the suffix `@nodes` or `@NODE`,
+   * where NODE is a node name.
    */
   readonly language?: Language;
   /** The file's [DEFAULT] section, from which missing keys are inherited. */
@@ -117,9 +118,9 @@ function placeOf({file, line}: Place): Place {
 }
 
 /**
- * True if an empty entry (`key =`) can be treated as if it were not there. False if the entry may
- * be meant to cancel another value. That is the case if it is for one node (`key@node1 =`), or if
- * [DEFAULT] sets the key.
+ * True if an empty entry (`key =`) can be treated as if it were not there. The key must allow this
+ * (`emptyIsMissing`), and there must be no other value that the empty entry could be meant to
+ * cancel. So the entry must have no suffix such as `@node1`, and [DEFAULT] must not set the key.
  */
 function isLikeMissing(
   {key, scope, raw}: IniEntry,

@@ -137,9 +137,9 @@ export function readServiceFile(
   reportWeakClass({serviceClass, place, hasData, nodeCount: nodes.length}, options.report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
-  // The service's checksum is computed from the resources as `draftsOf` sorts them, before
-  // `withSourcesFirst` moves bind mounts. Version 0.1 did not move them, and nodes of both versions
-  // must get the same checksum.
+  // Compute the service's checksum from the resources in their order from `draftsOf`, not in their
+  // final start order. The final order (`withSourcesFirst`) puts each bind mount after its source.
+  // Version 0.1 lacks that step, and nodes of both versions must get the same checksum.
   const variants = nodes.map((node) => ({
     node,
     resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),

@@ -147,8 +147,9 @@ function membersOf(defaults: IniSection | null, language: Language): Members {
 }
 
 /**
- * Reports `encapnodes` if nothing depends on it. The key only affects `KEY@NODE` entries and
- * `{nodename}` for resources inside a container.
+ * Reports the key `encapnodes` if it has no effect on this file. For resources inside a container,
+ * the key decides which `KEY@NODE` entries apply and what `{nodename}` stands for. So it has no
+ * effect in a file that has neither such entries nor such references.
  */
 function reportIdleEncapnodes(document: IniDocument, report: Report): void {
   const entry = defaultsOf(document)?.entries.find(({key}) => key === 'encapnodes');

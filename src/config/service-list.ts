@@ -61,9 +61,10 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
   const openha = [...services.keys()];
   for (const {source, read} of serviceReadings(options)) {
     const line = registered.get(source.name);
-    // A line in OpenHA's services file may be combined with one service file, but not with two.
-    // Remove the line from the map, so that a second file (`NAME.env` next to `NAME.conf`) is
-    // reported as a duplicate.
+    // A service can have both a line in OpenHA's services file and a service file of its own; the
+    // two definitions are then merged. Remove the line from the map once a file has used it. A
+    // second file for the same service (`NAME.env` next to `NAME.conf`) is then reported as a
+    // duplicate.
     registered.delete(source.name);
     if (line === undefined && !first(source.name, {file: source.file, line: 0})) continue;
     const own = read((name, one) => void written.set(name, one));

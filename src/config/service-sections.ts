@@ -42,7 +42,10 @@ export interface SortedSections {
   readonly hasData: boolean;
   /** True if a sync section was ignored because it copies nothing. */
   readonly hasIdleCopy: boolean;
-  /** The number of names in `refused`, plus 1 if a required container section is missing. */
+  /**
+   * The number of unsupported sections (see `refused`). It is 1 higher if the service needs a
+   * container section but has none.
+   */
   readonly unsupported: number;
   /** Names of the sections whose family or type is not supported. */
   readonly refused: readonly string[];
@@ -131,8 +134,9 @@ function reservationBase(section: IniSection, {sections}: IniDocument): IniSecti
 }
 
 /**
- * Reports `scsireserv` in a section such as `[disk#1pr]`. As in OpenSVC, the key only has an effect
- * in the disk's own section (`base`) or in [DEFAULT].
+ * Reports `scsireserv` in a section such as `[disk#1pr]`, which holds the SCSI reservation settings
+ * for `[disk#1]`. The key does not turn the reservation on from that section. As in OpenSVC, it
+ * must be in the disk's own section (`base`) or in [DEFAULT].
  */
 function reportMisplaced(
   section: IniSection,
@@ -150,7 +154,7 @@ function reportMisplaced(
 
 /**
  * True for `[sync#N]` with `type = docker`, which in OpenSVC copies container images to other
- * nodes. The service can do without it, if each node pulls the images itself.
+ * nodes. ha ignores such a section. The service still works if each node pulls the images itself.
  */
 function isImageCopy({entries}: IniSection, family: string): boolean {
   const type = entries.find(({key}) => key === 'type');

@@ -39,9 +39,11 @@ export function siteNodes({nodes, drpnodes}: Sites, node: NodeName): readonly No
 }
 
 /**
- * Returns the nodes that the node `from` replicates to. `targets` holds the words of the key
- * `target`: `nodes` for the main site, `drpnodes` for the disaster site. When the service runs at
- * the disaster site, `drpnodes` selects both sites, so that new data flows back to the main site.
+ * Returns the nodes that the node `from` replicates to. `targets` is the value of the key `target`:
+ * the word `nodes` selects the main site, and the word `drpnodes` the disaster site.
+ *
+ * If `from` is itself at the disaster site, `drpnodes` selects the main site too. This way, data
+ * that is written at the disaster site flows back to the main site.
  */
 export function copyReceivers(
   service: Sites,

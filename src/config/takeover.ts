@@ -221,8 +221,8 @@ function isFenced({config, nodes, unfenced}: Question): boolean {
 }
 
 /**
- * Returns how long a takeover waits until a node is fenced, for each node that may fail. Fencing
- * only begins when the node is silent on all network and disk links.
+ * Returns one list of waits for each node that could fail: the time from its failure until it has
+ * been fenced. Fencing only begins when the node is silent on all network and disk links.
  */
 function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[])[] {
   const silenceMs = Math.max(
@@ -297,9 +297,10 @@ function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly T
 }
 
 /**
- * Returns the steps of a takeover that uses this proof source. The waits for the proof overlap with
- * the dead times of the links, so only the longest of all these counts. With three or more nodes
- * the grace period is added, which gives a preferred node the chance to start the service first.
+ * Returns the steps of a takeover that uses this proof source. A node waits for two things at the
+ * same time: for the dead time of each link to pass, and for the proof. So only the longest of
+ * these waits counts. With three or more nodes the grace period is added, which gives a preferred
+ * node the chance to start the service first.
  */
 function partsOf(question: Question, source: ProofSource): readonly TakeoverPart[] {
   const {config, nodes} = question;

@@ -60,10 +60,11 @@ export function defaultTtlMs(cluster: ClusterSection): number {
 }
 
 /**
- * Reads the cluster's timing settings. If `beat` is not set, the profile's heartbeat interval is
- * used. It is shortened if the shortest dead time requires it. For example, OpenHA allows a dead
- * time of 2 s, with which an interval of 1 s would violate rule I1. `linkDeadMs` lists the dead
- * times of the links.
+ * Reads the cluster's timing settings. `linkDeadMs` lists the dead times of the links.
+ *
+ * If `beat` is not set, the heartbeat interval comes from the profile, but is shortened if
+ * necessary so that `beatsPerDead` heartbeats fit into the shortest dead time. For example, OpenHA
+ * allows a dead time of 2 s, and with that dead time an interval of 1 s would violate rule I1.
  */
 export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[]): Timing {
   const profile = profileOf(cluster);

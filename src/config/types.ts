@@ -206,9 +206,9 @@ export interface FenceConfig {
   /** The number of retries after fencing with this device has failed. */
   readonly retries: number;
   /**
-   * The fence delay, which keeps two nodes from fencing each other: a peer that runs fewer services
-   * than `node` waits this long before it fences `node`. Null if not configured; ha then computes
-   * it.
+   * The fence delay, which keeps two nodes from fencing each other. `node` is the node that this
+   * device switches off. If a peer runs fewer services than `node`, the peer waits this long before
+   * it uses the device. Null if the delay is not configured; ha then computes it.
    */
   readonly delayMs: number | null;
   readonly place: Place;
@@ -275,8 +275,10 @@ export interface ServiceConfig {
   readonly nodes: readonly NodeName[];
   readonly serviceClass: ServiceClass;
   /**
-   * When the service is started automatically. `ha`: whenever the daemon decides it. `start`: only
-   * when the daemon starts. `no`: never.
+   * When the service is started without an operator's command:
+   * - `ha`: whenever it needs to be started, including a takeover from a failed node.
+   * - `start`: only once, after the daemon has started.
+   * - `no`: never.
    */
   readonly orchestrate: 'ha' | 'start' | 'no';
   /** The resources, in the order in which they start. */
@@ -357,8 +359,9 @@ export interface QuorumConfig {
   /** Number of nodes that form a majority. */
   readonly needed: number;
   /**
-   * How long a node may keep running services of class `exclusive` and `data` after it last had
-   * answers from a majority. Null if there is no limit.
+   * How long a node that has lost contact with the majority is still allowed to run services of
+   * class `exclusive` and `data`. The time counts from when a majority last answered the node. Null
+   * if there is no limit.
    */
   readonly leaseMs: number | null;
   /**
@@ -397,8 +400,8 @@ export interface ClusterConfig {
   /** The TCP port of each node for connections between the nodes. */
   readonly peerPort: ReadonlyMap<NodeName, number>;
   /**
-   * True if services start frozen on every node except their first one (OpenHA's
-   * FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START).
+   * If true, a starting daemon freezes each service on its node, unless that node is the first in
+   * the service's `nodes`. This is OpenHA's FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START.
    */
   readonly freezeSecondaryOnStart: boolean;
   /** The HTTP port of each node. Absent: none is configured. */

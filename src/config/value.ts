@@ -122,8 +122,9 @@ function bad(entry: IniEntry, expected: string, report: Report, hint?: string): 
 }
 
 /**
- * Reports a reference in a file that does not support references. Otherwise a script would get the
- * text `{nodename}`.
+ * Reports a reference such as `{nodename}` in a file that does not support references, and returns
+ * true if there is one. Without this check, a script would get the literal text `{nodename}`
+ * instead of the node's name.
  */
 export function refersToOthers(entry: IniEntry, report: Report): boolean {
   const match = /\{[\w#][\w#.[\]:/-]*\}/.exec(entry.raw);
@@ -167,8 +168,8 @@ function badDuration(entry: IniEntry, report: Report): null {
 }
 
 /**
- * Accepts an interval of OpenSVC, such as `@10` (10 minutes) or `@10m`, or a plain duration.
- * Refuses time windows.
+ * Reads an interval in the syntax of OpenSVC's schedules, such as `@10` (10 minutes) or `@10m`, or
+ * a plain duration. A schedule with a time window, such as `02:00-04:00`, is refused.
  */
 function checkPeriod(entry: IniEntry, report: Report): number | null {
   const text = entry.raw.startsWith('@') ? entry.raw.slice(1) : entry.raw;
@@ -182,7 +183,10 @@ const sizeHint =
   'Write a number of bytes, a size such as 512k, 10m, 2g or 1t (1k is 1024), ' +
   'or a share such as 50%FREE.';
 
-/** A percentage is kept as text. The resource that uses it computes the size. */
+/**
+ * Reads a size and returns it in bytes. A percentage such as `50%FREE` is returned as text: the
+ * resource that uses it computes the actual size.
+ */
 function checkSize(entry: IniEntry, report: Report): number | string | null {
   if (/^\d{1,3}%(?:FREE|VG|ORIGIN|PVS)?$/i.test(entry.raw)) return entry.raw.toUpperCase();
   const bytes = parseSize(entry.raw);
@@ -362,9 +366,9 @@ function checkVerb(entry: IniEntry, pathOnly: boolean, report: Report): Verb | n
 }
 
 /**
- * Checks a command that is followed by ` ;` and more text. For ha this text is a comment, but
- * OpenSVC 2.x runs it in a shell. If the text looks like a command, reports an error and returns
- * false. Otherwise only reports a warning.
+ * Checks a command that is followed by ` ;` and more text. ha treats the text after the `;` as a
+ * comment, but OpenSVC 2.x runs it in a shell. If that text looks like a second command, this
+ * function reports an error and returns false. For any other text, it reports only a warning.
  */
 function isWhole(entry: IniEntry, report: Report): boolean {
   const rest = entry.cut?.replace(/^[;\s]+/, '') ?? '';

@@ -6,8 +6,8 @@ import type {ServiceClass} from './types.ts';
 
 export interface WrittenClass {
   /**
-   * The configured class. Null if none is configured. The default class always fits, so it is not
-   * reported.
+   * The value of the key `class`. Null if the key is not set. Nothing is reported then, because a
+   * service with data gets class `data` by default.
    */
   readonly serviceClass: ServiceClass | null;
   readonly place: Place;

@@ -55,7 +55,10 @@ export interface ResourceLabel {
   readonly monitored: boolean;
   /** True if the resource runs in the container of the service. */
   readonly encap?: boolean;
-  /** The container in which the resource runs. Absent if there is only one. */
+  /**
+   * The container in which the resource runs. Absent if the configuration names none, which is
+   * allowed when the service has only one container.
+   */
   readonly inside?: string;
   /** True if the resource stays up on this node even when the service does not run here. */
   readonly standby?: boolean;

@@ -23,9 +23,9 @@ export const lineBytesMax = 2 * 1_024 * 1_024;
 /** The longest answer before compression. The largest status has about ten million characters. */
 export const answerCharsMax = limits.running.answerChars.most;
 /**
- * Size limits for a compressed answer: `packedCharsMax` for the whole, and `partCharsMax` for each
- * `part` line. The daemon disconnects a client if too much output is queued for it. Both limits are
- * small enough that a single answer can not cause this.
+ * Size limits for a compressed answer: `packedCharsMax` for the whole answer, and `partCharsMax`
+ * for each `part` line. The daemon disconnects a client that has too much unread output. These
+ * limits keep a single answer below that threshold.
  */
 export const packedCharsMax = 5 * 1_024 * 1_024;
 export const partCharsMax = 1_024 * 1_024;
@@ -69,8 +69,9 @@ export type Request =
       readonly op: 'plan';
       readonly command: Command;
       /**
-       * Only for the dry run of a move: the services that the requesting node would hand over to
-       * this node, in start order. `command` then starts the last service of this list.
+       * Only used in the dry run of a move, where one node asks another how it would start a
+       * service. Lists the services that would move to the receiver of this request, in start
+       * order. `command` is the start of the last service in the list.
        */
       readonly handed?: readonly ServiceName[];
     })
@@ -122,9 +123,9 @@ export type Request =
        */
       readonly rid: string | null;
       /**
-       * Overrides safety checks. With it, a service's configuration files are sent even if the
-       * service runs on another node, or if the receiver's files are newer. It is always required
-       * for `revert`, `restore` and a ZFS `resync`, because these delete data.
+       * Overrides safety checks. If true, a service's configuration files are sent even if the
+       * service runs on another node, or if the receiver's files are newer. The verbs `revert`,
+       * `restore` and, for ZFS, `resync` delete data, so they always require `force`.
        */
       readonly force: boolean;
       readonly dryRun: boolean;
@@ -155,8 +156,8 @@ export type Request =
       readonly changedMs: number;
       /**
        * The checksum that the sender's files had when they were last synchronized, or null if
-       * unknown. If the receiver's files match it, they have not been edited since, and are safe to
-       * overwrite.
+       * unknown. If the receiver's files still have this checksum, nobody has edited them on the
+       * receiver since then. So they are safe to overwrite.
        */
       readonly base: string | null;
       readonly force: boolean;
@@ -186,7 +187,8 @@ export type Request =
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
    * Asks a peer for the checksums of its service files, one per service. `seen` is a digest of the
-   * sender's checksums. If `seen` has changed, the peer soon compares its files with the sender's.
+   * sender's own checksums and alarms. If it differs from what the peer last got from the sender,
+   * the peer soon compares its files with the sender's again.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */
@@ -213,8 +215,8 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'ssh-keys'})
   /**
-   * Sent on behalf of DRBD when it has lost the connection to its peer. It asks whether DRBD may
-   * keep writing without replicating to that peer.
+   * Sent on behalf of DRBD when DRBD has lost the connection to its peer. Asks the daemon for
+   * permission to keep writing to the local disk without replicating to that peer.
    */
   | (RequestBase & {
       readonly op: 'fence-copy';
@@ -233,8 +235,9 @@ export type Request =
   /** Runs a drill: injects a temporary fault on the node that receives the request. */
   | (RequestBase & DrillOrder & {readonly op: 'drill'})
   /**
-   * Reads or writes the records of sent alerts, which the daemon keeps for the alert process
-   * (`src/alerts/notes.ts`). Returns the stored records. If `notes` is given, it replaces them.
+   * Reads or writes the notes that say which alerts a node has sent (`src/alerts/notes.ts`). The
+   * alert process stores its notes in the local daemon, where other nodes can read them. If `notes`
+   * is given, it replaces the stored notes. The response contains the stored notes.
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & {readonly op: 'reload'})
@@ -253,8 +256,9 @@ export type ReplyLine =
       readonly kind: 'progress';
       readonly text: string;
       /**
-       * How much is done, as in `Progress`. A line with this field replaces the previous one on the
-       * screen. A line without it stays there.
+       * The fraction of the work that is done, from 0 to 1, or null if the total is unknown. If
+       * this field is present, the client shows the message in place of the previous progress
+       * message. If it is absent, the message stays on the screen.
        */
       readonly share?: number | null;
     }

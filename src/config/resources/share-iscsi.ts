@@ -18,8 +18,9 @@ import type {Values} from './values.ts';
 /** The identity of a disk, as clients see it. It must not change. */
 export interface LunIdentity {
   /**
-   * The disk ID in NAA format: 32 lower-case hexadecimal digits. It begins with 6 (SPC-4, "IEEE
-   * Registered Extended"), or with 0 if it comes from Solaris' old iSCSI server, iscsitgt.
+   * The disk ID in SCSI's NAA format: 32 lower-case hexadecimal digits. The first digit is normally
+   * 6, which SPC-4 calls "IEEE Registered Extended". An ID that comes from Solaris' old iSCSI
+   * server, iscsitgt, begins with 0.
    */
   readonly naa: string;
   readonly serial: string;
@@ -154,9 +155,10 @@ function identityOf(values: IscsiValues, options: ReadOptions): LunIdentity {
   const naa = written?.replace(/^naa\./, '') ?? computed(values, options);
   return {
     naa,
-    // This default gives the disk the same ID on every kind of iSCSI server. The Linux server (LIO)
-    // can not be told an ID: it forms one from a 7-digit prefix and the serial number. So the
-    // digits of `naa` after the prefix are used as the serial number.
+    // The disk must have the same ID (`naa`) on every kind of iSCSI server. The Linux server (LIO)
+    // has no setting for the ID: it builds the ID from a 7-digit prefix and the serial number. So
+    // the default serial number is `naa` without its first 7 digits, and LIO rebuilds `naa` from
+    // it.
     serial: values.get('serial') ?? (naa.slice(7).replace(/0+$/, '') || '0'),
     vendor: values.get('vendor') ?? 'HA',
     product: values.get('product') ?? 'VOLUME',

@@ -62,8 +62,8 @@ export function readStoredLists(
 }
 
 /**
- * Reads the `NAME from ...` references in the key `environment`. Its plain `NAME=VALUE` words are
- * read and checked elsewhere.
+ * Reads the entries of the key `environment` that take their value from a file, such as
+ * `DB_PASSWORD from ./sec/web key db`. Plain `NAME=VALUE` entries are read and checked elsewhere.
  */
 function readReferences(
   values: WithEnvironment,

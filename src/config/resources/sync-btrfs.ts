@@ -123,10 +123,10 @@ function readBtrfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // A service that can fail over to a replica needs an extra resource, which promotes the replica
-  // on start and demotes it on stop. If only the disaster site gets replicas, that resource is
-  // added only when the main site has a single node. Several main nodes may share one disk, which
-  // must not be demoted when the service stops on one of them.
+  // If the service can fail over to a replica, it needs an extra resource that promotes the replica
+  // on start and demotes it on stop. There is one exception: only the disaster site gets replicas,
+  // and the main site has several nodes. The main nodes might then share one disk, and a stop on
+  // one main node must not demote the data that the others use.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;

@@ -87,8 +87,8 @@ function readHp3par(
   base: ResourceBase,
   options: ReadOptions,
 ): ResourceDraft<Hp3parResource> | null {
-  // `mode` is required in `[sync#N]`. In `[disk#N]`, the form that OpenSVC 3 uses, its default is
-  // `sync`.
+  // If `mode` is not set, a `[disk#N]` section (the form that OpenSVC 3 uses) gets `mode = sync`. A
+  // `[sync#N]` section has no default, so a missing `mode` is an error.
   const isDisk = values.name.startsWith('disk');
   const mode = values.get('mode') ?? (isDisk && !values.has('mode') ? 'sync' : null);
   const here = endOf(values, options);

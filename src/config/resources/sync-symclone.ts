@@ -1,6 +1,6 @@
 /**
- * `[sync#N]` with `type = symclone`: clones of devices within a Symmetrix. The service uses the
- * data of the clones.
+ * `[sync#N]` with `type = symclone`: clones of devices within one EMC Symmetrix storage array. The
+ * service works on the clones, not on the source devices.
  */
 
 import type {Schedule} from '../../kernel/schedule/types.ts';

@@ -138,10 +138,10 @@ function readZfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // A service that can fail over to a replica needs an extra resource, which promotes the replica
-  // on start and demotes it on stop. If only the disaster site gets replicas, that resource is
-  // added only when the main site has a single node. Several main nodes may share one pool, which
-  // must not be demoted when the service stops on one of them.
+  // If the service can fail over to a replica, it needs an extra resource that promotes the replica
+  // on start and demotes it on stop. There is one exception: only the disaster site gets replicas,
+  // and the main site has several nodes. The main nodes might then share one pool, and a stop on
+  // one main node must not demote the data that the others use.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -181,8 +181,9 @@ export interface ZfsOriginResource extends ResourceBase {
 }
 
 /**
- * Creates the resource that promotes the local replica when the service starts. It takes its
- * timeouts from `base`: those in `copy` are meant for transfers, not for a start or a stop.
+ * Creates the resource that promotes the local replica when the service starts. The new resource
+ * takes its timeouts from `base`. The timeouts of the sync resource (`copy`) would not fit, because
+ * they are meant for transfers, not for a start or a stop.
  */
 export function originOf(
   copy: ZfsCopyResource,

@@ -39,8 +39,8 @@ export interface ContainerTaskResource extends TaskBase {
 export type AnyTask = TaskResource | ContainerTaskResource;
 
 /**
- * A task's start timeout, ms. It is almost 0, because a task does not start with its service, and
- * the service's start timeout is the sum over all resources.
+ * A task's start timeout, ms. The start timeout of a service is the sum of those of its resources.
+ * A task is not run when the service starts, so it should add almost nothing to this sum.
  */
 const neverMs = 1;
 const runMsDefault = 3_600_000;
@@ -50,8 +50,9 @@ const runMsDefault = 3_600_000;
  */
 const stopMsDefault = 30_000;
 /**
- * The default of `stop_timeout` in version 0.1. The checksum of the service is still computed with
- * it, so that nodes with version 0.1 get the same checksum.
+ * The default of `stop_timeout` in version 0.1. Nodes compare checksums of their service settings.
+ * If `stop_timeout` is not set, the checksum uses this old default instead of the current one, so
+ * that it still matches the checksum of a node that runs version 0.1.
  */
 const digestStopMs = 5_000;
 
@@ -155,8 +156,8 @@ function taskBase(values: Values<typeof whenKeys & typeof commonKeys>, base: Res
     neutral: true,
     starts: false,
     startMs: neverMs,
-    // `timeout` limits a run of the task, not the stop. Otherwise every stop of the service could
-    // take as long as a run.
+    // The stop timeout does not default to the key `timeout`, which limits one run of the task. If
+    // it did, every stop of the service could take as long as a whole run.
     stopMs: values.get('stop_timeout') ?? stopMsDefault,
     ...(values.get('stop_timeout') === null ? {digestStopMs} : {}),
     onError: values.get('on_error'),

@@ -53,8 +53,8 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       finish({ok: false, error: {code, message}});
     };
     let sent = false;
-    // Ignore an abort until the request has been sent: the user is told that the command continues,
-    // so the daemon must have received it.
+    // Ignore an abort until the request has been sent. After an abort, the user is told that the
+    // command continues. That would be untrue if the daemon had never received the request.
     const detach = (): void => {
       if (sent) fail('HA_DETACHED', 'stopped waiting; the command continues');
     };

@@ -224,8 +224,9 @@ export class Session {
       return;
     }
     for (const text of parts) this.#write({id, kind: 'part', text});
-    // This `end` line is only a stand-in: the real one is in the `part` lines. An older client
-    // ignores those lines, and shows this error instead.
+    // This `end` line is only a stand-in: the real response is in the `part` lines above. A current
+    // client unpacks them and never shows the error text below. An older client ignores `part`
+    // lines, so it shows this text.
     const text = `the response has more than ${lineBytesMax} bytes: use a newer version of ha`;
     const end = {id, kind: 'end', exit: exitCodes.failed, text, data: null} as const;
     this.#finish(id, JSON.stringify({...end, parts: parts.length}));

@@ -29,8 +29,9 @@ export class ConfFiles {
   readonly #keeper: AcceptedKeeper;
   #state: Omit<FilesState, 'isKept'>;
   /**
-   * Counts how often a configuration was accepted or refused. If it changes while `#watchFilesOf`
-   * is waiting for a result, that result is stale.
+   * Counts how often a configuration was accepted or refused. `#watchFilesOf` lists the files of a
+   * configuration asynchronously. If this counter changes in the meantime, the list is out of date
+   * and is discarded.
    */
   #verdicts = 0;
   #standing: {readonly alarm: FilesAlarm; readonly sinceMs: number} | null = null;

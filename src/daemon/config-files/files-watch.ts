@@ -29,8 +29,9 @@ const judgeMsMax = 120_000;
  */
 const parallelMax = 2;
 /**
- * How much a file's time stamp can lag behind the clock, ms. The kernel takes time stamps from its
- * last timer tick.
+ * How far a file's time stamp can lag behind the real time of the change, ms. The kernel stamps a
+ * file with the time of its last timer tick. So a file that changed just after a check began can
+ * look older than the check.
  */
 const tickMs = 20;
 
@@ -192,8 +193,8 @@ async function printOf(
     try {
       const {ino, mode, uid, gid, size, mtimeMs, ctimeMs} = await stat(path);
       const who = `${ino} ${mode} ${uid} ${gid}`;
-      // For a parent folder, only identity and permissions matter. Its size and times also change
-      // when unrelated files do.
+      // For a parent folder, use only the inode, the mode and the owner. A folder's size and time
+      // stamps also change when an unrelated file in it is created or removed.
       if (folders.has(path)) return who;
       // Ignore a timestamp in the future. It means that the clock was set back, and says nothing
       // about when the file changed.

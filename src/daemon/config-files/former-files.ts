@@ -27,8 +27,8 @@ export interface Former {
   readonly acceptedAt: string;
   readonly refused: RefusedConf;
   /**
-   * True if the files on disk differ from the last accepted ones, which this daemon uses. Other
-   * nodes may then already run with a newer configuration than this node.
+   * True if the files on disk differ from the last accepted files, which this daemon uses. The
+   * configuration was then edited, so other nodes might already run with a newer one.
    */
   readonly differs: boolean;
 }
@@ -149,7 +149,8 @@ function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterCon
     if (!isOurs(refused, file)) return false;
     const text = texts.get(file);
     if (text !== undefined) return file === openhaServices && !text.split(/\s+/).includes(name);
-    // A file that is named in an error or warning exists, even if it could not be read.
+    // A file that could not be read is missing from `texts`, just like a deleted file. But if an
+    // error or warning names the file, it still exists, so its service was not removed.
     const isTold = refused.findings.some((finding) => finding.file === file);
     return !isTold && !texts.has(`${name}.conf`) && !texts.has(`${name}.env`);
   };

@@ -82,7 +82,8 @@ export class ActionNews {
   }
 
   step(progress: PlanProgress): void {
-    // A step in the phase `settling` has not finished yet, so keep its "still running" timer.
+    // `settling` means that the action has succeeded, but no probe has confirmed this yet. The step
+    // is not finished, so keep the timer for its "still running" messages.
     if (progress.phase === 'settling') return;
     const key = `${progress.plan} ${progress.rid}`;
     clearTimeout(this.#reminders.get(key));

@@ -231,8 +231,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'reply':
       ports.orders.end(effect.id, {exit: exitCodes.failed, text: why, askNode: null});
       return;
-    // The engine has decided that this daemon must not go on. So exit, even though the reset of the
-    // node or the orderly exit has failed.
+    // The engine has decided that this daemon must not go on, but the self-fence or the orderly
+    // exit has failed. So end the process directly.
     case 'self-fence':
     case 'exit':
       ports.exit(exitCodes.failed);

@@ -129,8 +129,8 @@ export class Executor {
 
   /**
    * Carries out any `drain` (the engine's request to read all queued packets) immediately, and
-   * returns the remaining decisions. The engine sends no heartbeats until the drain is done, so it
-   * must not wait for the disk. It needs no journal record, because it changes nothing.
+   * returns the remaining decisions. A drain must not wait for the disk, because the engine sends
+   * no heartbeats until the drain is done. A drain changes nothing, so it needs no journal record.
    */
   #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
     if (!effects.some((effect) => effect.type === 'drain')) return effects;
@@ -310,9 +310,9 @@ export class Executor {
       'a record that must be written to disk was passed on as an action to carry out',
     );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
-    // While the state directory is failing, the command behind this reply may not have been carried
-    // out. Send the reply through `dropped`, which tells the client about the storage error if
-    // necessary.
+    // While writes to the state directory fail, the command that this reply answers might not have
+    // been carried out. So pass the reply to `dropped` instead of `perform`. `dropped` tells the
+    // client about the storage error if necessary.
     if (effect.type === 'reply' && this.#failure !== null) {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);

@@ -15,8 +15,9 @@ import {LagMeter} from './lag.ts';
 import type {LoopLag} from './lag.ts';
 
 /**
- * The capacity of the input queue. Action results and commands always fit: their number is limited
- * elsewhere, and heartbeats may only fill the queue up to `packetsMax`.
+ * The capacity of the input queue. There is always room for action results and commands. Their
+ * number is limited elsewhere, and heartbeats can not crowd them out, because heartbeats are
+ * dropped once the queue is longer than `packetsMax`.
  */
 const inputsMax = 8_192;
 /**
@@ -29,8 +30,8 @@ const packetsMax = 2_048;
  */
 const turnMsMax = 10;
 /**
- * Maximum number of event loop turns for which `drain` reads packets. This is enough for 8,000
- * packets from each socket.
+ * Maximum number of event loop turns for which `drain` reads packets. libuv reads up to 32 packets
+ * per socket in each turn, so this is enough for 8,000 packets from each socket.
  */
 const drainTurnsMax = 256;
 /**

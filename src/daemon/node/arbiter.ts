@@ -64,8 +64,8 @@ export class Arbiter {
 
   /**
    * Closes the connection. `#client` is cleared first, so that no request can go to the old arbiter
-   * even if closing throws. A lease granted by the old arbiter must not be taken for one from the
-   * new arbiter.
+   * even if closing throws. Otherwise, after a reload, the old arbiter could still grant a lease,
+   * and the engine would believe that the lease came from the new arbiter.
    */
   close(): void {
     const client = this.#client;

@@ -19,7 +19,8 @@ export interface LeftoversOptions {
   readonly found: readonly FoundAction[];
   /**
    * The services that were starting or stopping when the previous daemon exited. If the record of a
-   * leftover action is corrupt, the action is assumed to belong to any of these services.
+   * leftover action is corrupt, its service is unknown. Each of these services is then treated as
+   * if the action were its own.
    */
   readonly underWay: readonly ServiceName[];
   readonly give: (input: Input) => void;

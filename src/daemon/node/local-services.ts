@@ -40,7 +40,8 @@ export interface LocalServices {
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
   /**
-   * Saves time in a start: probes the first resource while the plan is still being written to disk.
+   * Probes the first resource of a start plan early, while the decision to start is still being
+   * written to disk. The probe and the write overlap, which makes the start faster.
    */
   lookAhead(plan: ActionPlan): void;
   /**

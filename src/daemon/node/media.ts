@@ -31,8 +31,9 @@ interface OpenDisk {
   readonly disk: DiskClient;
   readonly slotBytes: number;
   /**
-   * `handedMs` is the time when the latest write was requested. `endedMs` is set to a write's
-   * request time when that write finishes. So if they differ, a write is still running.
+   * The two times show whether a write to the disk is still running. `handedMs` is when the latest
+   * write was requested. When a write finishes, the time at which it was requested is copied to
+   * `endedMs`. So the two values are equal once the latest write has finished.
    */
   handedMs: number;
   endedMs: number;

@@ -68,8 +68,8 @@ export class Peers {
     if (port === this.#port) return;
     const former = this.#server;
     this.#server = null;
-    // Set the port to 0 until the old server is closed. If closing throws, the next reload then
-    // sees a changed port, and tries again to listen.
+    // `#port` stays 0 until the old server is closed. If closing throws, no new server is started.
+    // The next reload then finds that `#port` differs from the configured port, and tries again.
     this.#port = 0;
     await former?.close();
     this.#port = port;

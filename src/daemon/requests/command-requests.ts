@@ -15,9 +15,9 @@ import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 
 /**
- * The passive nodes have this many ms to confirm that they will not take over a service. A
- * cluster-wide stop is sent to the passive nodes first, and to the active node only after they have
- * confirmed or this time has passed.
+ * How long a cluster-wide stop waits for the passive nodes to confirm that they will not take over
+ * the service, ms. The stop is sent to the passive nodes first. It is sent to the active node once
+ * they have confirmed, or after this time.
  */
 const keepOffMs = 2_000;
 
@@ -157,7 +157,8 @@ export class CommandRequests {
 
   /**
    * Waits until the other nodes' heartbeats show that they will not start the service. Their
-   * replies to the command are not enough, because the local engine only sees heartbeats.
+   * replies to the command are not enough: the local engine learns the state of other nodes only
+   * from their heartbeats.
    */
   async #untilOthersKeepOff(command: Command, nodes: readonly NodeName[]): Promise<void> {
     const name = serviceMeant(command);

@@ -1,6 +1,7 @@
 /**
  * Answers `ha events` and `ha history`: first the stored records of the journal, then the new ones.
- * A client that follows the events also gets steps that have begun and are not recorded yet.
+ * The journal records a step of a service start or stop only when the step ends. A client that
+ * follows the events is also told when each step begins.
  */
 
 import type {ActionNews} from '../log/action-news.ts';

@@ -123,8 +123,9 @@ async function linesOf(
   const lines = plans.map(async (plan, index) => {
     const config = configs.find(({name}) => name === plan.service);
     if (config === undefined) return [];
-    // The last probe result only applies to the first action on a service. In a restart, for
-    // example, the stop changes the state before the start runs.
+    // The result of the last probe is only valid for the first action on a service. In a restart,
+    // for example, the stop comes first, so the probe result is out of date by the time of the
+    // start.
     const isFirst = plans.findIndex(({service}) => service === plan.service) === index;
     const view = services.find(({name}) => name === plan.service);
     const seen = isFirst && view !== undefined ? seenSince(view, node) : [];

@@ -69,8 +69,8 @@ export class Requests {
 
   #ofClient(request: Request, exchange: Exchange): Answering {
     if (peerOnly.includes(request.op)) {
-      // Refuse peer-only requests from a local client. They must not be forwarded either, because
-      // the peer would take them for requests of this daemon itself.
+      // Refuse peer-only requests from a local client, even if they are addressed to another node.
+      // If one were forwarded, the other node would believe that it came from this daemon.
       const text = "this request is accepted only from another node's daemon";
       exchange.reply({kind: 'end', exit: exitCodes.notPermitted, text, data: null});
       return;
@@ -200,7 +200,10 @@ export class Requests {
     return {exit: exitCodes.busy, text};
   }
 
-  /** Probes the service after `ha sync`, so that the status shows the result at once. */
+  /**
+   * Wraps `exchange` so that the service is probed when `ha sync` ends. The status then shows the
+   * result at once. A dry run causes no probe.
+   */
   #lookingAfter({service, dryRun}: SyncRequest, exchange: Exchange): Exchange {
     return {
       onGone: (listener) => exchange.onGone(listener),
@@ -272,8 +275,8 @@ export class Requests {
     const command = {verb: 'start', service: moved.at(-1)!} as const;
     const {handed: _, ...start} = {...request, node: heir, command};
     const end = await this.#others.endOf(heir, {...start, handed: moved}, exchange);
-    // Version 0.1 rejects the field `handed` (the services that move to that node) with a usage
-    // error. In that case, ask again without the field.
+    // A node with version 0.1 does not know the field `handed`, which lists the services that would
+    // move to it. Such a node answers with a usage error, so ask it again without the field.
     const isOlder = end.exit === exitCodes.usage;
     return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
   }

@@ -57,7 +57,8 @@ export function applyLog(
   let {nodeFacts} = snapshot.facts;
   let hash = snapshot.checksum;
   for (const [index, line] of lines.entries()) {
-    // After a crash, a file may end with zeros in place of the last write. Such a line is ignored.
+    // After a crash, some file systems leave zero bytes where the last write should be. So ignore
+    // the last line if it contains a zero byte.
     if (index === lines.length - 1 && line.includes('\0')) break;
     const read = readLine(line, hash, clocks);
     if (!read.ok) return err(`line ${index + 1} of its change log ${read.error}`);

@@ -35,9 +35,9 @@ export interface CommitOutcome {
 export interface Storage {
   commit(effects: readonly DurableEffect[]): Promise<CommitOutcome>;
   /**
-   * Queues a change of the saved state for the next write. Call this even if a failed write has
-   * cancelled the related decision. The engine's state in memory has already changed, so the disk
-   * must catch up.
+   * Queues a change of the saved state for the next write. Call this even if the decision that
+   * caused the change was dropped because a write failed. The engine has already changed its state
+   * in memory, so the state on disk must catch up.
    */
   remember(effect: DurableEffect): void;
   /**

@@ -155,9 +155,10 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
-  // Continue the snapshot numbering even if the saved state is corrupt, so that the new log does
-  // not overwrite the corrupt one. Otherwise a failed snapshot write would leave the old snapshot
-  // with an empty log, and the next start would accept that pair as intact.
+  // Continue the snapshot numbering even if the saved state is corrupt. A log file is named after
+  // its snapshot's number, so reusing a number could replace the corrupt log with an empty one. If
+  // writing the new snapshot then failed, the old snapshot would be left with an empty log. The
+  // next start would find no damage, although the logged changes are lost.
   const generation = reading.kind === 'missing' ? 0 : reading.generation;
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();

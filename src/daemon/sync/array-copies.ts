@@ -39,8 +39,8 @@ const common: Intents = {
   update: 'update',
   resync: 'update',
   break: 'break',
-  // `ha sync verify` is implemented as a dry run of a start. With --force, it also shows which data
-  // a start would lose.
+  // `ha sync verify` is implemented as a dry run of a service start. With --force, it also shows
+  // which data would be lost if the service were started.
   verify: 'start',
 };
 
@@ -126,7 +126,10 @@ function deadlineOf(resource: ArrayCopy, intent: CopyRun['intent']): number {
   return resource.startMs + (isWayBack ? resource.restoreMs : 0);
 }
 
-/** Returns the scheduled updates of the copy groups. `run` must run one update at a time. */
+/**
+ * Returns one scheduled update for each copy group of the services. The caller supplies `run`,
+ * which carries out an update, and must make sure that no two updates run at the same time.
+ */
 export function timedGroups(
   services: readonly ServiceConfig[],
   run: (order: ArrayOrder) => Promise<End>,
@@ -166,8 +169,8 @@ function refusal(
   // A symclone update overwrites the clones, which are the devices that the service uses. So the
   // service must be stopped on all nodes.
   const takesData = resource.type === 'sync.symclone' && intent === 'update';
-  // An SRDF update overwrites the remote array. The service may keep running on this node, but not
-  // on any other.
+  // An SRDF update overwrites the devices on the remote array. So it is allowed while the service
+  // runs on this node, but refused if the service might be running on another node.
   const overwrites = resource.type === 'sync.symsrdfs' && intent === 'update';
   if (intent !== 'swap' && intent !== 'revert' && !takesData && !overwrites) return null;
   const node = ports.restless(name);

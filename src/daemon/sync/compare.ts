@@ -57,8 +57,8 @@ const everyMs = 60_000;
 const gatherMs = 200;
 const askMs = 5_000;
 /**
- * Limits the time spent reading files. Checksums are cached for 10 times the time that it took to
- * compute them, but at most for `everyMs`.
+ * Checksums are cached, to limit the time spent reading files. They stay valid for this many times
+ * as long as it took to compute them, but at most for `everyMs`.
  */
 const keepFactor = 10;
 /** Maximum number of services whose files are read at the same time. */
@@ -134,9 +134,9 @@ export class Compare {
   }
 
   /**
-   * Returns this node's checksums to a peer. `seen` is the digest of the peer's own checksums and
-   * alarms. If it differs from the digest of the peer's last response, something has changed on the
-   * peer, and a new comparison is scheduled.
+   * Answers a peer's request for this node's checksums. The request includes `seen`, a digest of
+   * the peer's current checksums and alarms. If `seen` does not match what this node last fetched
+   * from the peer, something has changed on the peer, so a new comparison is scheduled.
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
@@ -322,8 +322,9 @@ export class Compare {
 }
 
 /**
- * Combines a node's checksums and alarms into one digest. A node sends its digest with each request
- * for checksums, so that the peer notices changes on the sender.
+ * Combines a node's checksums and alarms into one digest. A node includes its own digest whenever
+ * it asks a peer for checksums. From a changed digest, the peer learns that the asking node's files
+ * or alarms have changed.
  */
 export function digestOf(sums: NodeSums): string {
   const files = Object.entries(sums.files).map(([name, {sum}]) => `${name} ${sum}`);
