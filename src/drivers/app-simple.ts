@@ -172,8 +172,8 @@ async function enter(order: Order, pid: number): Promise<string | null> {
   }
   const name = keyOf(order);
   const late = `the write timed out after ${formatDuration(entryMsMax)}`;
-  // Put the pid into the name, because `inTime` merges concurrent calls that have the same name.
-  // Otherwise this start could end up waiting on a hung write from an earlier start.
+  // `inTime` merges concurrent calls that have the same `name`, so the name includes the pid.
+  // Without it, this start could end up waiting on a hung write from an earlier start.
   const what = {name: `leader of ${name} ${pid}`, deadlineMs: entryMsMax, late};
   const fault = await inTime(what, () => order.leaders.keep(name, leader));
   return fault === null
@@ -223,8 +223,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
   const within = withRest(context, sinceMs);
   const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
-  // If there is an exit code although the command never started, a wrapper such as env(1) or
-  // setpriv(1) has failed.
+  // The stop command never started, yet there is an exit code. So the code is from a wrapper such
+  // as env(1) or setpriv(1), which failed before it could run the command.
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
   return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;

@@ -178,9 +178,10 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};
-  // The check ran without one of its environment variables, such as a password. So its answer
-  // "down" can not be trusted, and the state is `unknown`. The exception is after a successful
-  // stop: the check is then ignored, or else the stop could never be confirmed.
+  // One of the check's environment variables, such as a password, could not be read, and the check
+  // ran without it. So its answer "down" can not be trusted, and the state is `unknown`. But then
+  // no stop could ever be confirmed. So after a successful stop, the resource is reported as one
+  // that can not be probed, and such a resource is assumed to be down after a stop.
   return seen.state === 'down' && order.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);

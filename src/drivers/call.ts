@@ -140,8 +140,8 @@ function withoutHidden({hidden = []}: Call, result: RunResult): RunResult {
 }
 
 /**
- * Starts a program's safety check early, to save time. If the program is run within the next
- * second, the result is reused.
+ * Checks ahead of time that a program is safe to run as root (see check-program.ts). If the program
+ * is run within the next second, that run reuses the result and so starts sooner.
  */
 export function prepareCall(program: string | undefined): void {
   if (program !== undefined) void recentChecks.check(program);

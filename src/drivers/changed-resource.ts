@@ -103,8 +103,9 @@ export class ChangedResources {
     const before = this.#up.get(keyOf(resource, context));
     if (before === undefined) return null;
     const text = this.#textOf(before);
-    // There is nothing to clean up if any resource of the service still has the old settings. This
-    // includes a section that was only renumbered, for example from `fs#1` to `fs#2`.
+    // If any resource of the service has the old settings now, the old disk or address is still
+    // wanted and must not be cleaned up. This happens, for example, if a section was only
+    // renumbered from `fs#1` to `fs#2`.
     const isThere = context.service.resources.some(
       (one) => one.type === before.type && this.#textOf(one) === text,
     );

@@ -32,8 +32,8 @@ export interface FencePorts {
 const sentencesMax = 4;
 
 /**
- * The result of `fenceNode`. The caller runs `after` once it has handled the report. With `action =
- * reboot`, `after` switches the node on again.
+ * The result of `fenceNode`. The caller first handles `report`, and then calls the function
+ * `after`. If the fence device has `action = reboot`, that function switches the node on again.
  */
 export interface Fenced {
   readonly report: FenceReport;

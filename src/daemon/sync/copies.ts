@@ -142,8 +142,8 @@ export class Copies {
 
   /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
-    // Forget the checksums of the previously loaded files at once. The new ones take a moment to
-    // compute.
+    // Computing the checksums of the new files takes a moment. Drop the old checksums first, so
+    // that they are not taken for those of the new configuration meanwhile.
     this.#loaded.clear();
     const {files} = await this.#compare.own();
     for (const [service, {sum}] of Object.entries(files)) this.#loaded.set(service, sum);
@@ -206,8 +206,8 @@ export class Copies {
   }
 
   /**
-   * Returns the status of the sync resources. If `about` names a service, the configuration files
-   * of the other services are left out.
+   * Returns the status of the sync resources. If `about` names a service, the row for configuration
+   * files (`sync#i0`) is built for that service only. Everything else covers all services.
    */
   shown(about?: ServiceName): {
     readonly copies: readonly CopyView[];
@@ -348,9 +348,10 @@ export class Copies {
       const failed = (text: string): End => ({exit: exitCodes.failed, text});
       ends.push(await settled(`a copy of ${service.name}`, () => one.run(), failed));
     }
-    // A passive node may refuse to send the configuration files. That must not fail a command that
-    // has synced a storage array. So on a passive node, the files affect the exit code only if
-    // nothing else was synced.
+    // On a passive node, the sync of a storage array can succeed while the sending of the
+    // configuration files is refused, because the active node has the authoritative files. The
+    // command should then still succeed. So a passive node ignores the exit code for the files,
+    // unless they are the only selected item.
     const isUp = this.#ports.isUp(service.name);
     const counted = ends.filter((_end, at) => isUp || meant.length === 1 || !meant[at]!.isFiles);
     return {

@@ -45,8 +45,8 @@ type OutdateRequest = Extract<Request, {readonly op: 'outdate-copy'}>;
 const frozenMsMax = 9 * 60_000;
 const pauseMs = 500;
 /**
- * `markMs` is the timeout for marking a replica as outdated. `answerMs` is the timeout for the
- * peer's response.
+ * Timeouts for marking a DRBD replica as outdated. `markMs` applies on the node that marks its
+ * replica. `answerMs` is how long the requesting node waits for that node's answer.
  */
 const markMs = 5_000;
 const answerMs = 7_000;
@@ -54,10 +54,10 @@ const answerMs = 7_000;
 /** States of a service in which this node writes to its DRBD replica, or will do so soon. */
 const writing: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'];
 /**
- * In these service states, DRBD calls fence-peer because this node is being promoted to primary,
- * not because a running service lost its peer. If there is no proof yet, the daemon then refuses
- * immediately instead of waiting. That is harmless: no application is writing yet, and the start
- * can be retried.
+ * DRBD calls fence-peer when a primary loses its peer, and also when a disconnected node is
+ * promoted to primary. In these service states, the call comes from a promotion. If the daemon can
+ * not show at once that the peer is off or outdated, it refuses the promotion instead of waiting.
+ * That is harmless: no application is writing yet, and the start can be retried.
  */
 const promoting: readonly ServiceState[] = [
   'STARTING',
@@ -204,9 +204,9 @@ export class CopyFence {
   }
 
   /**
-   * Probes the service, so that the engine learns the new state of the peer's replica before it
-   * moves the service. The probe is delayed briefly, because DRBD reports the new state only after
-   * `ha hook` has exited.
+   * Probes the service after a fence-peer call was answered. The engine must learn that the peer's
+   * replica is now outdated before it next decides to move the service. The probe is delayed
+   * briefly, because DRBD reports the new state only after `ha hook` has exited.
    */
   async #lookAgain(service: ServiceName): Promise<void> {
     await sleep(pauseMs);

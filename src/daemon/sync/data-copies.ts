@@ -80,9 +80,12 @@ export class DataCopies {
   }
 
   /**
-   * Marks the data of each service that runs here as current. Data that has no tag yet is tagged
-   * with the service's epoch. Without the tag, another node could start the service on different
-   * data. Call this after a service has started or the configuration has changed.
+   * Records, for each service that runs here, that this node has the current data. If a ZFS or
+   * btrfs source has no epoch stored with it yet, the service's epoch is stored. The epoch is
+   * missing if replication was configured while the service was running. Without it, another node
+   * could start the service on different data.
+   *
+   * Call this after a service has started or the configuration has changed.
    */
   async noteUse(): Promise<void> {
     const used = this.all()
@@ -198,8 +201,8 @@ export class DataCopies {
   }
 
   /**
-   * Reports which data would be lost if the service started on this node. Unlike a transfer, this
-   * is also possible while the service runs nowhere.
+   * Reports which data would be lost if the service started on this node. A transfer needs a
+   * running service, but this check also works while the service is stopped on all nodes.
    */
   async #verify({service, resource}: DataCopy): Promise<End> {
     const context = {
@@ -307,7 +310,9 @@ export class DataCopies {
       })
       .finally(() => this.#status.noteProgress(key, null));
     this.#ports.news.take({...about, text: detail, phase: kind === 'done' ? 'done' : 'failed'});
-    // Even a failed transfer may have delivered newer data, so its age is recorded too.
+    // Record the point in time that the replica's data is from. A failed transfer may still have
+    // delivered some newer data, so this is also done after a failure, if the driver reports a
+    // time.
     const isAsOfMs = kind === 'done' ? (asOfMs ?? begunMs) : (asOfMs ?? null);
     if (isAsOfMs !== null) this.#status.note(key, {asOfMs: isAsOfMs, detail});
     if (datasets !== undefined) this.#status.noteDatasets(key, datasets);

@@ -24,8 +24,8 @@ export interface FilesQuestion {
 const label = 'rsync svc config to drpnodes, nodes';
 
 /**
- * Returns the status row of `sync#i0`. There is no row if the service has no file of its own, or if
- * no other node gets the file.
+ * Returns the status row of `sync#i0`. Returns no row if the service has no configuration file of
+ * its own (an OpenHA service, for example), or if there is no other node to send the file to.
  */
 export function filesView(question: FilesQuestion): readonly CopyView[] {
   const {service, node} = question;

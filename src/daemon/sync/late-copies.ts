@@ -1,6 +1,7 @@
 /**
- * Raises an alarm if a replica is too old: a failure of the active node would lose everything
- * written since the last transfer. There is no alarm before the first attempt.
+ * Raises an alarm if a replica is too old, because a failure of the active node would lose
+ * everything written since the last transfer. A replica that has never received data raises the
+ * alarm only after a transfer has failed.
  */
 
 import type {AlarmView} from '../../engine/state/view.ts';

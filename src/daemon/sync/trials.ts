@@ -16,7 +16,8 @@ const trialMsMax = 120_000;
 type TrialPorts = Pick<SyncPorts, 'node' | 'log'>;
 
 /**
- * The services for which a test is being set up or removed. Only one command may do that at a time.
+ * The services for which a `ha dr test` command is starting or ending a test right now. A second
+ * such command for the same service is refused meanwhile.
  */
 const busy = new Set<string>();
 

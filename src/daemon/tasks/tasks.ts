@@ -23,8 +23,8 @@ import {limits} from '../../kernel/limit-table.ts';
 import type {JobRun, TaskView} from '../../kernel/schedule/types.ts';
 
 /**
- * Maximum number of tasks that run at the same time, for all services. Tasks must not delay the
- * start of a service.
+ * Maximum number of tasks that run at the same time, for all services together. The limit keeps
+ * tasks from delaying the start of a service.
  */
 export const taskRunsParallelMax = limits.running.tasks.most;
 /**
@@ -66,13 +66,17 @@ export class Tasks {
   readonly #closing = new AbortController();
   #tasks: readonly Task[] = [];
   /**
-   * The peers are asked when a service's tasks last ran. This map holds the state of that query for
-   * each service that runs here. There is no entry until the query is sent.
+   * When a service has started here, this node asks its peers when the service's tasks last ran, so
+   * that no task runs twice. This map says for each service whether the answers are still awaited.
+   * A service has no entry until the question is sent.
    */
   readonly #learned = new Map<ServiceName, 'asking' | 'done'>();
   /** Why a due task must wait, by task id. Each reason is logged once. */
   readonly #toldHeld = new Map<string, string>();
-  /** Tasks that an operator has started by hand and whose conditions have already been checked. */
+  /**
+   * The ids of tasks that an operator has just started by hand. Their conditions were checked when
+   * the command was accepted, so the run itself skips that check.
+   */
   readonly #cleared = new Set<string>();
   #timer: NodeJS.Timeout | null = null;
 

@@ -17,8 +17,9 @@ export interface CarpVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   readonly detail: string;
   /**
-   * True if the service is down here, but the group does not have the passive advskew. CARP could
-   * then elect this host. A stop sets the passive advskew again.
+   * True if the address is down here, but its CARP group does not have the advskew of a passive
+   * node (`passiveSkew`). CARP could then elect this host as master although the service is not up
+   * here. A stop of the resource sets `passiveSkew` again.
    */
   readonly adrift: boolean;
 }

@@ -3,11 +3,13 @@
  * defined in rc.conf on every node. A start sets the configured advskew. A stop sets the highest
  * advskew, so that CARP prefers every other node.
  *
- * The daemon shows the value `net.inet.carp.demotion`, but never changes it, for two reasons:
- * - The kernel adds this value to the skew of all groups of this host, up to 240. The group of a
- * stopped service is already at this limit, so a change would only affect running services.
+ * The sysctl `net.inet.carp.demotion` is another way to make CARP prefer other nodes. The daemon
+ * shows its value, but never changes it, for two reasons:
+ * - The kernel adds the value to the advskew of all groups of this host, and caps each sum at 240.
+ *   The group of a stopped service is already at this cap, so a change would only affect running
+ *   services.
  * - Other programs change the value, too. After a crash, the daemon could not know whether the
- * value still includes its own change.
+ *   value still includes its own change.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';

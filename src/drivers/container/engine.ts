@@ -37,9 +37,10 @@ export async function engineOf({
   };
   const isInDocker = await ask('docker');
   if (isInDocker !== null) return isInDocker ? 'docker' : 'podman';
-  // The docker daemon did not respond. With `live-restore`, its detached containers may still be
-  // running, and ours may be among them. In that case choose docker, unless podman has a container
-  // with this name.
+  // The docker daemon did not respond, so it is unknown whether docker has our container. With
+  // docker's option `live-restore`, detached containers keep running without the docker daemon. So
+  // choose docker if our container is a detached one, some docker container may still be running,
+  // and podman reports no container with this name.
   const mayRun = resource.detach && (await hasContainers());
   return mayRun && (await ask('podman')) !== true ? 'docker' : 'podman';
 }

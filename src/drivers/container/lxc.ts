@@ -156,7 +156,10 @@ async function awaitPing(order: Order): Promise<string | null> {
   return awaitCall(order, argv, `${ping} does not answer ping`);
 }
 
-/** Waits until programs can run in the container, but only if another resource needs this. */
+/**
+ * Waits until programs can run in the container. Does not wait if no enabled resource of the
+ * service runs inside this container.
+ */
 async function awaitOperational(order: Order): Promise<string | null> {
   const {resource, context} = order;
   const isInside = ({encap, inside, disabled}: ResourceConfig): boolean =>

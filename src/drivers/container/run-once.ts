@@ -69,8 +69,8 @@ export async function removeContainer({host, resource, context}: Order): Promise
     const ids = listed.stdout.split('\n').filter((line) => line !== '');
     if (isListed && ids.length === 0) return null;
     if (isListed) await ask('kill', ...ids);
-    // Even if `rm` succeeds, this attempt returns a fault, which causes a retry. Only an empty
-    // container list in a later attempt counts as success.
+    // The result below is a fault even if `rm` succeeds, so that `untilAnswered` tries again. The
+    // removal counts as done only when a later attempt lists no container.
     const result = isListed ? await ask('rm', '--force', ...ids) : listed;
     const program = `${engine} ${isListed ? 'rm' : 'ps'}`;
     const fault = sentence({program, result, deadlineMs: rest.deadlineMs});
@@ -82,8 +82,8 @@ export async function removeContainer({host, resource, context}: Order): Promise
 }
 
 /**
- * The label by which the containers of a task are found. A name would not be enough, because
- * another container may have it.
+ * Returns the label that marks the containers of this task. They are found by label and not by
+ * name, because an unrelated container could have the same name.
  */
 function labelOf({rid}: ContainerTaskResource, {service}: DriverContext): string {
   return `ha.task=${service.name}/${rid}`;

@@ -119,7 +119,10 @@ async function start(order: Order): Promise<Untimed> {
   return inTurn(orders, (words) => change(order, 'start', words));
 }
 
-/** LVM may not know a new disk yet. So if the volume is not found, LVM scans the disks once. */
+/**
+ * Reads the volume. If that fails, rescans the disks with `pvscan` and tries once more, because the
+ * volume may be on a new disk that LVM has not seen yet.
+ */
 async function findVolume(order: Order): Promise<LogicalVolume | string> {
   const first = await readVolume(order);
   if (typeof first !== 'string' || order.context.signal.aborted) return first;

@@ -82,9 +82,9 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // If the missing member is itself one of the service's arrays (/dev/md/...), that array is
-    // stopped, so ours can not be running. A missing ordinary disk proves nothing: a running array
-    // can keep using a disk whose device name has disappeared.
+    // A member below /dev/md/ is itself a RAID array. If its device is missing, it is stopped, so
+    // our array on top of it can not be running. A missing ordinary disk proves nothing: a running
+    // array can keep using a disk whose device name has disappeared.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

@@ -178,9 +178,9 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Checks a newly assembled array, which is still read-only, because mdadm also starts incomplete
- * arrays. A complete array is made writable. An incomplete array is stopped again, because writing
- * to it would leave the missing disks outdated.
+ * Makes a newly assembled array writable if it has all its disks. mdadm also starts arrays with
+ * missing disks, so the array was assembled read-only. If disks are missing, the array is stopped
+ * again, because writing to it would leave those disks outdated.
  */
 async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const array = await findArray(order);

@@ -133,7 +133,10 @@ async function start(order: Order): Promise<Untimed> {
   return inTurn(orders, (words) => change(order, 'start', words));
 }
 
-/** LVM may not know a new disk yet. So if the group is not found, LVM scans the disks once. */
+/**
+ * Reads the group. If that fails, rescans the disks with `pvscan` and tries once more, because the
+ * group may be on a new disk that LVM has not seen yet.
+ */
 async function findGroup(order: Order): Promise<VolumeGroup | string> {
   const first = await readGroup(order);
   if (typeof first !== 'string' || order.context.signal.aborted) return first;

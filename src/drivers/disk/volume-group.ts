@@ -140,9 +140,9 @@ export function changesFor(
 const localTag = 'local';
 
 /**
- * Classifies LVM tags by owner: this node, another node of the service, or an unknown host. Every
- * unknown tag is assumed to be a host name, because host tags can not be told from other tags: LVM
- * stores `@NAME` without the `@`.
+ * Classifies LVM tags by owner: this node, another node of the service, or an unknown host. A node
+ * reserves storage with the tag `@NAME`, but LVM drops the `@`, so a host's tag looks like any
+ * other tag. To be safe, every tag except `local` is therefore taken for a host name.
  */
 export function judgeTags(
   tags: readonly string[],
@@ -162,8 +162,9 @@ export function foreseenCommands(
   action: 'start' | 'stop',
   {program, name, node}: {readonly program: string; readonly name: string; readonly node: string},
 ): readonly string[] {
-  // If the group or volume is up now, a real start would come after a stop, and the stop removes
-  // this node's tag. So the dry run shows the start as if the tag were already gone.
+  // A dry run changes nothing, so a group or volume that is up still has this node's tag. A real
+  // start would follow a stop, which removes the tag. So the commands of the start are listed as if
+  // the tag were already gone.
   const isLeft = action === 'start' && found.isUp;
   const tags = isLeft ? {...found.tags, isOurs: false} : found.tags;
   const changes = changesFor(tags, action, node);

@@ -78,8 +78,9 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   }
   if (part === 'client' || (forced && isProved)) return ready;
   if (part === 'replica') {
-    // The service never runs on this peer, so the peer is not writing. But it may have received
-    // newer data from another node while this node was disconnected.
+    // This peer only keeps a replica and never runs the service, so it is not writing. But if
+    // another node has run the service since this node did (`isBehind`), the peer may have received
+    // newer data from that node.
     if (!isBehind) return ready;
     const why = `${node} is not connected, and its replica may be newer`;
     return {

@@ -67,11 +67,12 @@ export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
 }
 
 /**
- * Sets `part` to `replica` for each DRBD peer that is not in `others`, the service's other nodes.
- * Such a peer can not run the service.
+ * Marks the DRBD peers that only keep a replica and can not run the service, by setting their
+ * `part` to `replica`. These are the peers with a disk that match none of the service's other nodes
+ * (`others`).
  *
- * Changes nothing if a node in `others` matches no peer. DRBD may know that node by a different
- * name, and it must not be mistaken for a host that only keeps a replica.
+ * If one of those nodes matches no DRBD peer, no peer is marked. DRBD may know that node by a
+ * different name, and the node would then be mistaken for a host that only keeps a replica.
  */
 export function withReplicas(reading: DrbdReading, others: readonly string[]): DrbdReading {
   const isOf = (node: string, {name}: DrbdPeer): boolean => isSameHost(node, name);

@@ -10,8 +10,8 @@ import {readFile} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 /**
- * The initial interval for polling the I/O counters, ms. A busy, healthy disk completes at least
- * one request in this time.
+ * The first pause between two reads of the I/O counters, ms. It is long enough for a busy, healthy
+ * disk to complete a request. Each further pause is twice as long, up to `pauseMsMax`.
  */
 const pauseMs = 20;
 const pauseMsMax = 500;

@@ -62,10 +62,11 @@ export async function inspectMount(order: Order): Promise<Seen | string> {
 }
 
 /**
- * Prevents a file system that is still in use here from being reported as down, which would let
- * another node mount it too. Two cases need the mount that an earlier probe has recorded:
- * - The configured device name has disappeared after a path failure, or now points to a clone. The
- *   recorded mount is still recognized as ours.
+ * Corrects the verdict from the mount table, with the help of the mount that an earlier probe has
+ * recorded. A file system that is still in use here must not be reported as down, because another
+ * node could then mount it too. There are two such cases:
+ * - The file system is still mounted, but its configured device name has disappeared after a path
+ *   failure, or now points to a clone. The mount counts as ours if it matches the recorded one.
  * - The mount is gone, but the file system is still in use, in a container or after `umount -l`.
  *   Every probe repeats this check until the file system is free.
  */
@@ -109,9 +110,9 @@ async function heldHow(
   const {numbers: disks = [], aliases = []} = identity ?? {};
   const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
   if (by !== null) return `still mounted in the mount namespace of process ${by}`;
-  // Skip the kernel check for a btrfs file system that is still mounted elsewhere (`aliases` is not
-  // empty). Those mounts can only be other subvolumes of this service, and each is reported by its
-  // own resource.
+  // If `aliases` is not empty, this is a btrfs file system that is still mounted elsewhere. So the
+  // kernel is certainly using it, and there is no point in asking. Those mounts can only be other
+  // subvolumes of this service, and each is reported by its own resource.
   if (aliases.length > 0) return null;
   const used = await usedByKernel(disks);
   if (used === null) return null;

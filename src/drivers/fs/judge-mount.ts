@@ -85,11 +85,12 @@ function matcher(
 }
 
 /**
- * A service may mount several btrfs subvolumes of one disk. Returns the mount points of the other
- * subvolumes, so that `resource` does not take them for a conflicting mount of its disk.
+ * A service may mount several btrfs subvolumes of one disk, each as a resource. Returns the mount
+ * points of the subvolumes other than that of `resource`. Normally a second mount of a disk is a
+ * conflict, but these mounts are expected.
  *
- * Mounts of disabled, neutral and standby resources still count as conflicts. Such a resource could
- * keep the disk mounted while the service is reported as down.
+ * Disabled, neutral and standby resources are left out, so their mounts still count as conflicts.
+ * Such a resource could keep the disk mounted while the service is reported as down.
  */
 export function subvolumesBeside(
   resource: FsResource,

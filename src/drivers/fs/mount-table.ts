@@ -90,8 +90,9 @@ export function isWithin(path: string, folder: string): boolean {
 }
 
 /**
- * Returns the values of `root` and `numbers` by which a bind mount of `path` can be recognized in
- * the mount table.
+ * The mount table does not show the source path of a bind mount. It shows the file system that
+ * contains the source (`numbers`), and the source's path within that file system (`root`). Returns
+ * these two values for a bind mount of `path`.
  */
 export function bindIdentity(
   mounts: readonly Mount[],

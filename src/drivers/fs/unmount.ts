@@ -144,9 +144,9 @@ async function unmountBelow(descent: Descent): Promise<Standing | null> {
 }
 
 /**
- * Runs `umount` once. Returns null if the file system is unmounted afterwards. The mount table is
- * trusted only after `umount` has exited, because a mount disappears from the table before all its
- * data is flushed.
+ * Runs `umount` once. Returns null if the file system is unmounted afterwards. A mount disappears
+ * from the mount table before all its data is flushed. So while the `umount` process still exists,
+ * a missing entry in the table does not count as success.
  */
 async function unmountOnce(
   descent: Descent,

@@ -91,8 +91,9 @@ async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
     ...answer(state, text),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
-    // Do not report `adrift` during a split brain. The daemon would react by setting the HAST role
-    // to `secondary`, but the operator needs the role `init` for the repair.
+    // During a split brain, the operator must set the HAST role to `init` for the repair. Do not
+    // report that role as `adrift`, because the daemon would react by setting the role back to
+    // `secondary`.
     ...(adrift && split === null ? {adrift: true} : {}),
   };
 }

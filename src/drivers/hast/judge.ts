@@ -55,8 +55,9 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
 }
 
 /**
- * True if the resource has the role `init` while hastd is running. Without hastd, `local` is null
- * and no role can be set.
+ * True if the resource has the role `init` while hastd is running. `reading.local` shows whether
+ * hastd runs: it is null otherwise. A stopped hastd does not count, because no role can be set
+ * then.
  */
 function isAdrift(reading: HastReading | null): boolean {
   return reading !== null && reading.role === 'init' && reading.local !== null;

@@ -34,7 +34,8 @@ let loading: Promise<GetAttribute | null> | null = null;
 
 /**
  * Returns the users and groups to which the ACL of `path` grants write access. The caller must also
- * check the file mode: these grants only apply if the group write bit is set.
+ * check the file mode. For a file with an ACL, the group bits of the mode are the ACL's mask, so
+ * these grants only apply if the group write bit is set.
  */
 export async function listedWriters(path: string): Promise<ListedWriters> {
   loading ??= loadGetAttribute();

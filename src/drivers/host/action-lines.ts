@@ -42,8 +42,8 @@ export interface FoundAction {
 export type ActionLine = {readonly id: string} & Readonly<Record<string, unknown>>;
 
 /**
- * If the directory has more files than this, none is read, because no daemon writes that many. The
- * limit is high because older versions wrote one file per action.
+ * Maximum number of action files in the directory. No daemon writes more, so `readActionLines`
+ * throws if it finds more. The limit is this high because older versions wrote one file per action.
  */
 const filesMax = 4 * servicesMax;
 const namePattern = /^[0-9a-f-]{36}$/;
@@ -67,8 +67,9 @@ export async function readActionLines(
 }
 
 /**
- * Parses the lines of a file, and skips incomplete ones. A file without any valid line counts as
- * one action whose id is the file name, because older versions wrote one file per action.
+ * Parses the lines of a file, and skips incomplete ones. Older versions wrote one file per action,
+ * named by the action's id. So a file that has text but no valid line still counts as one action,
+ * with the file name as its id.
  */
 function linesOf(name: string, text: string): readonly ActionLine[] {
   if (text === '') return [];

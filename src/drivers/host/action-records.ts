@@ -88,7 +88,7 @@ export class ActionRecords {
   /**
    * Records an action before its process is spawned. Returns null if the write fails or takes
    * longer than `boundMs`. A restarted daemon might then not find the process, so the caller must
-   * not run the action. Only a stop may run anyway.
+   * not run a start or a task. A stop is run even without a record.
    */
   async begin(facts: ActionFacts, boundMs: number): Promise<ActionRecord | null> {
     const mark = randomUUID();

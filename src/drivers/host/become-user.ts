@@ -7,8 +7,8 @@ import {run} from './run.ts';
 const lookUpMs = 5_000;
 
 /**
- * Returns the group ids of the user, the primary group first, or an error message. This runs a
- * program as root, so call it before accepting any input from clients.
+ * Returns the group ids of the user, the primary group first, or an error message. This runs id(1)
+ * while the process is still root, so call it before accepting any input from clients.
  */
 export async function groupsOf(user: string): Promise<readonly number[] | string> {
   return numbersOf('-G', user);

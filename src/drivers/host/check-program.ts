@@ -25,8 +25,8 @@ const pathCharsMax = 4_096;
 
 /**
  * Checks that a program is executable, and that no other user can modify it. Never rejects. The
- * caller must apply a timeout, because the check can block on a hung file system. `oneAtATime` only
- * limits how many threads such checks can block.
+ * caller must apply a timeout, because the check can block on a hung file system. The check runs
+ * through `oneAtATime`, which limits how many threads can be blocked, but has no timeout.
  */
 export async function checkProgram(name: string): Promise<ProgramCheck> {
   if (name === '' || name.includes('\0') || name.length > pathCharsMax) {

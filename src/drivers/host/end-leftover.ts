@@ -103,10 +103,10 @@ function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
 }
 
 /**
- * Finds the process of an action whose pid was not recorded. This happens if the daemon was killed
- * right after the process was created. Several processes may have the action id in their
- * environment. The action's main process is the one that leads its session and has the recorded
- * command line.
+ * Finds the main process of an action whose pid was not recorded, because the daemon was killed
+ * right after it had created the process. The search uses the action id in the environment of each
+ * process. Children inherit that id, so several processes may have it. The main process is the one
+ * that leads its session and has the recorded command line.
  */
 function judgeMarked({id, facts}: FoundAction, table: readonly ProcessSeen[]): Judged {
   const marked = table.filter((one) => one.mark === id && one.state !== 'Z');

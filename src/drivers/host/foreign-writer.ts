@@ -110,7 +110,10 @@ async function writerOf(
   return group === undefined ? null : writableBy(at, `the group ${group} (ACL)`);
 }
 
-/** Builds the finding, with the command that fixes it. `chmod go-w` works for ACL entries too. */
+/**
+ * Describes that `who` can write to the path `at`, and names the command that removes the access.
+ * `chmod go-w` also disables write access that an ACL grants.
+ */
 function writableBy(at: string, who: string): ForeignWriter {
   return {at, why: `it is writable by ${who}`, command: 'chmod go-w'};
 }

@@ -1,8 +1,9 @@
 /**
  * Keeps a hung mount, such as that of a dead NFS server, from blocking other services and the
- * journal. Each call to a hung mount blocks one of the few threads of Node.js indefinitely. So at
- * most two checks of programs or mounts run at a time. If a check hangs, the next one may start.
- * But all checks together, hung or not, never occupy more than half of the threads.
+ * journal. Node.js runs file system calls in a small thread pool, and each call to a hung mount
+ * blocks one of these threads indefinitely. So at most two checks of programs or mounts run at a
+ * time. A check that hangs no longer counts towards these two, so that the next one can start. But
+ * all checks together, hung or not, never occupy more than half of the threads.
  */
 
 import {Places} from '../../kernel/places.ts';
@@ -22,8 +23,8 @@ let lostCount = 0;
 const underWay = new Map<string, Promise<unknown>>();
 
 /**
- * Runs `look` as soon as possible. If a check with the same key is already running, returns its
- * result.
+ * Runs the check `look` as soon as a slot is free. If a check with the same key is already waiting
+ * or running, `look` is not called, and the result of that earlier check is returned.
  */
 export async function oneAtATime<Value>(key: string, look: () => Promise<Value>): Promise<Value> {
   const shared = underWay.get(key) as Promise<Value> | undefined;

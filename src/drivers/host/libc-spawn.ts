@@ -136,12 +136,12 @@ function bindAll(bind: (prototype: string) => Call): LibcSpawn {
       const argv = [...order.argv, null];
       const variables = [...order.variables, null];
       const args = [pid, order.path, actions, attributes, argv, variables];
-      // A new child briefly inherits the output pipes of other children, which delays the end of
-      // file on those pipes. The daemon handles this in one of two ways:
-      // - With `closeFrom`, posix_spawn closes the inherited files itself, and can run in a worker
-      //   thread.
-      // - Without it, posix_spawn runs in the main thread. It blocks the event loop until the
-      //   child's exec has closed the files.
+      // A new child inherits the output pipes of all other children. Until it closes them, the
+      // daemon sees no end of file on those pipes. This is handled in one of two ways:
+      // - If the C library has `closeFrom`, posix_spawn closes the inherited files itself, and can
+      //   run in a worker thread.
+      // - Otherwise posix_spawn runs in the main thread. It blocks the event loop until the child's
+      //   exec has closed the files, so the daemon never sees them open.
       if (libc.closeFrom === null) await spawnTurn();
       const result = await (libc.closeFrom === null
         ? libc.spawn(...args)

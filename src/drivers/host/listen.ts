@@ -54,10 +54,10 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
     if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
-    // If a background process still has the pipe open, hand the pipe to `drainForever`. First wait
-    // out two harmless reasons why the pipe may look open:
-    // - A child that is being spawned inherits the pipe briefly.
-    // - A stream needs two turns of the event loop to notice the end of file.
+    // If a background process still has the pipe open, hand the pipe to `drainForever`. But the
+    // pipe can also look open for a moment without such a process, so first wait for two things:
+    // - The end of the spawns in progress, because each new child inherits the pipe briefly.
+    // - Two turns of the event loop, which a stream needs to notice the end of file.
     await spawnsSettled();
     await nextTurn().then(nextTurn);
     readNow();

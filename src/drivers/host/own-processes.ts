@@ -66,14 +66,14 @@ export async function ownProcesses(traits: Traits): Promise<Result<readonly OwnP
 
 /**
  * Returns a function that tests whether a process belongs to the session of `leader`. Comparing
- * session ids is not enough, because a session id is the leader's pid, and pids are reused. There
- * are three cases:
- * - The leader still has that pid: all processes in the session match.
- * - Another process has the pid: nothing matches, because the kernel reuses a pid only after its
- *   session is empty.
- * - No process has the pid: another process may have had the pid meanwhile, and left a session with
- *   this id behind. So a process in the session matches only if it runs the same executable as the
- *   leader did.
+ * session ids is not enough, because a session id is the leader's pid, and pids are reused. The
+ * test depends on who has the leader's pid now:
+ * - The leader itself: all processes in the session match.
+ * - Another process: nothing matches. The kernel reuses a pid only after the session with that id
+ *   is empty, so the leader's session is gone.
+ * - No process: the session may be the leader's, or that of a later process that got the same pid
+ *   and has exited too. So a process in the session matches only if it runs the same executable as
+ *   the leader did.
  */
 async function sessionOf(leader: Leader | null): Promise<(pid: number) => Promise<boolean>> {
   if (leader === null) return async () => false;

@@ -21,7 +21,8 @@ export interface PoolPlace {
 
 /**
  * Maximum number of disk labels that are read in parallel. If blkid has listed the pool's disks,
- * only the first batch is read: one active disk is enough, because each has the current label.
+ * this is also the total number that is read. That is enough, because every disk that is still in
+ * the pool has the current label.
  */
 const labelsMax = 32;
 /** Maximum number of disks that are searched for the pool. */

@@ -82,8 +82,8 @@ export async function launchRefusal(
   const result = await run({argv: ['test', '-x', program], before: before.value, ...limits});
   const fault = launchFault(result);
   if (fault !== null) return fault;
-  // Repeat the test as the daemon's user, to tell a permission problem from a missing program. A
-  // missing program is reported by another check.
+  // Run `test -x` again, this time as the daemon's user. If that fails too, the program is missing
+  // and the configured user is not the problem. Another check reports a missing program.
   const isThere = (await run({argv: ['test', '-x', program], ...limits})).code === 0;
   if (result.kind !== 'exited' || result.code !== 1 || !isThere) return null;
   return `${program} is not executable for ${runAs.user ?? `the group ${runAs.group}`}`;

@@ -120,8 +120,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
       return finish(await supervise(child, options, deadline));
     }
     if (child !== 'hangs') return finish({kind: child});
-    // Creating the process hangs, so the program may still start later. Report this like a process
-    // that could not be killed.
+    // The spawn call hangs, so the program may still start later. Report this like a process that
+    // could not be killed.
     return finish({kind: deadline.state() ?? 'timed-out', began: true, ended: false});
   } catch (error) {
     return finish({kind: 'spawn-failed', fault: faultOf(options.argv, error)});
@@ -309,8 +309,8 @@ async function supervise(
 
 /**
  * Waits until the child exits or the timeout expires. After a timeout, it waits two more turns of
- * the event loop for the exit. This avoids a false timeout after the machine was paused, when the
- * timer can fire before the daemon learns of an exit that was in time.
+ * the event loop for the exit. The reason: if the machine was paused, the child may have exited in
+ * time, but on resume the timer can fire before the daemon learns of the exit.
  */
 async function firstEnding(child: Child, deadline: Deadline): Promise<Ending> {
   const exited = child.exited.then(() => 'exit' as const);

@@ -40,9 +40,9 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       if (settle === undefined) break;
       reap(pid, settle);
     }
-    // We get here if the kernel reports an exited child that is not in `running`, for example one
-    // that Node.js started. We must not reap that child, so the kernel would report it again and
-    // again. Poll each of our children by pid instead.
+    // The kernel has reported an exited child that is not in `running`, for example one that
+    // Node.js started. We must not reap that child. But until it is reaped, `libc.ended` keeps
+    // returning it and hides our own exited children. So poll each of our children by pid instead.
     for (const [pid, settle] of running) reap(pid, settle);
   });
   return async ({path, args, environment}): Promise<Child> => {
@@ -66,8 +66,8 @@ function makeSpawnChild(libc: LibcSpawn): StartChild {
       stderr: pipeOutput(stderrFd, libc.read),
       exited,
       exit: () => seen,
-      // Nothing to do: Node.js does not know this child, so it does not keep the event loop alive.
-      // Its open pipes do, but the caller closes those.
+      // Nothing to do. Node.js does not know this child, so the child does not keep the event loop
+      // alive. The child's output pipes can keep the loop alive, but the caller closes them.
       unref: () => {},
     };
   };

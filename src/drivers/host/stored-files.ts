@@ -35,7 +35,8 @@ export async function readStoredFiles(
     if (refusal !== null) return err({kind: 'unfit', text: `${path}: ${refusal}`});
     const read = await readValue(path, {bytesMax, isSecret: value.store === 'secrets'});
     if (!read.ok) return err(faultOf(path, read.code, read.fault));
-    // Bytes that are not UTF-8 were read as U+FFFD, so the program would get another value.
+    // Refuse text that the program would not receive unchanged. An environment variable can not
+    // contain NUL, and bytes that are not valid UTF-8 were replaced by U+FFFD when they were read.
     if (read.text.includes('\0') || read.text.includes('\uFFFD')) {
       return err({kind: 'unfit', text: `${path}: it is not valid UTF-8 text`});
     }

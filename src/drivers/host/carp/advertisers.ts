@@ -18,7 +18,8 @@ interface Known extends Advertiser {
   /** The number of advertisements from other senders since the last one from this sender. */
   readonly others: number;
   /**
-   * How often this sender has alternated with another one. The sequence A, B, A is one turn for A.
+   * How often this sender has sent again after another host had sent in between. For example, after
+   * advertisements from the hosts A, B, A, the count for A is 1.
    */
   readonly turns: number;
 }
@@ -30,9 +31,8 @@ interface Known extends Advertiser {
  */
 const turnsMin = 2;
 /**
- * A sender is forgotten once it has been silent while other hosts sent this many advertisements.
- * The limit is high enough to detect a second master that sends at an eighth of the first one's
- * rate.
+ * A sender is forgotten if other hosts have sent more than this many advertisements since its last
+ * one. So a second master is still detected if it sends only an eighth as often as the first.
  */
 const othersMax = 8;
 /**
