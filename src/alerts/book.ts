@@ -1,7 +1,8 @@
 /**
- * Each node keeps a list of faults. It records when each fault began and ended, and which node sent
- * which alert about it. The nodes tell each other which alerts they have sent, so that each alert
- * is sent only once. If the sending node fails, another node sends the alert.
+ * Each node keeps a list of faults. The list records when each fault began and ended, and which
+ * node sent which alert about it. All nodes can see the same fault, so they tell each other which
+ * alerts they have sent, to avoid duplicates. If the sending node fails, another node sends the
+ * alert.
  */
 
 import {limits} from '../kernel/limit-table.ts';
@@ -59,8 +60,9 @@ export const untold: Telling = {
 };
 
 /**
- * How many ms a fault must be absent before it counts as over, as minimum and maximum. The time
- * starts at the minimum, and doubles each time the fault returns.
+ * A fault counts as over only after it has been absent for some time. These are the minimum and the
+ * maximum of that time, in ms. The time doubles whenever the fault returns, so that a flapping
+ * fault does not cause a flood of alerts.
  */
 const awayMs = [15_000, 900_000] as const;
 /**
@@ -79,9 +81,10 @@ export interface Sight {
 }
 
 /**
- * Chooses which saved faults to keep after a restart of the alert process: those that are over, and
- * those for which an alert was sent or attempted. The others are dropped, because they may have
- * disappeared while the process was down. If a dropped fault still exists, it is recorded as new.
+ * Filters the saved faults after a restart of the alert process. A fault is kept if it is over, or
+ * if an alert about it was sent or attempted. Any other fault may have disappeared while the
+ * process was down, and keeping it could cause a needless alert. So it is dropped. If it still
+ * exists, the next check records it as a new fault.
  */
 export function resume(book: readonly Entry[]): readonly Entry[] {
   const isNoted = ({overMs, tellings}: Entry): boolean =>
@@ -182,8 +185,10 @@ function heedNote(
 type Dated = Note & {readonly atMs: number};
 
 /**
- * True if another node's note is newer than what this entry knows. The note may report the first
- * alert, a reminder, or the end of the fault.
+ * True if another node's note reports a later alert than the last one recorded in this entry. The
+ * later alert can be the first one about the fault, a reminder, or the message that the fault is
+ * over. A "fault is over" note is not accepted after a "problem" alert until this node, too,
+ * considers the fault over.
  */
 function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
   if (own.said === 'nothing') return true;
@@ -197,8 +202,9 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;
-  // The same fault can occur repeatedly, and a note about an earlier occurrence must not match. So
-  // while the fault lasts, a `clear` note does not match. After the fault is over, a note matches
-  // only if this node has tried and failed to send an alert about the fault.
+  // The same fault can occur repeatedly, and a note about an earlier occurrence must not match.
+  // While the fault lasts, a `clear` ("fault is over") note is taken to be about an earlier
+  // occurrence. Once the fault is over, a note matters only if this node is still retrying an alert
+  // about it, because the note then makes the retry unnecessary.
   return overMs === null ? said === 'problem' : own.tries > 0;
 }

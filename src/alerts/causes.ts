@@ -47,9 +47,10 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
 }
 
 /**
- * Avoids two alerts for one link failure. When only one link is left, there is a JEOPARDY fault in
- * addition to the LINK faults. In that case this drops the JEOPARDY fault, adds its text to each
- * LINK fault, and makes each LINK fault critical.
+ * Avoids two alerts for one link failure. If the failure leaves only one working link, the daemon
+ * reports both a LINK fault (the link is down) and a JEOPARDY fault (no redundancy is left). This
+ * function merges them: it drops the JEOPARDY fault, adds its text to each LINK fault, and makes
+ * each LINK fault critical.
  */
 function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
   const jeopardy = causes.filter(({kind}) => kind === 'JEOPARDY');
@@ -96,8 +97,9 @@ function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
   if (kind === 'CONFIG_SKEW') return '';
   if (subject !== '') return subject;
   const named = nodesIn(view, title);
-  // These alarms are about the links between two nodes, and each node's alarm names only its peer.
-  // Adding the local node's name gives both nodes the same key.
+  // JEOPARDY and DEGRADED are about the links between two nodes. Each node names only its peer:
+  // node1 reports "node2", and node2 reports "node1". With the local node's name added, both nodes
+  // get the same key, "node1 node2".
   const isBetween = kind === 'JEOPARDY' || kind === 'DEGRADED';
   return (isBetween ? [...new Set([view.node, ...named])] : named).toSorted().join(' ');
 }

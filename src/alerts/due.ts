@@ -17,8 +17,8 @@ export interface Turn {
 }
 
 /**
- * The nodes take turns to send an alert, so that a second node sends it only if the first has
- * failed to. Each turn lasts for the alert's timeout plus this many ms.
+ * The nodes take turns to send an alert, so that the second node sends it only if the first node
+ * has not delivered it. Each node's turn lasts for the alert's delivery timeout plus this many ms.
  */
 const standInMs = 15_000;
 /** The initial and the maximum delay before a failed alert is retried, ms. */
@@ -30,8 +30,8 @@ const pausesMs = [10_000, 900_000] as const;
 export function dueNow(entry: Entry, alert: AlertConfig, {node, nowMs, rank}: Turn): What | null {
   const {cause, sinceMs, goneMs, overMs} = entry;
   const telling = entry.tellings[alert.name] ?? untold;
-  // Wait until the retry is due. A retry time beyond the longest retry delay means that the clock
-  // was set back, so it is ignored.
+  // After a failed delivery, wait until the retry is due. If the retry time is further away than
+  // the longest retry delay, the clock must have been set back. In that case, do not wait.
   if (telling.nextMs > nowMs && telling.nextMs - nowMs <= pausesMs[1]) return null;
   // The node that sent the last alert about this fault also sends the reminders and the message
   // that the fault is over. The other nodes wait longer, so they send these messages only if that
@@ -52,8 +52,8 @@ export function dueNow(entry: Entry, alert: AlertConfig, {node, nowMs, rank}: Tu
 
 function isWanted({cause}: Entry, {severity, services, nodes}: AlertConfig): boolean {
   if (!isAtLeast(cause.severity, severity)) return false;
-  // The `services` filter is skipped if the fault is not about a service. Likewise, the `nodes`
-  // filter is skipped if the fault is not about a node.
+  // The alert's `services` filter applies only to faults of a service, and its `nodes` filter only
+  // to faults of a node. Any other fault passes the filter.
   const ofService = services === null || cause.service === null;
   const ofNode = nodes === null || cause.node === null;
   return (

@@ -71,8 +71,9 @@ export interface ArbiterRow {
 export type ArbiterQuestion =
   | {readonly kind: 'read'}
   /**
-   * Acquires a new lease for this node. The write succeeds only if the node's `node` and `mark`
-   * entries still have the given revisions. Revision 0 means that the entry must not exist.
+   * Acquires a new lease for this node. This is a compare-and-swap: it succeeds only if the node's
+   * `node` entry is still at `nodeRevision`, and its `mark` entry is still at `markRevision`.
+   * Revision 0 means that the entry must not exist.
    */
   | {
       readonly kind: 'acquire';

@@ -67,8 +67,9 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
   if (code === codes.unauthenticated || noToken.test(detail)) {
     return refused('credentials', detail, 'log-in');
   }
-  // This error means that the JSON gateway could not connect to etcd behind it. The gateway uses
-  // etcd's server certificate as its client certificate. If that certificate is not valid for
+  // The JSON gateway is a proxy inside etcd that forwards HTTP requests to etcd's gRPC API. This
+  // error means that the gateway could not connect to that API. For this connection, the gateway
+  // presents etcd's server certificate as a client certificate. If the certificate is not valid for
   // client authentication, the connection fails although etcd is healthy.
   if (code === codes.unavailable && !detail.startsWith('etcdserver:')) {
     const remedy =

@@ -266,8 +266,9 @@ function nodeEntry(value: Json): NodeEntry {
 }
 
 /**
- * Decodes a `member` entry. Missing fields get the defaults that make a takeover hardest: no
- * watchdog, and services that keep running after the lease has expired.
+ * Decodes a `member` entry. If a field is missing, assume the worst about the node, so that no
+ * unsafe takeover follows: it has no watchdog, and its services keep running after its lease has
+ * expired.
  */
 function memberEntry(value: Json): MemberEntry {
   const {held, keeping} = value;

@@ -9,8 +9,9 @@ import {proofNeeded, proofRank} from './types.ts';
 import type {JudgeQuestion} from './types.ts';
 
 /**
- * Returns the decision to fence the peer, or null if it should not be fenced. With null, the caller
- * decides from the other evidence.
+ * Returns the decision to fence the peer, or null if it should not be fenced. After null, the
+ * caller decides from the other evidence. Despite its name, `disk` is the combined decision from
+ * the disk lease, the arbiter and the node majority.
  */
 export function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
   const {peer, own, serviceClass, takeover} = question;
@@ -40,9 +41,10 @@ export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   if (!isTold || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
-    // Fencing is paused because the peer was fenced recently. Mention the pause only if it is the
-    // sole reason for not fencing. Otherwise the message could lead the operator to fence the peer
-    // manually when that is unsafe.
+    // Automatic fencing is paused because the peer was fenced recently. A message about the pause
+    // could lead the operator to fence the peer by hand. That is safe only if this node would have
+    // fenced the peer without the pause. So repeat the decision without the pause, and mention the
+    // pause only if the result is to fence.
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;

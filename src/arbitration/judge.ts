@@ -171,8 +171,8 @@ function judgeProof(question: JudgeQuestion): Part {
   if (peer.fence === 'confirmed') {
     return enough(question, take('P4', 'fenced', `${peer.node} was fenced and is off`, 'D10'));
   }
-  // Our waiting times assume that the peer has the same configuration as this node. With a
-  // different one, the peer may run its services for longer, so no waiting time is safe.
+  // This node computes from its own configuration how long the peer needs to stop its services. A
+  // peer with a different configuration might need longer, so no waiting time is safe.
   if (question.own.configSkew) {
     const detail =
       `${peer.node} had a different configuration when it was last heard; if it is off, ` +
@@ -184,7 +184,8 @@ function judgeProof(question: JudgeQuestion): Part {
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
   // A peer that announced maintenance keeps its services running after its lease expires, so its
-  // lease proves nothing. If we get here, that maintenance is overdue.
+  // lease proves nothing. `judgeWords` has already handled a maintenance that is still in progress.
+  // So any maintenance that is seen here has run past its announced end.
   const lease =
     peer.keepingMs === null
       ? judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)])
@@ -198,17 +199,19 @@ function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
 }
 
 /**
- * Decides the takeover if the peer is not going to be fenced. The proof is then the peer's expired
- * lease or, failing that, the fact that this node's own network works.
+ * Decides the takeover if the peer is not going to be fenced. The best remaining proof is that the
+ * peer's lease has expired. Without that, there is only the weak proof that this node's own network
+ * works, which suggests that the fault is at the peer.
  */
 function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
     return enough(question, lease);
   }
-  // If all links of this node are down, the peer's silence proves nothing, so refuse. But the links
-  // may be direct cables, which also lose carrier when the peer dies. So if the service needs a
-  // lease as proof and we are waiting for that lease to expire, keep waiting.
+  // If all links of this node are down, the peer's silence proves nothing, so the takeover is
+  // refused. There is one exception, because direct cables also lose carrier when the peer dies. If
+  // the service needs an expired lease as proof, and the peer's lease is still running out, keep
+  // waiting: the lease can prove the stop without any link.
   const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
   if (own.isolated && !(leased && lease?.decision === 'wait')) {
     const detail =
@@ -243,8 +246,9 @@ function enough(question: JudgeQuestion, part: Part): Part {
     const reason = weaknessOf(question, proof);
     return {
       ...part,
-      // The proof is too weak for now. If `waitMs` is set, the peer's watchdog will have fired
-      // after that time, which gives a stronger proof. Then wait instead of refusing.
+      // The proof is too weak for this service. If `waitMs` is set, the proof will get stronger
+      // after that time, because the peer's watchdog will have fired. In that case the decision is
+      // to wait. Otherwise it is to refuse.
       decision: part.waitMs === undefined ? 'refuse' : 'wait',
       reason,
       detail,

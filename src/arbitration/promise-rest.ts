@@ -1,10 +1,10 @@
 import type {PeerEvidence} from './types.ts';
 
 /**
- * Returns for how many more ms the peer's services may still be running. When this node
- * acknowledged the peer's last heartbeat, it promised not to take over for one dead time. The peer
- * may run its services for that long even without a lease. It then needs up to `stopMs` to stop its
- * services (rule I13 in docs/safety.md).
+ * Returns for how many more ms the peer's services might still be running. By acknowledging the
+ * peer's last heartbeat, this node promised not to take over for one dead time. Relying on that
+ * promise, the peer keeps running its services for that long, even if it has lost its lease. It
+ * then needs up to `stopMs` to stop them (rule I13 in docs/safety.md).
  */
 export function restOfPromise(peer: PeerEvidence, stopMs: number): number {
   const silent = (link: PeerEvidence['links'][number]): number =>

@@ -62,14 +62,15 @@ export interface DiskEvidence {
   readonly watchedMs: number;
   /**
    * How long the peer's disk heartbeat must stay unchanged to prove that the peer has stopped its
-   * services or was reset. It is computed from the peer's lease time and watchdog timeout (W in
-   * rule I5 of docs/safety.md).
+   * services or was reset. It is computed from the peer's lease time and watchdog timeout. Rule I5
+   * of docs/safety.md calls this time W.
    */
   readonly waitMs: number;
   readonly deadMs: number;
   /**
-   * Once the peer may no longer run services, it stops them or is reset by its watchdog within this
-   * time (rules I4 and I5 of docs/safety.md).
+   * The longest time from the moment at which the peer loses the right to run services until they
+   * are down, because the peer has stopped them or its watchdog has reset it (rules I4 and I5 of
+   * docs/safety.md).
    */
   readonly stopMs: number;
   /**
@@ -103,8 +104,8 @@ export interface ArbiterEvidence {
    */
   readonly markedMs: number | null;
   /**
-   * Once the peer may no longer run services, it stops them or is reset by its watchdog within this
-   * time.
+   * The longest time from the moment at which the peer loses the right to run services until they
+   * are down, because the peer has stopped them or its watchdog has reset it.
    */
   readonly stopMs: number;
   /**
@@ -131,8 +132,8 @@ export interface QuorumEvidence {
   /** The longest time that the peer needs to stop its services once it has lost quorum. */
   readonly stopMs: number;
   /**
-   * The heartbeat interval, ms. It is also the shortest wait before the decision is repeated,
-   * because only new heartbeats can change it.
+   * The heartbeat interval, ms. While waiting for the peer to lose quorum, this node waits at least
+   * this long before it decides again, because only new heartbeats can change the decision.
    */
   readonly stepMs: number;
 }
@@ -161,8 +162,9 @@ export interface PeerEvidence {
   /** The evidence of the arbiter. Null if none is configured. */
   readonly arbiter: ArbiterEvidence | null;
   /**
-   * The evidence of a node majority. Null if `no_quorum` is neither `stop` nor `self-fence`,
-   * because then a majority proves nothing.
+   * What the other nodes report about the peer, to show that it has lost quorum. Null unless
+   * `no_quorum` is `stop` or `self-fence`. With any other setting, a node without quorum does not
+   * stop its services, so its loss of quorum proves nothing.
    */
   readonly quorum: QuorumEvidence | null;
   /** True if the peer has answered a heartbeat of this daemon since the daemon started. */

@@ -11,9 +11,9 @@ export interface AllowList {
 }
 
 /**
- * Builds the allow list from the proxy's rules. A client's uuid acts as its password. So the list
- * is indexed by a hash (`digest`) of service, uuid and array, which keeps an attacker from guessing
- * a uuid by timing the lookups.
+ * Builds the allow list from the proxy's rules. A client's uuid acts as its password, so the time
+ * that a lookup takes must not reveal how much of a guessed uuid is right. For this reason the list
+ * is indexed by a hash (`digest`) of service, uuid and array, not by the plain values.
  */
 export function allowList(
   rules: readonly ProxyRule[],

@@ -56,8 +56,9 @@ export interface CopyOrder {
   /** True if the replica must be updated before the replication is reversed. */
   readonly finalSync: boolean;
   /**
-   * True if the scheduler made this request, not an operator. If the group has the wrong role for
-   * the request, a scheduled request is skipped, whereas an operator gets an error.
+   * True if the scheduler made this request, not an operator. This matters if the request does not
+   * fit the group's current role (primary or secondary): a scheduled request is then skipped,
+   * whereas an operator gets an error.
    */
   readonly scheduled: boolean;
   /**

@@ -45,7 +45,10 @@ export function wordsUnknown(group: CopyGroup, array: string): CopyDecision | nu
   return decide('unknown', 'word-unknown', text);
 }
 
-/** Returns the peer group on the target array, or a refusal if the service has no such group. */
+/**
+ * Returns the group's counterpart: the group that the service has configured on the array to which
+ * `group` replicates. Returns a refusal if the service has no group on that array.
+ */
 export function otherOf(group: CopyGroup, {others}: CopyOrder): GroupAt | CopyDecision {
   const found = others.find(({array}) => array === group.target);
   if (found !== undefined) return found;
@@ -62,8 +65,9 @@ export function nodeOf(group: CopyGroup, {others}: CopyOrder): string {
 }
 
 /**
- * Returns the array command that overwrites the other array with the promoted array's data. It is
- * only for messages that advise the operator: ha never sends this command itself.
+ * Returns the array command that copies the data back after a failover, from the promoted array to
+ * the former primary, whose data is overwritten. The command is only quoted in messages to the
+ * operator: ha never sends it.
  */
 export function recoverLine({array, group}: GroupAt): string {
   return `setrcopygroup recover -f -waittask ${group} on ${array}`;

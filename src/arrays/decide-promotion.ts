@@ -30,8 +30,9 @@ export function decidePromotion(sight: CopySight, order: CopyOrder, known: Known
 }
 
 /**
- * Decides whether the service may start when the local volumes are already writable. No command is
- * needed. If the other array is writable too, it may have newer data, so the start may be refused.
+ * Decides whether the service may start when the local volumes are already writable, so that no
+ * promotion is needed. The start can still be refused if the volumes on the other array are
+ * writable too, because they might have newer data.
  */
 function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const {here, service} = order;
@@ -164,9 +165,10 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
 }
 
 /**
- * Decides whether to promote the local volumes while replication is stopped. If the stop was an
- * earlier step of this same request, the promotion is safe. If replication had stopped before the
- * request, the other array may have newer data, so `--force` is required.
+ * Decides whether to promote the local volumes while replication is stopped. A planned role swap
+ * first stops the replication itself, so if this same request has sent the stop, the promotion is
+ * safe. If replication had stopped before the request, the other array might have newer data, so
+ * `--force` is required.
  */
 function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): CopyDecision {
   if (partner.status !== 'Stopped') {

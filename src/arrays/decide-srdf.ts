@@ -67,9 +67,9 @@ const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
  */
 function startFirst(known: Known): SrdfDecision {
   const {word, state, writable} = known;
-  // Refuse if R2, the receiving array, was promoted. The state then is `Failed Over`, but while the
-  // links are down it only says `Partitioned`. So also check for read-only local devices, which are
-  // another result of a promotion of R2.
+  // Refuse if R2, the receiving array, was promoted. Normally the state `Failed Over` shows this.
+  // But while the links between the arrays are down, the state is `Partitioned` whether or not R2
+  // was promoted. A promotion of R2 also makes the local devices read-only, so check for that too.
   if (word === 'failedover' || writable === false) {
     const text = `R1, ${state}: the other side was promoted and has newer data`;
     return refuse(
@@ -95,8 +95,8 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
       : refuse(`R2, ${state}: both sides are writable, and their data differs. ${way}`);
   }
   if (word === 'partitioned' || word === 'suspended') {
-    // In these two states, only the devices show whether R2 (the local array) is already promoted.
-    // If they are writable, it is, and the start needs no command.
+    // `Partitioned` and `Suspended` do not tell whether R2 (the local array) has already been
+    // promoted. Writable local devices show that it has, and the start then needs no command.
     if (known.writable === true) return done(known);
     if (known.writable === null)
       return refuse(

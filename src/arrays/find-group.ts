@@ -32,8 +32,9 @@ export function groupIn(
   const meant = rows.filter(({target}) => targets.includes(target));
   const among = meant.length > 0 ? meant : rows;
   const used = among.filter(({status}) => status.text !== standbyStatus);
-  // A group that replicates to two arrays has one row for each. Prefer a row whose replication is
-  // not `Started`, so that the caller notices if that row's target array has been promoted.
+  // A group that replicates to two arrays has one row for each target array. Promoting a target
+  // array stops the replication to it. So prefer a row whose status is not `Started`: otherwise the
+  // healthy row would hide a promotion from the caller.
   const group = used.find(({status}) => status.known !== 'Started') ?? used[0] ?? among[0];
   if (group === undefined) return {kind: 'missing'};
   return group.fault === null ? {kind: 'group', group} : unreadable(group);

@@ -134,9 +134,9 @@ function gather(rows: readonly Row[]): Read<readonly CopyGroup[]> {
         row.kind === 'odd' ? row.why : `volume ${row.fields[0]} is listed without a group`;
       const own: Draft | undefined = open ?? groups.at(-1);
       if (own !== undefined) own.fault ??= why;
-      // This line belongs to no group, so a group's header line may be missing from the output.
-      // That could be the very group a caller looks for. Add a placeholder without a name, so that
-      // the caller gets "unreadable" instead of "no such group".
+      // This line is not under any group's header line, so a header may be missing from the output.
+      // The missing header could be that of the group that a caller looks for. Add a placeholder
+      // group without a name, so that the caller gets "unreadable" instead of "no such group".
       if (open === null) begin([], why);
     }
     if (groups.length > groupsMax) return err(`the array lists more than ${groupsMax} groups`);

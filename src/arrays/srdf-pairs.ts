@@ -50,8 +50,8 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
     const words = new Set(found.map((pair) => textOf(pair, key)));
     return words.size === 1 ? [...words][0]! : 'mixed';
   };
-  // Pick the local device of each pair, which may be the source or the target. It is the one that
-  // has a logical device name (`ld_name`).
+  // Each pair has a source and a target device, and either of them can be the one on the local
+  // array. The local device is recognized by having a logical device name (`ld_name`).
   const own = found.flatMap((pair) =>
     within(pair, 'Source')
       .concat(within(pair, 'Target'))

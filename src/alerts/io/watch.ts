@@ -39,8 +39,9 @@ export class Watch {
   #alerts: readonly AlertConfig[] = [];
   #book: readonly Entry[] | null = null;
   /**
-   * Avoids writing the same list of faults twice, and logging the same write error twice. Holds the
-   * JSON that was last saved, or the error message if the last save failed.
+   * The result of the last attempt to save the list of faults: the JSON that was written, or the
+   * error message if the write failed. The next attempt compares against it, to avoid rewriting an
+   * unchanged list or logging the same error again.
    */
   #saved = '';
   #keeping: Promise<void> = Promise.resolve();
@@ -159,9 +160,9 @@ export class Watch {
     const nowMs = this.#ports.nowMs();
     this.#book = (this.#book ?? []).map((entry) => {
       const id = ids.get(faultOf(entry));
-      // The receiver matches the later "fault is over" message to this alert by the fault's id.
-      // While we were sending, the entry's id may have been replaced by that of another node. So if
-      // our alert was delivered, restore the id that we sent.
+      // While we were sending, this entry may have adopted another node's id for the same fault. If
+      // our alert was delivered, go back to the id that we sent. The later "fault is over" message
+      // must carry that id, or the receiver can not match it to the alert.
       if (id === undefined || (id !== entry.id && !ok)) return entry;
       return afterTry({...entry, id}, alert.name, {...outcome, nowMs});
     });
@@ -202,8 +203,9 @@ export class Watch {
 const isHeard = (state: string): boolean => state === 'alive' || state === 'degraded';
 
 /**
- * Returns a local key for one occurrence of a fault. The fault's `id` can not serve as this key,
- * because it may be replaced by another node's id.
+ * Returns a key that identifies one occurrence of a fault on this node. The fault's `id` is not
+ * stable enough for this: when another node sends an alert about the fault, this node adopts that
+ * node's id.
  */
 const faultOf = ({cause, sinceMs}: Entry): string => `${sinceMs} ${cause.key}`;
 

@@ -38,8 +38,9 @@ export class EtcdArbiter {
   /** The index of the member that answered last. It is tried first. */
   #favourite = 0;
   /**
-   * True once this node's etcd entries are known to be signed with the current cluster key. It
-   * starts as false, because a configuration reload may have changed the key.
+   * True once this object has rewritten this node's etcd entries with a signature from the current
+   * cluster key. The existing entries may have been signed before a configuration reload changed
+   * the key. So this starts as false, and the first successful lease renewal rewrites them.
    */
   #isSealed = false;
 
@@ -84,8 +85,9 @@ export class EtcdArbiter {
   }
 
   /**
-   * Takes a lease. If etcd has created the lease but its answer was lost, the next attempt gets
-   * "already exists". This counts as success.
+   * Creates an etcd lease with the id that the caller chose, and writes this node's entries. If
+   * etcd creates the lease but its response is lost, a retry with the same id gets the error
+   * "already exists". That error counts as success.
    */
   async #acquire(
     question: ArbiterQuestion & {readonly kind: 'acquire'},

@@ -1,8 +1,8 @@
 /**
- * Opens, feeds and releases this node's watchdog when the engine requests it. Before each feed, it
- * checks that this node may still run services. Every call to the driver has a timeout, and a call
- * that hangs is reported. A hanging call can not be cancelled, so it keeps one thread of the
- * Node.js thread pool busy.
+ * Opens, feeds and releases this node's watchdog when the engine requests it. Each request to feed
+ * carries the time at which this node's right to run services ends, and is ignored after that time.
+ * Every call to the driver has a timeout, and a call that hangs is reported. A hanging call can not
+ * be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
 import {detectVirtualMachine} from '../../drivers/host/virtual-machine.ts';
@@ -116,9 +116,10 @@ export class Watchdog {
   }
 
   /**
-   * Called at daemon shutdown. Waits until any open or release of the device has finished. If the
-   * device is still being opened, it is disarmed right after the open. A watchdog that was already
-   * armed is not disarmed here: only the engine decides that.
+   * Called at daemon shutdown. Waits until any open or release of the device has finished. Opening
+   * the device arms the watchdog, so an open that is still in progress is followed at once by a
+   * release. A watchdog that was armed before this call stays armed, unless the engine has called
+   * `release`.
    */
   async close(): Promise<void> {
     this.#isEnding = true;

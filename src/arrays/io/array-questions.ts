@@ -37,8 +37,9 @@ export interface ArrayQuestions {
 interface Kept {
   readonly sinceMs: number;
   /**
-   * The abort signal of the caller that started this shared query. Other callers that wait for the
-   * same response check it: if the query was aborted, they send a new one.
+   * The abort signal of the caller that started this query. Other callers share the response, so an
+   * abort by the first caller would make them fail too. They check this signal to detect that case,
+   * and then send a new query.
    */
   readonly signal: AbortSignal;
   readonly answer: Promise<Answer<readonly CopyGroup[]>>;

@@ -87,9 +87,9 @@ export async function reconcile(task: Reconciliation): Promise<Reconciled> {
 }
 
 /**
- * Reads the arrays' state and decides the next step. Also returns `other`, the group's counterpart
- * on the array that it replicates to. The counterpart is found by the array's name, because several
- * arrays may use the same group name.
+ * Reads the arrays' state and decides the next step. Also returns `other`, the counterpart of the
+ * local group on the array that it replicates to. The counterpart is looked up by that array's
+ * name, not by the group's name, because groups on several arrays can have the same name.
  */
 async function decideNow(
   task: Reconciliation,
@@ -203,9 +203,10 @@ function logOutput(reply: ArrayReply, log: (line: string) => void): void {
 const outputLinesMax = 20;
 
 /**
- * Interprets the response to a command, and returns null on success. If the response is unclear,
- * the result is `look`: the caller must read the arrays' state to see whether the command worked.
- * A `sync` command never gives `look`, because its effect can not be seen in that state.
+ * Interprets the response to a command, and returns null on success. If the response does not show
+ * whether the command worked, the result is `look`: the caller must read the arrays' state to find
+ * out. That does not work for a `sync` command, whose effect is not visible in the state. So an
+ * unclear response to `sync` gives `unknown` or `failed` instead.
  */
 function failureOf(reply: ArrayReply, kind: CopyCommandKind, head: string): Failure | null {
   if (reply.kind === 'unsent') return {kind: 'unsent', text: `${head}not sent: ${reply.why}`};

@@ -19,7 +19,10 @@ import {confirm} from './confirm.ts';
  */
 const lossMs = 120_000;
 
-/** True if the service is down, and it last ran at a different site from that of `node`. */
+/**
+ * True if starting the service on `node` would move it between the main site and the disaster site.
+ * That is, the service is down now, and it last ran at the site that `node` is not in.
+ */
 export function changesSite(service: ServiceView, node: NodeName): boolean {
   const {drpnodes = [], instances, owner} = service;
   if (drpnodes.length === 0 || owner !== null) return false;

@@ -37,13 +37,15 @@ export interface Step {
    */
   readonly endsDaemon?: boolean;
   /**
-   * True for a step that only accompanies a start, such as an unfreeze. `--dry-run` prints just the
-   * title of such a step, because the output for the start already covers its effect.
+   * True for a step that is sent together with a start, such as an unfreeze. For such a step,
+   * `--dry-run` prints only the title and does not ask the daemon for a plan, because the plan of
+   * the start already shows what would happen.
    */
   readonly toldByStart?: boolean;
   /**
-   * If true, the step does not fail on a node where the service is not configured. For example,
-   * there is no need to freeze a service on a node that would never start it.
+   * If true, the step counts as successful on a node where the service is not configured. A freeze
+   * is an example: its purpose is to keep the node from starting the service, and such a node would
+   * never start it anyway.
    */
   readonly mayLack?: boolean;
 }
@@ -65,8 +67,8 @@ interface StepEnd {
 export type Afterword = (failed: readonly Step[]) => string;
 
 /**
- * The timeout in ms for cleanup steps, which are still sent after Ctrl-C. It is just long enough
- * for a live node to accept the request.
+ * After Ctrl-C, the steps that must always run (such as cleanup) are still sent. This is how long
+ * `ha` waits for each of them, in ms: just long enough for a live node to accept the request.
  */
 const restMs = 1_000;
 

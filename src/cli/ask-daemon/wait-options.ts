@@ -26,8 +26,9 @@ export function patienceOf(invocation: Invocation): Patience | number {
   if (typeof text !== 'string' || text === '') return {wait, waitMs: null};
   if (!wait) return misuse(world, command, '--wait and --no-wait can not be combined');
   const waitMs = parseDuration(text);
-  // Treat `--wait=0` as `--no-wait`. With a real timeout of 0 we would disconnect at once, and the
-  // daemon would cancel the request if it was still forwarding it to another node.
+  // Treat `--wait=0` as `--no-wait`, which still waits until the request has been accepted. A
+  // literal timeout of 0 would disconnect at once. If the daemon was still forwarding the request
+  // to another node, the disconnect would cancel it.
   if (waitMs === 0) return {wait: false, waitMs: null};
   if (waitMs !== null) return {wait, waitMs};
   return misuse(world, command, `--wait must be a duration such as 30s or 2m, but is "${text}"`);

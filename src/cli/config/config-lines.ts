@@ -38,9 +38,10 @@ export function findingLines(directory: string, findings: readonly Finding[]): r
 }
 
 /**
- * Wraps a hint to the page width, but keeps a shell command at its end (`type: (COMMANDS)`) on one
- * line. Users paste such commands. If a line break fell before a `>`, the command would print a
- * secret on the screen instead of writing it to a file.
+ * Wraps a hint to the page width. If the hint ends with a shell command (`type: (COMMANDS)`), the
+ * command is not wrapped, because users paste it into a shell. Some of these commands redirect a
+ * secret into a file. With a line break before the `>`, they would print the secret on the screen
+ * instead.
  */
 function hintLines(hint: string): readonly Line[] {
   const [text = '', ...commands] = hint.split(/(?<= type:) (?=\()/);

@@ -75,8 +75,9 @@ function configText(config: ClusterConfig): string {
 }
 
 /**
- * Renames the quorum's field `policy` to its configuration key, `no_quorum`. The table `words` can
- * not do this, because it already maps `policy` to `placement`.
+ * Renames the quorum's field `policy`, so that it is printed under its configuration key,
+ * `no_quorum`. Other fields are renamed through the table `words`. That does not work here, because
+ * the table already maps an unrelated field, also called `policy`, to `placement`.
  */
 function quorumWords(quorum: QuorumConfig | null): object | null {
   if (quorum === null) return null;
@@ -85,8 +86,8 @@ function quorumWords(quorum: QuorumConfig | null): object | null {
 }
 
 /**
- * Converts a service's tracking settings to fields that print as `track` and the related options.
- * Empty if tracking is not configured.
+ * Converts a service's settings for tracking the network to the fields that are printed as `track`,
+ * `track_interface` and `track_delay`. Empty if tracking is not configured.
  */
 function trackWords(track: TrackConfig | undefined): object {
   if (track === undefined) return {};

@@ -104,7 +104,8 @@ export function peerIs(node: DemoNodeName, state: 'alive' | 'silent'): Expectati
 }
 
 /**
- * Expects that the node has waited for this reason at least once since the last action of the demo.
+ * Expects that the node has waited at least once since the demo's last action, with `reason` as the
+ * reason code. `words` describes that reason for the display.
  */
 export function waitedFor(node: DemoNodeName, reason: string, words: string): Expectation {
   return {

@@ -110,8 +110,8 @@ async function writeNode(
 }
 
 /**
- * Changes cluster.conf of the second node so that its daemon freezes the service when it starts.
- * Call the returned function to restore the file.
+ * Changes the second node's cluster.conf, so that its daemon freezes the service at daemon startup
+ * instead of starting it. Call the returned function to restore the file.
  */
 export async function freezeOnStart({conf}: NodePaths): Promise<() => Promise<void>> {
   const path = join(conf, 'cluster.conf');

@@ -83,8 +83,9 @@ function diskOf(found: {
     naa: `6001405${digits.slice(0, 25).padEnd(25, '0')}`,
     serial: wwn,
     vendor: 'LIO-ORG',
-    // Keep the SCSI product name that clients see. LIO reports the first 15 characters of the
-    // disk's name, or the model if `emulate_model_alias` is off.
+    // Keep the SCSI product name that clients saw under LIO. If LIO's attribute
+    // `emulate_model_alias` is off, that name is `model`. Otherwise it is the first 15 characters
+    // of the disk's name.
     product: attributes?.emulate_model_alias === 0 ? model : name.slice(0, 15),
     ...(user === undefined ? {} : {chap_user: user, chap_file: `/etc/ha/chap.${name}`}),
   };

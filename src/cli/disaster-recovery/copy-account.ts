@@ -59,9 +59,9 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
 }
 
 /**
- * Returns shell commands that rewrite a file of SSH keys with `lines`. Nodes that did not report
- * their keys keep their old lines, so that they do not lose access. `silent` has a grep pattern for
- * the lines of each such node.
+ * Returns shell commands that replace the content of an SSH key file with `lines`. A node that did
+ * not report its keys is missing from `lines`, and would lose access. So its lines are copied from
+ * the old file. `silent` has one grep pattern per such node, which finds those lines.
  */
 function replaced(
   path: string,

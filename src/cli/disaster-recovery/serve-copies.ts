@@ -53,18 +53,18 @@ export async function serve({world}: Invocation, names: string): Promise<number>
 }
 
 /**
- * On Solaris, the account gets its ZFS rights from a profile. These rights only apply to commands
- * that `pfexec` starts.
+ * On Solaris, puts `pfexec` in front of the command. There the account gets its ZFS rights from an
+ * RBAC profile, and such rights apply only to commands that are run through `pfexec`.
  */
 function withProfile({platform}: World, words: readonly string[]): readonly string[] {
   return platform === 'sunos' ? ['pfexec', ...words] : words;
 }
 
 /**
- * Keeps the sender from choosing mount points on this host, by refusing a `zfs receive` without `-x
- * mountpoint`. Returns the error message, or null if the command is allowed. The rule does not
- * apply to ZFS versions that are too old for `-x`. These are detected by their lack of the property
- * `receive_resume_token`.
+ * Refuses a `zfs receive` without `-x mountpoint`, because the sender could otherwise choose mount
+ * points on this host. Returns the error message, or null if the command is allowed. Old ZFS
+ * versions have no `-x`, so on them the command is allowed without it. A version counts as old if
+ * it does not know the property `receive_resume_token`.
  */
 async function strayProperties(words: readonly string[], ask: Ask): Promise<string | null> {
   if (!takesAllProperties(words)) return null;

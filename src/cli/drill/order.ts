@@ -8,9 +8,9 @@ import type {Fault} from './fault-options.ts';
 
 export interface DrillPlan {
   /**
-   * The fault to simulate for the forecast. Its duration is the real one, which may differ from
-   * what the user typed: a killed daemon restarts after `restartMs`, and a powered-off node stays
-   * off.
+   * The fault that the forecast simulates. Its duration is how long the fault will really last,
+   * which can differ from what the user typed: systemd restarts a killed daemon within `restartMs`,
+   * and a powered-off node stays off.
    */
   readonly fault: Fault;
   readonly orders: readonly (DrillOrder & {readonly node: NodeName})[];

@@ -12,8 +12,8 @@ export function standingOf({services, nodes, clusterFrozen}: DaemonView): Standi
   );
   const ofServices = services.flatMap((service) => {
     const {name, owner} = service;
-    // The simulator would start a service that is down in the real cluster. To keep it down, freeze
-    // it on all its nodes.
+    // This service is down in the real cluster, but the simulated cluster would start it. To keep
+    // it down in the simulation too, freeze it there on all its nodes.
     if (owner === null) return service.nodes.map(orderOf(`freeze-stop ${name}`));
     const frozen = service.instances.filter(isFrozenInstance);
     return frozen.map(({node}) => node).map(orderOf(`freeze ${name}`));

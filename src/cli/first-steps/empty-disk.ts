@@ -10,8 +10,9 @@ import {open, readdir, realpath} from 'node:fs/promises';
 import {join} from 'node:path';
 
 /**
- * How many bytes at the start of a disk must be zero for it to count as empty. All common disk
- * formats write something in this range. It is four times what the heartbeats of eight nodes need.
+ * A disk counts as empty if this many bytes at its start are zero. All common disk formats write
+ * something in this range, so a disk in use is recognized. The range is also four times as large as
+ * the area that the heartbeats of eight nodes overwrite.
  */
 const lookedAtBytes = 1_024 * 1_024;
 const disksMax = 256;

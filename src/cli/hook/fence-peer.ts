@@ -89,8 +89,9 @@ async function isWritten(disk: string): Promise<boolean> {
 }
 
 /**
- * Returns the host names of the DRBD peers, from the environment. DRBD 9 passes a node id, and 8.4
- * passes names. Empty if DRBD passes neither.
+ * Returns the host names of the DRBD peers, from the environment variables that DRBD sets. DRBD 8.4
+ * passes the names directly. DRBD 9 passes the peer's node id, and the name is in the variable
+ * `DRBD_NODE_ID_<id>`. Empty if none of these variables is set.
  */
 function peersIn(env: World['env']): readonly string[] {
   const byNumber = env[`DRBD_NODE_ID_${env['DRBD_PEER_NODE_ID'] ?? ''}`];

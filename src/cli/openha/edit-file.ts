@@ -57,9 +57,10 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
 }
 
 /**
- * Returns the configuration errors that the change would add. The caller rejects such a change,
- * because the daemon would not start with it. Changes to the file `monitor` are not checked. `hb
- * -a` builds that file one line at a time, so it is invalid until every node has a line.
+ * Returns the configuration errors that the change would add. The caller rejects a change that adds
+ * errors, because the daemon would not start with them. Changes to the file `monitor` are not
+ * checked: users build that file one line at a time with `hb -a`, and it is invalid until every
+ * node has a line.
  */
 async function errorsBy(
   {paths}: OpenhaLine,

@@ -24,8 +24,9 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
   }
   const paths = pathsOf(world, {});
   if (world.env['HA_SERVICE'] === name) {
-    // The daemon sets `HA_SERVICE` for the scripts of a service. So we were called as a script of
-    // this very service, and the daemon is waiting for us. Sending it a request would deadlock.
+    // The daemon sets `HA_SERVICE` when it runs a script of a service. The variable names this very
+    // service, so the daemon has called this program as the service's script, and is waiting for it
+    // to exit. Asking the daemon to start or stop the service now would deadlock.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
       `${program}: the daemon can not use this command as a service script, because the command ` +

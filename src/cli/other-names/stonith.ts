@@ -60,8 +60,9 @@ function mayRun(one: InstanceView): boolean {
 }
 
 /**
- * True if the named node does not block a local start of the service. This holds for the local
- * node, for a node that is known to be off, and for a silent node, which this command will fence.
+ * True if it is safe to start the service locally even though the named node was last reported to
+ * run it. This holds for the local node itself, for a node that is known to be off, and for a
+ * silent node, because this command will fence it.
  */
 function isSettled({nodes}: EngineView, name: string): boolean {
   const node = nodes.find((one) => one.name === name);

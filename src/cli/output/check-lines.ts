@@ -21,8 +21,8 @@ const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
 };
 
 /**
- * Formats the configuration's grade. Below it come warnings about watchdogs that can not prove a
- * reset, and the worst failure scenarios.
+ * Formats the grade (A to D) that `ha check` gives the configuration. Below the grade come a
+ * warning for each watchdog that is not certain to reset its node, and the worst failure scenarios.
  */
 export function gradeLines(
   {grade, scenarios}: Pick<Timeline, 'grade'> & {readonly scenarios: readonly Scenario[]},

@@ -12,8 +12,9 @@ export const leftOut = '(left out)';
 export function withoutSecrets(text: string): string {
   let isHidden = false;
   /**
-   * A secret value may continue on lines that are indented more than its key. `depth` is the
-   * indentation of the current key. It is null after a section header or an empty line.
+   * A value can continue on the following lines, if they are indented more than its key. Such lines
+   * of a secret must be hidden too. To recognize them, `depth` holds the indentation of the current
+   * key. It is null after a section header or an empty line.
    */
   let depth: number | null = null;
   const lines = text.split('\n').map((line) => {

@@ -49,7 +49,7 @@ async function keepOwner(target: string, file: Awaited<ReturnType<typeof open>>)
     const {uid, gid} = await stat(target);
     await file.chown(uid, gid);
   } catch {
-    // Ignore the error: either there is no old file, or we may not change owners. The new file then
-    // belongs to the current user.
+    // Ignore the error: either there is no old file, or this process lacks the permission to change
+    // a file's owner. The new file then belongs to the current user.
   }
 }

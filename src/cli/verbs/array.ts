@@ -169,8 +169,9 @@ async function factsOf(questions: ArrayQuestions, system: string): Promise<Facts
 }
 
 /**
- * Returns a group's name for the output. If the group is unreadable, the reason is appended. This
- * is only a remark and does not fail `ha array check`, because no service may be using that group.
+ * Returns a group's name for the output. If the group is unreadable, the reason is appended. An
+ * unreadable group does not make `ha array check` fail, because the array can have groups that none
+ * of our services uses.
  */
 function nameOf({name, fault}: CopyGroup): string {
   return fault === null ? name : `${name || 'a group'} (not readable: ${fault})`;

@@ -83,8 +83,8 @@ async function stop(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Waits until the daemon has exited. The daemon confirms the stop before it exits, but an upgrade
- * must wait for the exit.
+ * Waits until the daemon has exited. The daemon answers the stop request while it is still running.
+ * If `ha daemon stop` returned at that point, an upgrade could begin before the old daemon is gone.
  */
 async function untilGone(invocation: Invocation): Promise<number> {
   for (let waitedMs = 0; waitedMs < goneMsMax; waitedMs += gonePollMs) {

@@ -61,8 +61,9 @@ async function test(invocation: Invocation, service: string): Promise<number> {
 }
 
 /**
- * Returns the step of the test that `--at`, `--move` or `--end` asks for, or an error message if
- * more than one of them is given.
+ * Returns what `ha dr test` should do: end the test of a replica (`--end`), switch it to another
+ * snapshot (`--move`), or begin a test (`--at`, or no option). Returns an error message if more
+ * than one of these options is given.
  */
 function trialOf({flags}: Invocation): Omit<TrialOrder, 'dryRun'> | string {
   const {at, move, end} = flags;

@@ -37,10 +37,10 @@ export async function events(invocation: Invocation): Promise<number> {
 
 /**
  * Selects the journal records for `ha history`: state changes, decisions, commands and alarms. The
- * records of a "plan" (a sequence of start or stop actions) are too detailed, and are shown only in
- * two cases:
- * - the plan restarts a resource locally, which causes no state change
- * - the plan did not succeed
+ * journal also records each "plan", a sequence of start or stop actions. Most plans are too
+ * detailed for the history, so only two kinds are shown:
+ * - a plan that restarts a resource locally, because no state change would show that restart
+ * - the end of a plan that did not succeed
  */
 function isHistory({kind, cause, data}: EventRecord): boolean {
   if (kind === 'plan') return cause.reason === 'restarting-resource';

@@ -19,8 +19,9 @@ const othersMs = 3_000;
 
 export async function explain(invocation: Invocation): Promise<number> {
   const [name] = invocation.operands;
-  // With `--json`, request the full status instead of just this service. As in version 0.1, the
-  // JSON output also has data of the other services, such as their alarms.
+  // With `--json`, request the full status instead of just this service. This keeps the JSON output
+  // compatible with version 0.1, where it also had data of the other services, such as their
+  // alarms.
   const about = invocation.flags['json'] === true ? undefined : name;
   const seen = await askView(invocation, about);
   if (typeof seen === 'number') return seen;
