@@ -1,8 +1,8 @@
 /**
  * Opens, feeds and releases this node's watchdog when the engine requests it. Each request to feed
- * carries the time at which this node's right to run services ends, and is ignored after that time.
- * Every call to the driver has a timeout, and a call that hangs is reported. A hanging call can not
- * be cancelled, so it keeps one thread of the Node.js thread pool busy.
+ * carries the time by which this node must have stopped its services, and is ignored after that
+ * time. Every call to the driver has a timeout, and a call that hangs is reported. A hanging call
+ * can not be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
 import {detectVirtualMachine} from '../../drivers/host/virtual-machine.ts';
