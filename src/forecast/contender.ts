@@ -27,7 +27,10 @@ export interface ContenderForecast {
   readonly start: Span | null;
 }
 
-/** The maximum number of calls to the judge. Each link or disk adds only a few. */
+/**
+ * The maximum number of calls to `judge` for one forecast; it only guards against an endless loop.
+ * `judge` is called once for each timeout that expires, and a link or disk has only a few timeouts.
+ */
 const looksMax = 512;
 
 export function forecastContender(ground: Ground, signs: Signs): ContenderForecast {
@@ -59,8 +62,9 @@ function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {unti
 
 /**
  * Returns the earliest and the latest time at which the contender begins to start the service, or
- * null if it does not take over. The latest time allows for two delays after the verdict: writing
- * the journal record, and waiting for the acknowledgements of the other living nodes.
+ * null if it does not take over. The latest time includes two delays after the verdict. First the
+ * verdict is written to the journal. Then, if the service has more than two nodes, the contender
+ * waits for the acknowledgements of the other living nodes.
  */
 function startOf(ground: Ground, early: Look, late: Look): Span | null {
   if (late.verdict.decision !== 'take') return null;

@@ -23,7 +23,8 @@ import type {Ground, Signs} from './types.ts';
 export type Phase = 'early' | 'late';
 
 /**
- * For how long the cluster was healthy before the fault, ms. This is longer than any time limit.
+ * The forecast assumes that the cluster was healthy for this many ms before the fault. One day is
+ * longer than any timeout, so nothing that happened earlier affects the result.
  */
 const healthyMs = 86_400_000;
 
@@ -38,8 +39,9 @@ export function seenMs({renewMs, ioMs}: DiskConfig, phase: Phase): number {
 }
 
 /**
- * Returns the delay in ms between the expiry of a disk timeout and the takeover node's next disk
- * read, which detects the expiry. In the `early` case there is no delay.
+ * Returns how many ms too late the takeover node notices that a disk timeout has expired. It only
+ * notices this when it next reads the disk. The `late` case uses the longest time until that read
+ * has finished, and the `early` case uses 0.
  */
 export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
@@ -51,8 +53,9 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
  */
 export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
-  // A service of class `data` always arms the watchdog. For other classes, a different service may
-  // have armed it. The `late` case assumes this, because the takeover then waits longer.
+  // A service of class `data` always arms the watchdog. If this service has another class, the
+  // watchdog may still have been armed for a different service on the same node. The `late` case
+  // assumes that it was, because the takeover must then also wait for the watchdog timeout.
   const isArmed = service.serviceClass === 'data' || phase === 'late';
   return {
     leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),

@@ -26,8 +26,8 @@ const needsLease = (config: ClusterConfig): string | null =>
   config.arbiter === null ? needsDisk(config) : null;
 const nothingLeft = {links: false, disk: false, arbiter: false} as const;
 /**
- * The signs of life when only the active node has failed: nothing is heard from that node, but the
- * other nodes still hear each other.
+ * What the takeover node observes when only the active node has failed: it gets no sign of life
+ * from the active node, but still hears all other nodes.
  */
 const ownerGone = {...nothingLeft, others: true} as const;
 

@@ -7,7 +7,10 @@ import type {FaultSpec} from './faults.ts';
 import type {Ground, Signs} from './types.ts';
 
 export interface Shot {
-  /** The fencing delay, which gives the other node the chance to fence first. */
+  /**
+   * The fencing delay: how long the takeover node waits before it calls the fence agent. The delay
+   * keeps two nodes from switching each other off at the same moment.
+   */
   readonly turnMs: number;
   /**
    * The time from the call of the agent until `status` reports "off". The longest time includes all
@@ -33,11 +36,13 @@ export function shotOf(
 }
 
 /**
- * True if the fault makes the active node fence the passive one. When the two nodes lose contact,
- * both try to fence, and the active node is first because it runs more services.
+ * True if the fault makes the active node fence the passive node. When the two nodes lose contact,
+ * each tries to fence the other. The active node wins, because the node that runs fewer services
+ * must wait for the fencing delay.
  *
- * This does not happen with a shared disk or an arbiter. If the active node can reach the disk or
- * arbiter, it sees that its peer is alive. If it can not, it is not allowed to fence.
+ * With a shared disk or an arbiter, the active node does not fence. Either it still reaches the
+ * disk or arbiter, and sees there that its peer is alive. Or it has lost that access too, and is
+ * then not allowed to fence.
  */
 export function ownerFires({config, contender, service}: Ground, spec: FaultSpec): boolean {
   const {fences, disks, arbiter, takeover} = config;

@@ -31,9 +31,9 @@ export interface OwnerForecast {
   /** How long before the end of the lease the node begins to stop the service, ms. */
   readonly reserveMs: number;
   /**
-   * The service's stop timeout in ms, if a slow stop could still be running when the other node
-   * takes over. It is 0 if the stop always ends within `reserveMs`, or if a watchdog resets the
-   * node in time.
+   * Shows whether a slow stop could still be running when the other node takes over. If so, this is
+   * the longest time that the stop may take, in ms. Otherwise it is 0: the stop always ends within
+   * `reserveMs`, or a watchdog resets the node before the takeover.
    */
   readonly overdueMs: number;
 }
@@ -74,9 +74,9 @@ function watchdogOf({config, owner, service}: Ground): number | null {
 }
 
 /**
- * The watchdog is fed at intervals of this fraction of its timeout. So when the daemon dies, at
- * least three quarters of the timeout remain until the reset, or a little less if a stall has
- * delayed the feed.
+ * The interval at which the daemon feeds the watchdog, as a fraction of the watchdog's timeout. The
+ * daemon feeds it four times per timeout. So when the daemon dies, at least three quarters of the
+ * timeout remain until the reset, or a little less if a stall has delayed the last feed.
  */
 const feedShare = 1 / feedsPerTimeout;
 
@@ -136,8 +136,9 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
 type Range = readonly [number, number];
 
 /**
- * When the node begins to stop the service, and when the service must have stopped. Null if the
- * node may keep the service, because it still renews a lease or hears the other node.
+ * Returns when the active node begins to stop the service (`beginMs`), and when the service must
+ * have stopped (`endMs`). Each is a pair: the earliest and the latest time after the fault. Null if
+ * the node need not stop the service, because it still renews a lease or hears the other node.
  */
 function rightsOf(
   {config, service}: Ground,

@@ -66,8 +66,8 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
 }
 
 /**
- * Forecasts what happens on the active node. If the takeover node fences it, the later events are
- * dropped, and the forecast ends with the node being switched off.
+ * Forecasts what happens on the active node. If the takeover node fences the active node, the
+ * forecast ends with the power-off. Events that would have come after the power-off are left out.
  */
 function ownerOf(ground: Ground, spec: FaultSpec, contender: ContenderForecast): OwnerForecast {
   const owner = forecastOwner(ground, spec.signs, spec.owner);
@@ -146,9 +146,10 @@ function summaryOf(ground: Ground, played: Played): string {
 }
 
 /**
- * Returns advice on how to keep the service from running on both nodes. The advice asks for class
- * data because fencing alone does not help with class exclusive: that class also takes over when
- * the lease has expired, which may be before the fencing has succeeded.
+ * Returns advice on how to keep the service from running on both nodes. Without a `condition`, the
+ * advice is to use class `data`. Adding fencing to a service of class `exclusive` would not be
+ * enough: such a service is also taken over as soon as the lease has expired, even if the fencing
+ * has not succeeded yet.
  */
 export function closedBy({condition}: Pick<FaultForecast, 'condition'>): string {
   return condition === null
@@ -171,8 +172,9 @@ function staysText({owner}: Ground, {spec}: Played): string {
 function splitText({owner}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
-  // With a `condition`, the active node's daemon is working and stops the service. The other node
-  // waits a fixed time for this stop, so the service only runs twice if the stop is slower.
+  // `condition` is a text such as "a stop takes longer than 10s". It is set if the active node's
+  // daemon still works and stops the service. The other node waits a fixed time for that stop, so
+  // the service only runs twice if the stop takes longer than the wait.
   if (condition !== null) {
     return `also runs on ${owner} if ${condition}. A stop may take up to ${time(overdueMs)}`;
   }

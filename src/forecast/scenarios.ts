@@ -37,8 +37,9 @@ interface Question {
 }
 
 /**
- * Returns the cases with `split` first. Cases with the same remedy are grouped together. `weak`
- * lists the nodes whose watchdog can not give the proof that the configuration expects.
+ * Returns the worst cases of the configuration. Those in which a service may run twice (`split`)
+ * come first, and cases with the same remedy are listed next to each other. `weak` lists the nodes
+ * whose watchdog is configured, but is not reliable enough to prove a reset.
  */
 export function scenariosOf(
   config: ClusterConfig,

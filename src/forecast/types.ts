@@ -8,9 +8,9 @@ import type {ProofClass} from '../kernel/proof.ts';
 import type {ReasonCode} from '../kernel/reasons.ts';
 
 /**
- * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the next
- * node, which could take it over. `weak` lists the nodes whose watchdog can not give the proof that
- * the configuration expects.
+ * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the node
+ * that would take it over. `weak` lists the nodes whose watchdog is configured, but is not reliable
+ * enough to prove a reset.
  */
 export interface Ground {
   readonly config: ClusterConfig;
@@ -20,12 +20,15 @@ export interface Ground {
   readonly weak: ReadonlySet<NodeName>;
 }
 
-/** The signs of life of the failed node that the next node still receives. */
+/**
+ * What the takeover node can still observe after the fault. Most fields are signs of life of the
+ * node that runs the service.
+ */
 export interface Signs {
   readonly links: boolean;
   /** True if the node that runs the service still writes to its slot on the shared disk. */
   readonly disk: boolean;
-  /** True if the next node still hears enough other nodes for a majority. */
+  /** True if the takeover node still hears enough other nodes to form a majority with them. */
   readonly others?: true;
   /**
    * True if the failed node may have lost its power in this fault. If its fence device can report
@@ -70,7 +73,7 @@ export interface FaultForecast {
   readonly condition: string | null;
   /** Text that says what happens to the service. */
   readonly summary: string;
-  /** When the next node begins to start the service, or null if it does not. */
+  /** When the takeover node begins to start the service. Null if there is no takeover. */
   readonly start: Span | null;
   readonly proof: ProofClass | null;
   /** The events, sorted by their earliest time. */

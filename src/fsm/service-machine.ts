@@ -82,12 +82,13 @@ export const serviceMachine = setup({
         'probe.done': [
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
-          // The probe gave no clear result, so fall back on the saved state. A saved stop failure
-          // is tested first, because the state FROZEN_START would hide that failure.
+          // The probe gave no clear result, so fall back on the state that the previous daemon
+          // saved. If the service was both frozen and had failed to stop, STOP_FAILED must win,
+          // because FROZEN_START would hide the failure. So this rule comes first.
           {guard: 'stopFailed', target: 'STOP_FAILED'},
-          // There is deliberately no such rule for a service that was frozen while stopped. It
-          // stays UNKNOWN, because FROZEN_STOP would tell the peers that it is certainly not
-          // running.
+          // A service that was frozen while running goes to FROZEN_START. One that was frozen while
+          // stopped deliberately stays UNKNOWN, because FROZEN_STOP would tell the peers that it is
+          // certainly not running.
           {guard: 'frozenStart', target: 'FROZEN_START'},
         ],
         'stop': [
@@ -169,8 +170,9 @@ export const serviceMachine = setup({
           {guard: 'stopAsFailed', target: 'STOPPING', actions: ['thenFail', 'stop']},
           {target: 'STOPPING', actions: 'stop'},
         ],
-        // A resource had failed, and its restart has failed too. So the whole service is stopped.
-        // If a resource can not be stopped, the state is STOP_FAILED.
+        // In this state, `plan.failed` means that the restart of a failed resource has failed. The
+        // whole service is then stopped. If the failed restart has left behind a resource that
+        // can not be stopped, the service goes to STOP_FAILED instead.
         'plan.failed': [
           {guard: 'clean', target: 'STOPPING', actions: ['thenFail', 'stop']},
           {target: 'STOP_FAILED', actions: 'thenFail'},
@@ -178,8 +180,9 @@ export const serviceMachine = setup({
         'plan.unknown': {target: 'STOP_FAILED', actions: 'thenFail'},
         'freeze': {target: 'FROZEN_START', actions: 'frozenAsStarted'},
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
-        // The engine only sends this event in STARTED if somebody has stopped the service by hand
-        // during a freeze, or has moved it to another node by hand.
+        // A probe has found the service down. In STARTED, the engine only passes this result on in
+        // two cases: somebody has stopped the service by hand while it was frozen, or somebody has
+        // moved it to another node by hand.
         'probe.done': {guard: 'probedDown', target: 'STOPPED'},
         'declare': [{guard: 'declaredUp'}, {target: 'STOPPED'}],
       },

@@ -199,8 +199,9 @@ function readHeard(
 }
 
 /**
- * The byte offsets of the extensions' data in a heartbeat. `unableAt` and `reachAt` are null if
- * that extension is absent. `looksAt` has one offset per row of the extension `looks`.
+ * Where the data of each extension begins in a heartbeat, as byte offsets. `unableAt` and `reachAt`
+ * are null if that extension is absent. The extension `looks` (probe requests and responses) is a
+ * table, and `looksAt` has the offset of each of its rows.
  */
 interface Extensions {
   readonly unableAt: number | null;

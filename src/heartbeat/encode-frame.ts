@@ -27,13 +27,17 @@ export interface EncodedFrame {
   /** The encoded heartbeat. Its bytes are never overwritten. */
   readonly bytes: Uint8Array;
   /**
-   * How many services were written, counted from `claimsFrom`. The next heartbeat continues with
-   * the others.
+   * How many service states fitted into this heartbeat, beginning with the one at the index
+   * `claimsFrom`. The states that did not fit must be sent in a later heartbeat.
    */
   readonly claimsWritten: number;
 }
 
-/** Room for this many services is reserved, even if the list of heard nodes is long. */
+/**
+ * Service states and acknowledgements (the list of heard nodes) compete for the space in a
+ * heartbeat. Space for this many service states is reserved first, so that a long list of
+ * acknowledgements can not crowd them out.
+ */
 const claimsReserved = 10;
 const numberMax = 2 ** 48 - 1;
 
@@ -163,8 +167,9 @@ function bytesOfClaims(
 const nobody: readonly number[] = [];
 
 /**
- * Returns the nodes that have an open probe request for any of these services. Each such node gets
- * a row in the extension `looks`. Usually there are none, except shortly after a freeze.
+ * Returns the name hashes of the nodes that have asked their peers to probe one of these services
+ * again. Each such node gets a row in the extension `looks`. Nodes only ask when a freeze ends, so
+ * the result is usually empty.
  */
 function namedInLooks(claims: readonly ServiceClaim[]): readonly number[] {
   if (claims.every(({looks}) => looks.length === 0)) return nobody;

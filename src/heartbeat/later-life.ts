@@ -51,18 +51,20 @@ export class LaterLife {
     if (incarnation > this.#incarnation) this.#heard.clear();
     this.#incarnation = incarnation;
     this.#namedMs = nowMs;
-    // Does this report show that the daemon with the higher incarnation is still alive? Not if the
-    // peer reports the same sequence number as last time, because it has then heard nothing new.
-    // The exception is 0, which a peer reports while it suspects that two machines use our name. So
-    // 0 always counts as a sign of life.
+    // Decide whether this report is a sign of life of the daemon with the higher incarnation.
+    // `sequence` is the number of the last heartbeat that the peer has received from that daemon.
+    // If it is unchanged, the peer has heard nothing new. But a peer reports 0 instead of the real
+    // number while it suspects that two machines use our name, so 0 always counts as a sign of
+    // life.
     if (sequence !== 0 && this.#heard.get(sender) === sequence) return;
     this.#heard.set(sender, sequence);
     this.#aliveMs = nowMs;
   }
 
   /**
-   * Restarts the wait for the daemon with the higher incarnation to fall silent. Call this when a
-   * heartbeat of that daemon arrives, and after a stall, during which we may have missed one.
+   * Records a sign of life of the daemon with the higher incarnation, which postpones the time at
+   * which it counts as exited. Call this when one of its heartbeats arrives. Also call this after
+   * our own daemon was stalled, because we may have missed such a heartbeat.
    */
   noteAlive(nowMs: number): void {
     this.#aliveMs = nowMs;

@@ -12,8 +12,8 @@ import {mediaMax, nodesMax} from '../kernel/limits.ts';
 export const frameMagic = 0x48417573;
 /**
  * The version of the format. A receiver ignores heartbeats with any other version.
- * docs/wire-format.md says how a new version is introduced. The header up to the sender is the same
- * in all versions.
+ * docs/wire-format.md says how a new version is introduced. The first fields of the header, up to
+ * and including the sender, are the same in all versions.
  */
 export const frameVersion = 1;
 /** The size of the signature: HMAC-SHA256 cut to 128 bits. */
@@ -61,10 +61,10 @@ export const extensionLooks = 0x8003;
 export const lookHeadBytes = 4;
 export const lookBytes = 2;
 /**
- * Extension `reach`: whether clients can reach each service on the sender. It has two bits for each
- * service in the heartbeat, as an index in `reachWords`. The first service has the highest bits.
- * Older versions skip this. An unreachable service is only moved to a node that sends this
- * extension.
+ * Extension `reach`: for each service in the heartbeat, whether clients can reach the service on
+ * the sending node. Each service has two bits, which are an index into `reachWords`. The first
+ * service has the highest bits. Older versions skip this extension and do not send it. A service
+ * that clients can not reach is only moved to a node that does send it.
  */
 export const extensionReach = 0x8004;
 export const reachPerByte = 4;

@@ -34,7 +34,10 @@ export interface LinkHealth {
   readonly deadMs: number;
   readonly rx: Direction;
   readonly tx: Direction;
-  /** True if a heartbeat received on this link has acknowledged a recent heartbeat of ours. */
+  /**
+   * True if a heartbeat received on this link has acknowledged a recent heartbeat of ours. This
+   * proves that the peer's heartbeats on this link are current, and not replays.
+   */
   readonly proven: boolean;
   /**
    * `held-down`: the node is alive, but this link has recently failed. It must work for some time
@@ -64,13 +67,15 @@ export interface LinkHealth {
 /** After a failure, this many heartbeats in a row are needed until the link counts as up. */
 const beatsToRise = 3;
 /**
- * Heartbeats only count as "in a row" if the gap between them is shorter than this number of beats.
- * A disk gets one more beat, because polling may miss a heartbeat.
+ * A link that has failed must deliver several heartbeats in a row before it counts as up again. A
+ * gap of this many heartbeat intervals restarts the count. The limit for a disk is one higher,
+ * because a disk is polled, and a poll may miss a heartbeat.
  */
 const gapBeatsMax = {link: 2, disk: 3} as const;
 /**
- * A peer does not count as silent if this many of its heartbeats within the dead time had a bad
- * signature or could not be decoded. The peer is evidently alive, and may just have another key.
+ * A peer does not count as silent if at least this many of its heartbeats within the dead time had
+ * a bad signature or could not be decoded. Such a peer is still sending, so it is alive. It may
+ * just use a different cluster key.
  */
 const unreadableMax = 3;
 /**
@@ -94,8 +99,9 @@ export class LinkTrack {
   sequence = 0;
   #window = 0;
   /**
-   * The peer's silence is measured from its last heartbeat or from this time, whichever is later.
-   * Set when this daemon starts, when the peer's daemon restarts, and when a silence ends.
+   * When we began to wait for the peer's heartbeats on this link. The dead time counts from this
+   * time or from the last heartbeat, whichever is later. Set when this daemon starts, when the
+   * peer's daemon restarts, and when the peer is heard again after a silence.
    */
   #baseMs: number;
   #lastMs = never;
@@ -142,7 +148,8 @@ export class LinkTrack {
   }
 
   /**
-   * Resets the state after a restart of the other daemon. The recent failures of the link are kept.
+   * Resets the sequence number and the timestamps after the peer's daemon has restarted. The count
+   * of this link's recent failures is kept, so a flapping link keeps its longer hold-down time.
    */
   forgetLife(nowMs: number): void {
     this.sequence = 0;
@@ -207,8 +214,8 @@ export class LinkTrack {
   }
 
   /**
-   * For a disk: marks the slot as untrusted. The fault ends when the slot is valid again, but not
-   * before `untilMs`.
+   * For a disk: records that the peer's slot is faulty, and so can not be trusted. The fault lasts
+   * at least until `untilMs`. After that, it ends as soon as a valid slot is read.
    */
   setFault(text: string, untilMs: number): void {
     this.#fault = text;
@@ -216,8 +223,8 @@ export class LinkTrack {
   }
 
   /**
-   * Call this when the slot is valid again. It ends the fault, but not before the `untilMs` of
-   * `setFault`.
+   * Call this when a valid slot was read. Clears the fault, unless the minimum duration that was
+   * passed to `setFault` has not passed yet.
    */
   clearFault(nowMs: number): void {
     if (nowMs >= this.#faultUntilMs) this.#fault = null;
@@ -228,9 +235,9 @@ export class LinkTrack {
   }
 
   /**
-   * Returns the time by which the peer will have missed `beats` heartbeats on this link, unless a
-   * new one arrives. Its daemon has then probably exited. For a disk the result is `never`, because
-   * we only poll the disk and may not see every heartbeat.
+   * Returns the time of the peer's last heartbeat on this link plus `beats` heartbeat intervals. If
+   * no heartbeat has arrived by then, the peer's daemon has probably exited. For a disk the result
+   * is `never` (minus infinity): a disk is only polled, so a missed heartbeat means nothing.
    */
   freshUntilMs(beats: number): number {
     return this.medium.kind === 'link' ? this.#lastMs + beats * this.medium.beatMs : never;
@@ -349,9 +356,10 @@ export class LinkTrack {
   }
 
   /**
-   * Returns when the link went down (`LinkHealth.lostMs`). A faulty slot or bad signatures are
-   * never caused by a crash of the peer. For those the result is `never` (minus infinity), so that
-   * any heartbeat on another link counts as later, and the link gets the blame.
+   * Returns when the link went down (`LinkHealth.lostMs`). If a heartbeat has arrived on another
+   * link after that time, the link has failed and not the peer. A faulty slot or bad signatures are
+   * never caused by a crash of the peer. So for these faults the result is `never` (minus
+   * infinity), and every heartbeat on another link counts as later.
    */
   #lostMs(state: LinkState): number | null {
     const {deadMs} = this.medium;

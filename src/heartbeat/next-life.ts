@@ -3,8 +3,8 @@
 import {assert} from '../kernel/assert.ts';
 
 /**
- * The largest step by which the incarnation grows if the current time in seconds is less than the
- * previous daemon's incarnation.
+ * If the clock is behind, `nextIncarnation` raises the previous incarnation by a pseudo-random
+ * step. This is the largest such step.
  */
 const stepMax = 1_000_003;
 

@@ -43,13 +43,14 @@ export class PeerTrack {
    */
   readonly images: (Uint8Array | null)[];
   /**
-   * For each disk: the sequence number of the last record that had a bad signature. The same record
-   * is read again and again, and this number makes sure that it counts as only one error.
+   * For each disk: the sequence number of the last record that had a bad signature. A record stays
+   * on the disk and is read at every poll. Remembering its number keeps it from being counted as a
+   * new error each time.
    */
   readonly garbled: number[];
   /**
-   * The oldest heartbeat of the peer that we still accept from a shared disk. An older record is
-   * outdated and proves nothing. The value comes from our state directory.
+   * The peer's latest heartbeat that we had saved in our state directory. The peer's slot on a
+   * shared disk must hold this heartbeat or a newer one. An older record is rejected as outdated.
    */
   floor: KnownLife;
   /**
@@ -119,11 +120,13 @@ export class PeerTrack {
    */
   beginLife(life: {incarnation: number; nonce: number}, nowMs: number): void {
     const restMs = this.tracks.map((track) => track.freshUntilMs(beatsToFallSilent) - nowMs);
-    // If the previous daemon has announced its exit, the new one can be acknowledged at once.
-    // Otherwise wait until the previous daemon has been silent for long enough.
+    // Decide when to begin acknowledging the new daemon. If the previous daemon has announced its
+    // exit, begin at once. Otherwise it may still run on another machine, so wait until it has
+    // missed `beatsToFallSilent` heartbeats on every link.
     this.youngUntilMs = this.hasLeft ? never : nowMs + Math.max(0, ...restMs);
-    // A daemon keeps its nonce when it raises its incarnation. So if the nonces match, the
-    // "stranger" was only this daemon with its earlier incarnation, and not a second machine.
+    // The nonce is a random number that a daemon chooses at its start, and keeps even if it raises
+    // its incarnation. If the suspected second machine (the "stranger") had this same nonce, it was
+    // just this daemon before the raise. So drop the suspicion.
     if (life.nonce === this.#strangerNonce) this.strangerMs = never;
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;
@@ -159,8 +162,9 @@ export class PeerTrack {
   }
 
   /**
-   * Updates the acknowledgements for this peer that go into our next heartbeat. With `isDoubtful`,
-   * nothing is acknowledged, because two machines may be using the peer's name.
+   * Updates the acknowledgements for this peer that go into our next heartbeat. The caller sets
+   * `isDoubtful` if two machines may be using the peer's name. Nothing is then acknowledged,
+   * because both machines could take an acknowledgement as a promise that we will not take over.
    */
   echo(isDoubtful: boolean): void {
     for (let index = 0; index < this.heard.length; index += 1) {

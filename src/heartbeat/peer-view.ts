@@ -27,8 +27,9 @@ export interface PeerViewOptions {
   readonly nodes: readonly NodeName[];
   readonly media: readonly MediumSpec[];
   /**
-   * The maximum hold-down time, during which a recovered link still counts as down. It is also how
-   * long a duplicate node name is remembered.
+   * The maximum hold-down time, during which a recovered link still counts as down. The value has a
+   * second use: after two machines were seen with the same node name, the name counts as duplicate
+   * for this long.
    */
   readonly holdDownMsMax: number;
   readonly auth: Authenticator;
@@ -113,9 +114,9 @@ export class PeerView {
    */
   heardList(nowMs: number): readonly Heard[] {
     for (const peer of this.#peers) {
-      // Withhold our acknowledgements while two machines may be using the peer's name. Resume them
-      // once the peer has been silent for the dead time: its last heartbeat is then so old that an
-      // acknowledgement gives neither machine the right to run a service.
+      // An acknowledgement lets the peer keep running its services for a limited time. So send none
+      // while two machines may be using the peer's name. Resume once the peer has been silent for
+      // the dead time: the acknowledged heartbeat is then so old that this time is already over.
       const isHeard = nowMs - peer.committedMs < this.#silenceMs;
       peer.echo(nowMs < peer.youngUntilMs || (isHeard && this.hasStranger(peer.node, nowMs)));
     }

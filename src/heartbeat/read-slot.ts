@@ -17,8 +17,8 @@ import type {Authenticator, DropReason, Frame} from './types.ts';
 const recordsMax = servicesMax;
 
 /**
- * The name hashes (`hashName`) against which a slot is checked: this node, the slot's expected
- * owner, and the disk.
+ * The name hashes (`hashName`) that are needed to check a slot. `self` is this node, `owner` is the
+ * node that should have written the slot, and `disk` is the disk that the slot was read from.
  */
 export interface SlotOwner {
   readonly self: number;

@@ -30,9 +30,10 @@ interface Accepted {
    */
   readonly firstOfLife: boolean;
   /**
-   * True if the heartbeat shows that its sender is alive now. It does not in two cases:
-   * - The heartbeat was queued during a stall of this daemon, so it may be old.
-   * - It comes from our first read of a slot, and acknowledges no recent heartbeat of ours.
+   * True if the heartbeat shows that its sender is alive now. False in two cases, in which the
+   * heartbeat may be old:
+   * - It was queued during a stall of this daemon.
+   * - It was found in our first read of a slot, and acknowledges no recent heartbeat of ours.
    */
   readonly fresh: boolean;
 }

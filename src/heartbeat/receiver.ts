@@ -37,7 +37,10 @@ export interface OwnTrack extends OwnLife {
 interface ReceiverOptions {
   readonly own: OwnTrack;
   readonly peers: readonly PeerTrack[];
-  /** The name hashes of the links and disks, in the order of each peer's tracks. */
+  /**
+   * The name hash of each link and disk. The order is the same as in `PeerTrack.tracks`, so one
+   * index works for both.
+   */
   readonly mediumHashes: readonly number[];
   readonly auth: Authenticator;
 }
@@ -172,9 +175,10 @@ export class Receiver {
     if (echoedMs === never) return firstOfLife;
     const track = peer.tracks[mediumIndex]!;
     track.prove(echoedMs);
-    // This heartbeat acknowledges one of ours, so it comes from the peer's current daemon. If its
-    // incarnation is lower than the one we have saved (`floor`), the peer must have lost its state
-    // directory. Our saved value then no longer applies.
+    // This heartbeat acknowledges one of ours, so it is no replay: it comes from the peer's current
+    // daemon. `floor` holds the peer's incarnation as we saved it earlier. If the current
+    // incarnation is lower, the peer must have lost its state directory. Discard `floor` then, or
+    // the peer's records on the shared disk would be rejected as outdated.
     if (frame.incarnation < peer.floor.incarnation) peer.floor = noLife;
     peer.echoSentMs = Math.max(peer.echoSentMs, echoedMs);
     peer.heardProven = true;
@@ -213,8 +217,9 @@ export class Receiver {
     const frame = verified === 'ok' ? readFrame(header) : verified;
     if (typeof frame === 'string') return this.#drop(frame, self);
     if (header.incarnation > incarnation) this.#own.later.noteAlive(nowMs);
-    // Does a second machine use our name? If the incarnation is lower than ours, this may just be a
-    // replay from our previous daemon. It then only counts if it was sent after our start.
+    // Decide whether a second machine uses our name. A heartbeat with our incarnation or a higher
+    // one shows that it does. A heartbeat with a lower incarnation may just be a replay from our
+    // previous daemon, so it only counts if it was provably sent after this daemon started.
     if (header.incarnation >= incarnation || this.#isOfOurTime(frame)) {
       this.#own.duplicateMs = nowMs;
     }
@@ -222,8 +227,9 @@ export class Receiver {
   }
 
   /**
-   * True if `frame` was certainly sent after this daemon started. That is so if it acknowledges a
-   * peer's heartbeat which we know to be from after our start.
+   * True if `frame` was certainly sent after this daemon started. The proof is indirect: for each
+   * peer, we know from which sequence number on its heartbeats were sent after our start
+   * (`provenSequence`). A frame that acknowledges one of those heartbeats was sent later still.
    */
   #isOfOurTime(frame: Frame): boolean {
     return frame.heard.some((entry) => {
@@ -235,7 +241,8 @@ export class Receiver {
 
   /**
    * Drops a heartbeat that uses the peer's name but comes from an old daemon or a second machine.
-   * As long as that sender is alive, the peer does not count as silent on this link.
+   * If that sender seems to be alive, the heartbeat is also counted as unreadable. Several such
+   * heartbeats keep the peer from counting as silent on this link.
    */
   #receiveStranger(seat: Seat, header: FrameHeader, bytes: Uint8Array): Dropped {
     const {peer, mediumIndex, nowMs} = seat;
@@ -259,8 +266,9 @@ export class Receiver {
   }
 
   /**
-   * Checks the first record of a slot. Its signature is verified before its numbers are compared,
-   * because a record that was not written completely may contain any number.
+   * Checks the first record of a slot. The signature is verified before the incarnation and the
+   * sequence number are compared with those of earlier reads, because a partly written record may
+   * contain any values.
    */
   #checkRecord(seat: Seat, record: Uint8Array): FrameHeader | DropReason {
     const {peer, mediumIndex, nowMs} = seat;

@@ -9,7 +9,10 @@ import {assert} from '../kernel/assert.ts';
 /** Means that something has not happened. It is earlier than any other time. */
 export const never = -Infinity;
 
-/** The size of the ring buffer. Entries are spaced so that half of them cover the time `spanMs`. */
+/**
+ * The number of entries in the ring buffer. The interval between two entries is at least `spanMs`
+ * divided by half this number. So a full buffer reaches back at least twice `spanMs`.
+ */
 const entriesMax = 1_024;
 
 export class SentRing {

@@ -23,8 +23,8 @@ export interface EncodedSlot {
   /** How many service states fitted into the slot. The next write continues with the rest. */
   readonly claimsWritten: number;
   /**
-   * How many services are in the first record, together with the heartbeat. The others are only in
-   * the further pages.
+   * How many service states fitted into the slot's first record, which is the heartbeat itself. The
+   * remaining states go into the later records of the slot (the pages).
    */
   readonly claimsAtOnce: number;
 }

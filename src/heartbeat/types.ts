@@ -25,7 +25,11 @@ export interface FrameFlags {
    * states at once, in several heartbeats if necessary.
    */
   readonly wantAll: boolean;
-  /** The sender can not act now, because it was blocked, is cut off, or has just started. */
+  /**
+   * The sender can not start a service now. It is stopping its services to shut down, is still
+   * working through the input that was queued during a stall, or can not write to its local
+   * storage.
+   */
   readonly unfit: boolean;
 }
 
@@ -64,20 +68,21 @@ export interface ServiceClaim {
    */
   readonly handTo: number;
   /**
-   * The meaning depends on the state. If the service does not run on the sender: a local problem
-   * would prevent its start. If it runs there: the other nodes lack some of its data. Older
-   * versions always send false.
+   * A flag with two meanings, depending on `state`:
+   * - The service is stopped on the sender: a local problem would keep the sender from starting it.
+   * - The service runs on the sender: the replicas on the other nodes lack some of its data.
+   * Older versions always send false.
    */
   readonly unable: boolean;
   /**
-   * After a freeze, a node asks the others to probe the service again. This list has the number of
-   * the sender's own request, and its answers to the requests of other nodes. Empty if the sender
-   * is too old to send it.
+   * After a freeze, a node asks its peers to probe the service again, and gives that request a
+   * number. This list holds the number of the sender's own request, and the numbers of the other
+   * nodes' requests that the sender has answered. Empty if the sender runs an older version.
    */
   readonly looks: readonly LookNumber[];
   /**
-   * Whether clients can reach the service on the sender. `unknown` if the sender is too old to send
-   * it.
+   * Whether clients can reach the service on the sending node. `unknown` if that node runs an older
+   * version, which does not send this field.
    */
   readonly reach: Reach;
 }
@@ -113,8 +118,8 @@ export interface Frame {
   readonly sequence: number;
   readonly flags: FrameFlags;
   /**
-   * The time since the sender's engine last ran, ms, at most 65,535. A high value means that its
-   * event loop is blocked.
+   * How long the sender's engine was overdue for its next scheduled run when it built this
+   * heartbeat, in ms from 0 to 65,535. A high value means that its event loop was blocked.
    */
   readonly decisionAgeMs: number;
   /** A checksum of the configuration: 16 hexadecimal digits. */
@@ -128,7 +133,8 @@ export interface Frame {
   readonly claimsTotal: number;
   /**
    * The sender's own timeouts, ms. Another node computes from them how long it must wait before a
-   * takeover (rule I5 in docs/safety.md).
+   * takeover (rule I5 in docs/safety.md). If the flag `keeping` is set, `leaseMs` holds the
+   * announced duration of the maintenance instead.
    */
   readonly leaseMs: number;
   readonly watchdogMs: number;

@@ -117,7 +117,10 @@ function commentLines(text: string): readonly string[] {
 
 const placesNamed = 3;
 
-/** Turns the remarks of all sections into notes. Equal remarks share one note. */
+/**
+ * Turns the remarks of all sections into notes for the import report. If several sections have the
+ * same remark, they get one note that lists them all.
+ */
 function remarksOf(files: readonly PlannedService[]): readonly ImportNote[] {
   const places = new Map<string, string[]>();
   for (const {name, sections} of files) {

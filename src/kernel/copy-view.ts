@@ -26,8 +26,8 @@ export interface CopyLag {
   /** Why the last update of the replica failed. Null if it succeeded. */
   readonly fault: string | null;
   /**
-   * The age of each dataset in the replica, oldest first. If there are many datasets, only the
-   * oldest few and the newest one are listed. Absent if the replica has only one dataset.
+   * The age of each dataset in the replica, oldest first. A long list is shortened to the few
+   * oldest datasets, followed by the newest dataset. Absent if the replica has only one dataset.
    */
   readonly datasets?: readonly DatasetLag[];
 }

@@ -98,7 +98,8 @@ const elsewhere = 'it only acts on OpenStack instances, and does not power off t
 
 /**
  * The fence agents in Debian that can not prove that a node is powered off, each with the reason.
- * Their metadata does not always reveal this. The list is hard-coded so that all nodes agree.
+ * An agent's metadata does not always reveal this. A hard-coded list also makes every node judge an
+ * agent in the same way, whichever version of it is installed.
  */
 const unfit: Readonly<Record<string, string>> = {
   fence_ack_manual: 'it only asks a person for confirmation; use "ha confirm-dead" for that',
@@ -159,9 +160,10 @@ export function whyNoPower(agent: string, {actions, unfences}: FenceMetadata): s
 const usualSeconds: FenceSeconds = {login_timeout: 5, shell_timeout: 3, power_timeout: 20};
 
 /**
- * The agents whose default timeouts are unusual, as of fence-agents 4.12. The values are hard-coded
- * instead of read from the installed agent. Two nodes that can fence each other must calculate with
- * the same times, even if their agent versions differ.
+ * The default timeouts, in seconds, of the agents that deviate from the usual defaults (as of
+ * fence-agents 4.12). They are hard-coded instead of read from the installed agent, so that all
+ * nodes compute the same fencing times even if their agent versions differ. Two nodes that can
+ * fence each other rely on these times to avoid doing so at the same moment.
  */
 const ownSeconds: Readonly<Record<string, FenceSeconds>> = {
   fence_aliyun: {power_timeout: 60},

@@ -1,7 +1,8 @@
 /**
- * Keeps an hourly history of a replica's age (its replication lag) for the last few days. Between
- * updates the age grows linearly, so a plot needs only two values per hour: the peak age, and the
- * timestamp of the newest replicated data.
+ * Keeps an hourly history of a replica's age (its replication lag) for the last few days. Two
+ * values are stored per hour: the peak age, and the timestamp of the newest replicated data. The
+ * age at any time without an update follows from that timestamp, so nothing more is needed for a
+ * plot.
  */
 
 const hourMs = 3_600_000;

@@ -8,8 +8,8 @@ const namePattern = /^([SKC])(\d{1,9})[A-Za-z0-9._@+-]*$/;
 const leftoverPattern = /(?:~|\.(?:bak|old|orig|rej|sw[op]|rpm(?:save|new|orig)|dpkg-[a-z]+))$/;
 
 /**
- * True if the file name starts like a launcher name, with S, K or C and a digit. This tells
- * launchers from other files in the folder, such as a README or the scripts that launchers link to.
+ * True if the file name starts with S, K or C and a digit, and so is probably meant as a launcher.
+ * Other files in the folder, such as a README or a script that a launcher links to, do not match.
  */
 export function isMeantAsLauncher(name: string): boolean {
   return /^[SKC]\d/.test(name);

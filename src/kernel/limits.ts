@@ -38,14 +38,14 @@ export const ordersMax = limits.running.orders.most;
  */
 export const plansParallelMax = limits.running.plans.most;
 /**
- * Part of the rate limit for journal records about takeover decisions. If the decision about a peer
- * keeps changing, this many changes are recorded without delay. Further ones are limited to one per
- * `judgedEveryMs`.
+ * Journal records about takeover decisions are rate-limited with a token bucket, one for each peer
+ * and service class. This is the size of the bucket: so many changes of the decision can be
+ * recorded in quick succession. After that, one is recorded per `judgedEveryMs`.
  */
 export const judgedBurst = 12;
 /**
- * Once `judgedBurst` is used up, the minimum interval between two journal records about the same
- * peer, ms.
+ * The interval at which the token bucket of `judgedBurst` gains one token, ms. Each token allows
+ * one more journal record.
  */
 export const judgedEveryMs = 60_000;
 /**

@@ -101,9 +101,9 @@ const mayBeMonths = (span: string): boolean => /^(?:[12346]|12)m$/.test(span);
 const spanMs = ({period}: KeepRule): number => (period.unit === 'span' ? period.ms : Number.NaN);
 
 /**
- * True if the rule `one` can be dropped because the rule `other` keeps all of its snapshots anyway.
- * Of two identical rules, only the later one is dropped: `isFirst` is true if `other` comes earlier
- * in the list.
+ * True if the rule `one` is redundant, because the rule `other` already keeps every snapshot that
+ * `one` would keep. Two identical rules would make each other redundant, and both would be dropped.
+ * `isFirst` breaks that tie: it is true if `other` comes earlier in the list.
  */
 const isIn = (one: KeepRule, other: KeepRule, isFirst: boolean): boolean =>
   spanMs(one) === spanMs(other) &&
@@ -119,10 +119,11 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
   return each(parts, (part) => {
     const [, times, span = '', keep = '1'] =
       /^(\d{1,6})x(\d+[a-z]+)(?:\(keep=(all|1)\))?$/.exec(part.replaceAll(' ', '')) ?? [];
-    // Decide whether `m` means minutes or months. It means months in two cases:
-    // - Minutes would make this step shorter than an earlier one, as in `30x1d | 12x1m`. zrepl
-    //   refuses that, unless the earlier step has `keep=all`.
-    // - The earlier steps already cover more than a day, as in `1x7d(keep=all) | 12x1m`.
+    // Even when `meaning` is minutes, `m` is read as months in two cases:
+    // - Minutes would make this step's interval shorter than an earlier one, as in `30x1d | 12x1m`.
+    //   zrepl refuses that, unless the earlier step has `keep=all`.
+    // - Months are plausible, and the earlier steps already cover more than a day, as in
+    //   `1x7d(keep=all) | 12x1m`.
     const minutes = /^\d+m$/.test(span) ? (parseDuration(span) ?? 0) : 0;
     const isLate = minutes < longestMs || (mayBeMonths(span) && endMs > dayMs);
     const isMinutes = meaning === 'minutes' && minutes >= minuteMs && !isLate;
@@ -131,9 +132,10 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
     if (keep !== 'all') longestMs = Math.max(longestMs, ms);
     endMs += Number(times) * ms;
     const needed = Math.ceil(endMs / ms);
-    // A rule counts back from now. `needed` is the number of periods from now to the oldest time of
-    // this step. For periods in minutes, a valid grid can need more than `countMax`. Then use
-    // `countMax`, or the step's own count if that is larger.
+    // In zrepl, a step begins where the previous one ends, but our rules all count back from now.
+    // So the rule must also span the earlier steps, which takes `needed` periods. With periods of
+    // minutes, that can exceed `countMax` even for a valid grid. The count is then capped at
+    // `countMax`, but never below the count that the user wrote for this step.
     const count = isMinutes ? Math.min(needed, Math.max(Number(times), countMax)) : needed;
     const name = meaning === 'months' ? span.replace(/m$/, 'mon') : span;
     return {text: `${count} of ${name}`, period: {unit: 'span', ms}, count, all: keep === 'all'};

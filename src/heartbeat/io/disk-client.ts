@@ -108,8 +108,8 @@ export class DiskClient {
   }
 
   /**
-   * Writes the slot of this node. If an access is still running, the slot waits until it has ended.
-   * If several slots wait, only the newest one is written.
+   * Writes this node's slot. If a disk access is still running, the write is queued until that
+   * access has ended. Only one write is queued: a newer call replaces the data of an older one.
    */
   write(bytes: Uint8Array): void {
     assert(bytes.length === this.#task.own.lengthBytes, 'a slot has the wrong length');
@@ -237,8 +237,9 @@ export class DiskClient {
   }
 
   /**
-   * Reports the result of a read or write to the engine, unless it was already reported. If the
-   * engine was only told that the operation timed out, the late result is still reported.
+   * Reports the result of a read or write to the engine, at most once per operation. A timeout does
+   * not count as a result: if an operation finishes after its timeout was reported, its result is
+   * still reported here.
    */
   #tell(round: Round, action: DiskAction, text: string | null): void {
     if (!round.actions.includes(action)) return;

@@ -106,8 +106,9 @@ function writeOwn(open: OpenDevice, bytes: Buffer, untilMs: number): void {
   const start = alignDown(offsetBytes, open.blockBytes);
   const before = readRange(open, task.own);
   const stolen = written !== null && !before.equals(written);
-  // Only whole blocks can be written, and `readRange` has just read them into `buffer`. Replace our
-  // slot there, and keep the bytes around it. Those bytes never belong to another node's slot.
+  // Only whole blocks can be written. `readRange` has just read the blocks that contain our slot
+  // into `buffer`. Overwrite our slot in `buffer`, and write the surrounding bytes back unchanged.
+  // `checkNeighbours` has made sure that they do not belong to another node's slot.
   bytes.copy(buffer, offsetBytes - start);
   // Do not write if the daemon has exited, or if the deadline for this write has passed. The other
   // nodes would take the write as a sign that our daemon is alive now.

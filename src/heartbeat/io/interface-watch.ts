@@ -35,8 +35,9 @@ type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>;
 type Look = (interfaces: Interfaces) => void;
 
 /**
- * All monitors with the same interval share one timer and one list of interfaces, because creating
- * the list needs much CPU time.
+ * A timer that is shared by all interface monitors with the same polling interval. On each tick it
+ * lists the host's interfaces once and passes the list to every monitor, because listing them takes
+ * much CPU time.
  */
 class Round {
   static readonly #byPause = new Map<number, Round>();
@@ -98,8 +99,8 @@ export class InterfaceWatch {
     if (this.#looking) return;
     this.#looking = true;
     const found = findAddress(this.#options, interfacesNow);
-    // If the address was not found, check the carrier of the interface that last had the address. A
-    // lost carrier may be the cause, because the system does not list interfaces without carrier.
+    // The system does not list an interface that has no carrier. So if our address was not found,
+    // the cause may be a lost carrier. To find out, check the interface that last had the address.
     const iface = found.iface ?? this.#state.iface;
     const carrierFault = await settled(
       'looking for carrier',

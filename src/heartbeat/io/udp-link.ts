@@ -61,8 +61,9 @@ export class UdpLink {
    */
   readonly #listeners: readonly UdpSocket[];
   /**
-   * The sockets that send heartbeats and receive copies. On a unicast link, these are the sockets
-   * in `#listeners`.
+   * The sockets that send heartbeats. On a multicast link, they also receive the copy of each
+   * heartbeat that the peers send by unicast. On a unicast link, they are the same sockets as
+   * `#listeners`.
    */
   readonly #senders: readonly UdpSocket[];
   readonly #rejoinTimer: NodeJS.Timeout;
@@ -126,8 +127,9 @@ export class UdpLink {
   }
 
   /**
-   * True if unicast copies arrive, but nothing has come through the group for the dead time. Then
-   * the network does not forward multicast packets.
+   * True if the network seems not to forward multicast packets. Peers send each heartbeat both by
+   * multicast and by unicast. So multicast is broken if, within the last dead time, unicast copies
+   * have arrived but no multicast packet has.
    */
   isGroupSilent(): boolean {
     const nowMs = performance.now();
@@ -211,10 +213,12 @@ export class UdpLink {
   }
 
   /**
-   * Returns the ports to which the sending sockets are bound, so that they also receive the peers'
-   * unicast copies of multicast heartbeats. Returns [0] (any free port, no copies) for a loopback
-   * link, or if neither an address nor an interface is configured. In the second case the socket
-   * would be bound to the wildcard address, and would receive the multicast packets too.
+   * Returns the ports for the sending sockets. Normally these are the link's own ports, so that the
+   * sockets also receive the peers' unicast copies of multicast heartbeats. In two cases the result
+   * is [0], which means any free port, and no copies are received:
+   * - The link is a loopback link.
+   * - Neither an address nor an interface is configured. The socket is then bound to the wildcard
+   *   address, so on the link's port it would receive the multicast packets too.
    */
   #copyPorts(): readonly number[] {
     const hasAddress = this.#end.address !== null || this.#end.iface !== null;

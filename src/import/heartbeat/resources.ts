@@ -16,8 +16,8 @@ export interface HeartbeatHost {
   readonly scripts: readonly string[];
   readonly folder: string;
   /**
-   * Returns the interface whose network contains the address. If there is none, returns the
-   * interface of the heartbeats.
+   * Returns the local network interface whose subnet contains the address. If there is none,
+   * returns the interface that carries the cluster's heartbeats.
    */
   readonly interfaceOf: (address: string) => string;
 }
@@ -101,10 +101,10 @@ interface Started {
 }
 
 /**
- * Warns about resources whose start order changes with the import. heartbeat starts resources in
- * the order in which they are listed. understudy always starts disks, then file systems, then
- * applications. This can break a setup, for example if a script assembles the RAID for a file
- * system.
+ * Warns about resources whose start order changes with the import. Linux-HA Heartbeat starts
+ * resources in the order in which they are listed. understudy always starts disks, then file
+ * systems, then applications. So a script that assembles the RAID for a file system, for example,
+ * would run too late: it is imported as an application, and starts after the mount.
  */
 function changedOrders(started: readonly Started[]): readonly string[] {
   const rankOf = ({family}: Started): number => ['disk', 'fs', 'app'].indexOf(family);
@@ -166,8 +166,9 @@ function sectionOf(type: string, values: readonly string[], host: HeartbeatHost)
     values.length === 0
       ? [['script', script], ...Object.keys(verbs).map((key): Key => [key, 'yes'])]
       : Object.entries(verbs).map(
-          // The command goes into the file. The third element is shown on the terminal instead,
-          // without the script's arguments, because they may contain a password.
+          // The key has two values: the full command for the configuration file, and a short form
+          // for the terminal. The short form omits the script's arguments, which may contain a
+          // password.
           ([key, verb]): Key => [key, `${words} ${verb}`, `${script} ... ${verb}`],
         );
   return {family: 'app', keys, remarks: [statusRemark]};

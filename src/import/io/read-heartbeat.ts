@@ -39,7 +39,9 @@ export async function readHeartbeat(options: SourceOptions): Promise<Result<Impo
   const ucast = settings.filter(({words}) => words[0] === 'ucast');
   const nodeOfAddress = new Map([...addresses, ...own]);
   const others = nodes.filter((node) => node !== ownNode);
-  // In a two-node cluster, a ucast address that is not local must belong to the other node.
+  // Find the node for each address in a `ucast` line (a unicast heartbeat). In a two-node cluster,
+  // an unknown address is assigned to the other node, because all local addresses are known. This
+  // is only done if at least one `ucast` address is known to belong to a node.
   const isPair = others.length === 1 && ucast.some(({words}) => nodeOfAddress.has(words[2] ?? ''));
   for (const {words} of isPair ? ucast : []) {
     const address = words[2] ?? '';

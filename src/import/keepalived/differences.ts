@@ -30,8 +30,9 @@ export function nameDifferences(source: KeepalivedSource): void {
         `get the values of ${own.node}`;
       source.notes.missing(one, `${text}. Add KEY@${node} for each value that differs`);
     }
-    // Warn about lines that apply to the local node but not to the other node. A whole
-    // vrrp_instance is an exception: the other node is then simply not listed in that service.
+    // Warn about lines that apply to the local node but not to `node`, because the imported setting
+    // will apply to both. A whole vrrp_instance that `node` lacks needs no warning: the importer
+    // simply leaves `node` out of that service's node list.
     const lacking = onlyIn(own.statements, treeOf(statements)).filter(
       ({words}) => words[0] !== 'vrrp_instance',
     );

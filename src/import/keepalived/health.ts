@@ -99,8 +99,9 @@ function checkOf(
   );
   const more = checks.some(([, one]) => /(?:^|[/'"])curl /.test(one)) ? curlCodes : '';
   const keys: Key[] = [
-    // keepalived only runs the check, and starts nothing. The check may succeed at any time, so it
-    // can not show whether our resource was started. A dummy `sleep` process shows that instead.
+    // keepalived only runs the check script, and has nothing to start or stop. But ha must know
+    // whether it has started a resource, and the check can not tell: it may succeed either way. So
+    // the resource starts a dummy `sleep` process, which exists only while it is started.
     ['type', 'simple'],
     ['start', '/bin/sleep infinity'],
     ...checks,

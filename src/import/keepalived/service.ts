@@ -138,7 +138,8 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
 
 const withValue = 'dev label scope peer brd broadcast preferred_lft track_group'.split(' ');
 /**
- * Address options that need no warning: they are either imported or match ha's default behaviour.
+ * Address options that need no warning. Either the importer converts them, or they only ask for
+ * what ha does by default.
  */
 const plainOption = /^(?:dev .*|use_vmac|scope global|preferred_lft forever)$/;
 

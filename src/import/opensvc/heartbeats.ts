@@ -32,7 +32,10 @@ export function convertHeartbeats(file: IniView, around: Surroundings): Part {
   return {lines: ['[hb#1]', 'type = multicast', ''], notes: [changed(text)]};
 }
 
-/** A heartbeat whose name is a number keeps this number. The others get free numbers. */
+/**
+ * Returns the N of `[hb#N]` for each of OpenSVC's heartbeat sections. If the name after the `#` is
+ * a valid number, that number is kept. Any other name gets the lowest number that is unused.
+ */
 function numbersFor(names: readonly string[]): readonly number[] {
   const isNumber = (name: string): boolean => /^[1-9]\d{0,2}$/.test(name);
   const taken = new Set(names.filter(isNumber).map(Number));

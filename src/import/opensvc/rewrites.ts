@@ -1,7 +1,8 @@
 /**
- * Rewrites settings whose meaning depends on the OpenSVC version. Our configuration parser refuses
- * them, because it does not know the version. In a file from OpenSVC 2.x or 3, the importer
- * replaces them with explicit values.
+ * Rewrites settings that mean different things in different OpenSVC versions. Our configuration
+ * parser refuses such a setting, because it can not tell which version the file was written for.
+ * The importer does know when a file comes from OpenSVC 2.x or 3, and then rewrites the setting so
+ * that it is unambiguous.
  */
 
 import type {KeyPath} from '../../config/edit-ini.ts';
@@ -23,8 +24,9 @@ export function rewritesOf(file: IniView): readonly Rewrite[] {
 }
 
 /**
- * Wraps triggers that use shell syntax in `/bin/sh -c`. Early OpenSVC 1.x versions run triggers
- * without a shell.
+ * Wraps each trigger (a `pre_` or `post_` command) that uses shell syntax in `/bin/sh -c`. Without
+ * that, it would be unclear whether a shell is meant: OpenSVC 2 and 3 use one for such a trigger,
+ * but early 1.x versions do not.
  */
 function shellCommands({name, entries}: IniSection): readonly Rewrite[] {
   const isCommand = (key: string): boolean => /^(?:blocking_)?(?:pre|post)_/.test(key);
@@ -41,7 +43,8 @@ function shellCommands({name, entries}: IniSection): readonly Rewrite[] {
 }
 
 /**
- * Gives OpenSVC 3's default image to each container that has none. Older versions need an image.
+ * Adds an explicit `image` to each container that has none, using the image that OpenSVC 3 takes by
+ * default. Older OpenSVC versions have no such default, and require the key.
  */
 function defaultImages(file: IniView): readonly Rewrite[] {
   const hasImage = ({entries}: IniSection): boolean =>

@@ -16,7 +16,10 @@ export interface ServiceSource {
   /** The text of the file that defines the service. */
   readonly text: string;
   readonly ownNode: string;
-  /** True for OpenSVC 2 and 3, where a service only moves automatically if its file says so. */
+  /**
+   * True if the file comes from OpenSVC 2 or 3. In these versions, a service only fails over
+   * automatically if its file sets `orchestrate`.
+   */
   readonly hadDaemon: boolean;
   /** The key of this node for SCSI reservations, from node.conf. Null if there is none. */
   readonly prkey: string | null;

@@ -32,7 +32,10 @@ const unknownValues = (service: string): string =>
 export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] {
   const notes = new Map<string, ImportNote>();
   const add = (note: ImportNote): void => void notes.set(note.text, note);
-  /** Maps each target folder to the OpenSVC objects whose keys would be stored in that folder. */
+  /**
+   * For each folder that the user must fill, the OpenSVC secret or configuration objects whose
+   * values belong in it. If several objects map to one folder, a warning is added below.
+   */
   const sources = new Map<string, Set<string>>();
   for (const {text, namespace, service, name} of users) {
     const file = new IniView(text);

@@ -116,8 +116,9 @@ export class Cib {
   }
 
   /**
-   * Returns the ids of the resources that a constraint means by `id`. The id may name a resource, a
-   * tag (meaning all tagged resources) or a template (meaning all resources based on the template).
+   * Resolves an id in a constraint to resource ids. The id of a resource stands for that resource,
+   * the id of a tag for all resources with the tag, and the id of a template for all resources that
+   * are based on the template.
    */
   named(id: string): readonly string[] {
     const tag = below(this.root, 'tag').find((one) => attribute(one, 'id') === id);

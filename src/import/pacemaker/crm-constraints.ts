@@ -6,8 +6,9 @@ import type {Element} from './xml.ts';
 interface Kind {
   readonly name: string;
   /**
-   * Names of XML attributes in the CIB. `sides` has the attributes for the two resources, such as
-   * `first` and `then`. `doing` has the attributes for their actions or roles, such as
+   * The names of the XML attributes that this kind of constraint has in the CIB. A constraint
+   * relates two resources. `sides` names the two attributes that hold the resource ids, such as
+   * `first` and `then`. `doing` names the two that hold each resource's action or role, such as
    * `first-action` and `then-action`.
    */
   readonly sides: readonly [string, string];

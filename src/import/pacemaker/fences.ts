@@ -72,8 +72,8 @@ export function fencesOf(
 }
 
 /**
- * Adds notes about the settings that tell Pacemaker when and how to use a device, because they are
- * not converted.
+ * Warns about the settings of a fence device that are not converted. These are the settings that
+ * tell Pacemaker when and how to use the device, such as `pcmk_delay_max` or `target-role`.
  */
 function nameOthers({id, parameters, meta, operations, ...place}: Primitive, notes: Notes): void {
   for (const [name, value] of parameters.all) {
@@ -102,9 +102,9 @@ const hasAny = ({parameters}: Primitive, ...names: readonly string[]): boolean =
   names.some((name) => parameters.all.has(name));
 
 /**
- * True if the device always powers off the same machine, but the old configuration does not say
- * which node that is. If it were used for another node, the wrong machine would be powered off, and
- * ha would still assume that this node is off.
+ * True if the device is tied to one machine (by a BMC address or a plug), but the old configuration
+ * does not say which node that machine is. Using such a device is dangerous: to fence `node`, ha
+ * might power off a different machine, and then wrongly assume that `node` is off.
  */
 function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
   if (hasAny(device, 'pcmk_host_map', 'pcmk_host_list') || hasOwnLevels(cib, node)) return false;
@@ -121,7 +121,8 @@ const togetherText = (devices: readonly string[]): string =>
   'off. Replace them with one section whose "command" and "status" cover all power outlets.';
 
 /**
- * Returns the devices of each level of the node. A level without a target applies to every node.
+ * Returns the node's fencing levels in the order in which Pacemaker tries them, each as a list of
+ * device ids. A `fencing-level` element without a `target` attribute applies to every node.
  */
 function levelsOf(cib: Cib, node: string): readonly (readonly string[])[] {
   return below(cib.root, 'fencing-level')
@@ -131,8 +132,9 @@ function levelsOf(cib: Cib, node: string): readonly (readonly string[])[] {
 }
 
 /**
- * Returns all devices in this device's fencing level, or an empty list if this device alone is
- * enough. In Pacemaker, a node only counts as fenced if every device in the level succeeds.
+ * Returns the devices that must all succeed to fence the node, if the given device is one of them.
+ * In Pacemaker, these are the devices of one fencing level, such as two power outlets. Returns an
+ * empty list if the given device is enough by itself.
  */
 function partnersOf(cib: Cib, node: string, {id}: Primitive): readonly string[] {
   const own = levelsOf(cib, node).filter((devices) => devices.includes(id));
@@ -154,8 +156,9 @@ function inLevels(cib: Cib, node: string, devices: readonly Primitive[]): readon
 }
 
 /**
- * Maps each node to the name that the device uses for it. Without `pcmk_host_map` and
- * `pcmk_host_list`, the device counts as responsible for every node.
+ * Returns the nodes that a fence device can power off, each mapped to the device's name for it,
+ * such as a plug number. A device without `pcmk_host_map` and `pcmk_host_list` is assumed to work
+ * for any node, so the result then just maps `node` to its own name.
  */
 function hostsOf({type, parameters}: Primitive, node: string): ReadonlyMap<string, string> {
   const map = parameters.all.get('pcmk_host_map');
@@ -175,7 +178,8 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
   const given = [...parameters.all].filter(([name]) => !name.startsWith('pcmk_'));
   const known = given.filter(([, value]) => !/^\*+$/.test(value));
   const hosts = hostsOf(device, node);
-  // Pacemaker passes the name of the node to the agent by itself. ha needs the key `plug` for that.
+  // A device that serves several nodes must be told which one to power off. Pacemaker passes the
+  // node's name to the agent automatically, but ha needs an explicit key `plug`.
   const isShared =
     hosts.size > 1 ||
     parameters.all.has('pcmk_host_map') ||

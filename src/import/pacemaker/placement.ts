@@ -79,8 +79,9 @@ function pairsInSets(cib: Cib, element: Element, score: number): readonly Pair[]
 }
 
 /**
- * Returns the dependencies within one resource set. In a sequential set, each member is paired with
- * the previous one. With a negative score (anti-colocation), it is paired with all earlier members.
+ * Returns the pairs of dependent resources within one resource set. Only a sequential set has any:
+ * each member depends on the member before it. With a negative score (anti-colocation), each member
+ * must avoid all earlier members, so it is paired with every one of them.
  */
 function pairsInSet({members, isChain, score}: ResourceSet, line: number): readonly Pair[] {
   if (!isChain) return [];
@@ -181,8 +182,9 @@ export class Placement {
     const left = [...resources];
     const sorted: Resource[] = [];
     while (left.length > 0) {
-      // True if the resource `own` must start after a resource that is still unsorted. An order
-      // constraint applies whether it names a whole group or only one member of the group.
+      // True if the resource `own` can not come next, because an order constraint makes it start
+      // after a resource that is still in `left`. A constraint on one member of a group counts as a
+      // constraint on the whole group.
       const isLater = (own: Resource): boolean =>
         this.#orders.some(
           ({first, second}) => has([own], second) && !has([own], first) && has(left, first),

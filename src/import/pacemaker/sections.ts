@@ -180,8 +180,8 @@ function parametersOf({all, on}: Values): readonly Key[] {
     const own = paramsOf(values);
     return [
       ...keys.map(([name, value]) => [`${name}@${node}`, value] as const),
-      // On that node, `params@NODE` replaces `params` completely. So it must also contain the
-      // parameters that are common to all nodes.
+      // If a node has a key `params@NODE`, it ignores the plain `params` key. So `params@NODE` must
+      // repeat the parameters that are common to all nodes.
       ...(own.length === 0 ? [] : [[`params@${node}`, [...params, ...own].join(' ')] as const]),
     ];
   });

@@ -83,8 +83,8 @@ const operationWords =
   /^(?:interval|timeout|on-fail|start-delay|enabled|role|record-pending|requires)$/;
 
 /**
- * Creates an `<op>` element. Pairs that are not attributes of an operation, such as
- * OCF_CHECK_LEVEL, become parameters for the agent.
+ * Creates an `<op>` element from `NAME=VALUE` pairs. Pairs such as `timeout` become attributes of
+ * the element. All others, such as OCF_CHECK_LEVEL, become parameters for the resource agent.
  */
 export function operationOf(name: string, line: number, pairs: Attributes): Element {
   const own = pairs.filter(([key]) => operationWords.test(key));

@@ -34,8 +34,8 @@ export async function findEnd(parts: readonly JournalPart[]): Promise<JournalEnd
       const last = lastRecord(piece.lines);
       badCount += last.badCount;
       if (last.record === null) continue;
-      // Continue the numbering as if each damaged line had been a record. `verifyText` counts in
-      // the same way, and would otherwise report missing records.
+      // Skip one sequence number for each damaged line, because the line was probably a record.
+      // `verifyText` expects one number per line too, and would otherwise report a gap.
       const point = {seq: last.record.seq + badCount, hash: last.record.hash};
       return {point, tornBytes, faults: faultsOf(point.seq, tornBytes, badCount)};
     }

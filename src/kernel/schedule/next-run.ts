@@ -24,7 +24,10 @@ export interface RunQuestion {
 
 /** The number of days that are searched. The next 29th of February is at most eight years away. */
 const aheadDaysMax = 3_000;
-/** How many back-to-back exclusions the search skips before it gives up on a window. */
+/**
+ * If a start time falls into an exclusion (a `!` entry), the search moves to the end of that
+ * exclusion, where the next one may begin. After this many moves it gives up on the time window.
+ */
 const exclusionsMax = 64;
 
 interface Window {
