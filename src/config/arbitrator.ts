@@ -36,9 +36,9 @@ export const arbitratorKeys = {
 } as const satisfies KeyTable;
 
 /**
- * How many times a node renews its lease per TTL. If renewals fail, the node may have to start
- * stopping its services when half the TTL has passed. Four renewals leave time for one retry before
- * that point.
+ * How many times a node renews its lease per TTL. A node whose renewals fail may have to begin
+ * stopping its services as early as half a TTL after the last success. With four renewals per TTL,
+ * the next one is due after a quarter of the TTL, which leaves time to retry it once.
  */
 const renewalsPerLease = 4;
 const endpointsMax = limits.cluster.endpoints.most;
@@ -108,8 +108,9 @@ function checkEndpoints(endpoints: readonly string[], place: Place, report: Repo
     const message = `the etcd endpoint ${quote(plain[0]!)} is not encrypted`;
     report('HA_CONF_ARBITER_PLAIN', place, message);
   }
-  // Warn only about exactly two members. They are less reliable than one, because etcd stops if
-  // either fails. A single member is acceptable, because services keep running while etcd is down.
+  // Warn if etcd has exactly two members. It then stops if either member fails, so it is less
+  // reliable than a single member. A single member causes no warning, because services keep running
+  // while etcd is down.
   if (endpoints.length === 2) {
     const message =
       '"endpoints" lists two etcd members. ' +

@@ -8,7 +8,8 @@ import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 
 /**
- * The SSH key or password file for the array. With `method = proxy` there is none: a UUID is used.
+ * Returns the path of the array's SSH key or password file. The list is empty for `method = proxy`,
+ * where the node authenticates with a UUID instead of a file.
  */
 function arraySecret({access}: ArrayConfig): readonly string[] {
   if (access.method === 'proxy') return [];

@@ -1,7 +1,7 @@
 /**
  * Reads `[array#NAME]` of cluster.conf, which says how the nodes access a storage array. Resources
- * refer to the array by NAME. NAME must also be this array's replication target name on the other
- * arrays.
+ * refer to the array by NAME. Other arrays that replicate to this array know it by a "target name",
+ * and NAME must be the same as that target name.
  */
 
 import {quote, type Report} from './findings.ts';
@@ -130,8 +130,8 @@ function missing(values: ArraySection, key: Key, hint: string, report: Report): 
 /** The keys of each method, besides `type`, `method` and `timeout`. */
 const keysOf: Readonly<Record<ArrayAccess['method'], readonly Key[]>> = {
   ssh: ['manager', 'port', 'username', 'key', 'hostkey', 'legacy_algorithms'],
-  // The method `cli` accepts the key `manager`, although the array's command-line client does not
-  // need it.
+  // `manager` is listed only so that it is not reported as unused. The method `cli` runs the
+  // array's command-line client, which does not need this key.
   cli: ['manager', 'cli', 'pwf'],
   proxy: ['manager', 'port', 'uuid', 'ca_file'],
 };

@@ -31,8 +31,8 @@ export interface Bundle {
  */
 export const bundleBytesMax = limits.files.copiedBytes.most;
 /**
- * The maximum number of files, links and folders in a bundle. It is twice the limit for a service's
- * launcher scripts.
+ * The maximum number of files, links and folders in a bundle. It is twice the number of launchers
+ * (scripts in `NAME.d`) that a service may have.
  */
 export const bundleEntriesMax = limits.files.copiedFiles.most;
 /** Limit for the depth of folders below `NAME.d`. */
@@ -168,9 +168,10 @@ export interface OfferedFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum that the peer's files had at their last transfer, before any edits on the peer.
-   * Null if unknown. If this node's current files have this checksum, the offered files are an
-   * edited copy of them, so this node loses nothing by accepting the offer.
+   * The checksum of the peer's files as of the peer's last transfer, before any later edits there.
+   * Null if unknown. If it equals the checksum of this node's current files, then the peer has
+   * edited the very version that this node has. This node then loses nothing by accepting the
+   * peer's files.
    */
   readonly base: string | null;
   readonly force: boolean;

@@ -179,8 +179,9 @@ function checkInterfaces(draft: ClusterDraft, own: NodeName, {facts, report}: Ju
 }
 
 /**
- * Checks that this host has the scripts and programs that the resources need. Each script or
- * program is reported at most once, at the last resource that needs it.
+ * Checks that this host has the scripts and programs that the resources need. If several resources
+ * need the same missing script or program, there is only one finding, which points to the last of
+ * these resources.
  */
 function* checkNeeds(
   services: readonly (readonly ResourceConfig[])[],

@@ -76,9 +76,9 @@ function checkCopies(links: readonly LinkDraft[], report: Report): void {
 }
 
 /**
- * True if a node's multicast endpoint (`group`) and its unicast endpoint (`own`) may bind the same
- * address and port. If `group` has no configured address, the same interface counts as the same
- * address.
+ * True if a node's multicast endpoint (`group`) and its unicast endpoint (`own`) might bind the
+ * same address and port. If `group` has only an interface name, its address is not known here. The
+ * addresses are then assumed to be equal, unless `own` names a different interface.
  */
 function mayMeet(group: LinkEnd | undefined, own: LinkEnd): boolean {
   if (group === undefined || (group.iface === null && group.address === null)) return false;
@@ -94,8 +94,8 @@ function usesOf(link: LinkDraft): readonly Use[] {
 }
 
 /**
- * Reports two nodes of a unicast link that have the same address and port. This is an error,
- * because both would open the same port.
+ * Reports an error if two nodes of a unicast link are configured to listen on the same address and
+ * port. Each node needs its own address or port.
  */
 function checkTwins(link: LinkDraft, report: Report): void {
   const owners = new Map<string, NodeName>();

@@ -68,7 +68,8 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     report('HA_CONF_CLASS_NONE', unproven[0].place, message);
   }
   if (config.takeover === 'manual') return;
-  // Only the nodes that can run a service need fence devices or watchdogs for its takeover.
+  // Returns the strongest proof that a takeover of the service can get. Only the fence devices and
+  // watchdogs of the service's own nodes count, because other nodes never run it.
   const proofOf = (service: ServiceConfig): ProofClass =>
     takeoverOf(config, service.serviceClass, {nodes: mainNodes(service)}).proof;
   for (const serviceClass of ['exclusive', 'data'] as const) {

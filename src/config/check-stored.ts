@@ -5,7 +5,10 @@ import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import {storedOf, type ResourceConfig} from './resources/table.ts';
 
-/** Returns the key under which the result of checking a value's file is stored. */
+/**
+ * Returns the key for the map `HostFacts.stored`. That map holds the problems found in the files
+ * from which resources read environment variables, and `value` describes one such file or pattern.
+ */
 export const storedKey = (value: StoredValue): string =>
   `${value.reader} ${storedPath(value)}${value.naming === undefined ? '' : ` ${value.naming}`}`;
 
@@ -43,8 +46,8 @@ export function checkStored(
 }
 
 /**
- * The path whose permissions are checked: the value's file, or its folder if a pattern selects
- * several files.
+ * Returns the path that other users must not be able to change. This is the file from which the
+ * variable is read. If a wildcard pattern selects several files, it is their folder.
  */
 export const judgedPath = (value: StoredValue): string =>
   value.name === null ? value.folder : storedPath(value);

@@ -11,23 +11,32 @@ import {instead} from './language/generations.ts';
 import type {LauncherFolder} from './launcher-folder.ts';
 
 const otherModes = ['esx', 'hpvm', 'jail', 'kvm', 'ldom', 'ovm', 'srp', 'vz', 'xen', 'zone'];
-/** The tags that make ha neither configure nor check an address. Its triggers still run. */
+/**
+ * The tags for an `[ip#N]` whose address the container sets itself. With these tags, ha neither
+ * sets nor checks the address, but still runs the section's triggers, such as `pre_start`.
+ */
 const leftAlone = 'noaction nostatus';
 
 const isDefaults = ({name}: IniSection): boolean => name.toUpperCase() === 'DEFAULT';
 const isOf = (family: string, {name}: IniSection): boolean => familyOfSection(name) === family;
 const wordOf = ({raw}: IniEntry): string => unquote(raw).toLowerCase();
 
-/** Returns the entry `mode`. Undefined if there is none, or if the file has a container section. */
+/**
+ * Returns the entry `mode` of [DEFAULT]. Undefined if there is no such entry. Also undefined if the
+ * file already has a `[container#N]` section, because `mode` is then ignored.
+ */
 function modeOf({sections}: IniDocument): IniEntry | undefined {
   if (sections.some((section) => isOf('container', section))) return undefined;
   return sections.find(isDefaults)?.entries.find(({key}) => key === 'mode');
 }
 
 /**
- * Converts `mode = lxc` to a container section. The container is named by `vm_name`, and configures
- * its own addresses. A service with applications is not converted, because ha would run them on the
- * host, whereas OpenSVC runs them in the container. `lacksContainer` refuses such a service.
+ * Converts `mode = lxc` to a section `[container#0]`. The key `vm_name` gives the container's name.
+ * The container must set the service's IP addresses itself.
+ *
+ * A service with applications is left unconverted, and `lacksContainer` later reports it as an
+ * error. OpenSVC runs those applications in the container, but after a conversion ha would run them
+ * on the host.
  */
 export function withModeContainer(
   document: IniDocument,
@@ -77,7 +86,11 @@ function leftToContainer(section: IniSection, report: Report): IniSection {
   return {...section, entries: [...entries, tags]};
 }
 
-/** Reports a `mode` that needs a container which the file does not have. */
+/**
+ * Reports an error and returns true if `mode` asks for a container or virtual machine, but the file
+ * has no `[container#N]`. This happens if ha does not support the mode, or if `withModeContainer`
+ * could not convert `mode = lxc`.
+ */
 export function lacksContainer(document: IniDocument, report: Report): boolean {
   const mode = modeOf(document);
   if (mode === undefined) return false;

@@ -43,11 +43,13 @@ export function withOwnFlag(
 }
 
 /**
- * True if the service has sync resources and the added flag. By default only an operator starts
- * such a service, because the start decides which node overwrites the data of the others.
+ * True if, by default, only an operator starts the service. This is the case if it has sync
+ * resources and the flag that `withOwnFlag` added. The node on which such a service starts
+ * overwrites the data of the other nodes, so an operator should choose that node.
  */
 export function startsByOrder({resources}: SortedSections): boolean {
   const flag = resources.find(({section}) => section.name === ownFlag)?.section;
-  // For backward compatibility, this is also true if the user wrote a section named fs#i0.
+  // A line number above 0 means that the user wrote the section `[fs#i0]` in the file. For backward
+  // compatibility, such a service counts too, even without sync resources.
   return flag !== undefined && (flag.line > 0 || resources.some((one) => isOf('sync', one)));
 }

@@ -57,8 +57,8 @@ export const decidingKinds = {
     files: 'the configuration files of LXC containers (`cf`) and of HAST (`conf`)',
     code: 'HA_CONF_FILE_WRITABLE',
   },
-  // Write access to these files is only a warning. On a host that also runs etcd they often belong
-  // to the etcd user, who could stop the arbiter anyway.
+  // It is only a warning, not an error, if another user can change these files. On a host that also
+  // runs etcd they often belong to the etcd user, who could stop the arbiter anyway.
   arbiter: {files: 'credentials of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 

@@ -1,4 +1,7 @@
-/** Freezes objects, arrays and the values of a Map. The Map itself is read-only by its type. */
+/**
+ * Makes a value immutable, recursively: objects, arrays and the values in a Map. A Map itself can
+ * not be frozen at run time, so only its `ReadonlyMap` type protects it.
+ */
 export function deepFreeze<Value>(value: Value): Value {
   if (value instanceof Map) for (const item of value.values()) deepFreeze(item);
   else if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {

@@ -112,8 +112,9 @@ function diskLine(disk: ClusterConfig['disks'][number]): string {
 }
 
 /**
- * The default fence timeout of version 0.1. If no timeout is configured, the checksum uses this
- * value, so that it matches the checksum of nodes that still run 0.1.
+ * The default fence timeout of ha 0.1. If no timeout is configured, the checksum contains this
+ * value instead of the current default. Otherwise nodes that still run 0.1 would compute a
+ * different checksum from the same file.
  */
 const unwrittenMs = 20_000;
 

@@ -111,9 +111,10 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
 }
 
 /**
- * Returns the node names for `key@node` options in `[cluster]`. The validated node list is not
- * available yet, because it is itself an option of `[cluster]`. So this splits the raw text of
- * `nodes`, or OpenHA's file `nodes`.
+ * Returns the node names that may follow `@` in the keys of `[cluster]`, as in `key@node1`. These
+ * names are needed to parse `[cluster]`, but the validated node list only results from parsing it.
+ * So the names are taken, unchecked, from the text of the key `nodes` or from OpenHA's file
+ * `nodes`.
  */
 function knownNames(files: ConfigFiles, sections: ClusterSections): readonly string[] {
   const entries = 'entries' in sections.cluster ? sections.cluster.entries : [];

@@ -66,8 +66,8 @@ export function unsetKey(text: string, path: KeyPath): Result<string> {
 }
 
 /**
- * Returns a fingerprint of the file without the key at `path`: a text with all other keys and
- * values. An edit of that key must leave the fingerprint unchanged.
+ * Returns all keys and values of the file as one text, except the key at `path`. Comparing this
+ * text before and after an edit of that key shows whether the edit changed anything else.
  */
 function rest(text: string, path: KeyPath): string {
   const {sections} = readIni('', text, silent);

@@ -13,8 +13,8 @@ const devicesMax = 256;
 
 export class SeenOn {
   /**
-   * The devices that have reported "on". The key is built from a device's settings, so a device
-   * counts as new if, for example, its outlet number changes.
+   * The devices that have reported "on". Each entry is a text made of the device's settings. So if
+   * a setting such as the outlet number changes, the device must report "on" again to be trusted.
    */
   readonly #devices = new Set<string>();
 

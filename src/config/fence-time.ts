@@ -30,9 +30,12 @@ export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
 
 /**
  * The longest time in ms from a lost connection until `node` has finished its first attempt to
- * fence a peer. This is the longest timeout among the peers' first fence levels, plus `skewMs`
- * because `node` may notice the loss late. Timing rule I11 (docs/safety.md) recommends a fence
- * delay at least this long.
+ * fence a peer. It is the sum of two times:
+ * - `skewMs`, because `node` may notice the loss later than the peer
+ * - the longest timeout of any peer's first fence device
+ *
+ * Timing rule I11 (docs/safety.md) recommends that the peers wait at least this long before they
+ * fence `node`, so that two nodes do not fence each other.
  */
 export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
   const others = fences.filter((fence) => fence.node !== node);
@@ -55,8 +58,8 @@ export function powerDeviceOf(
 }
 
 /**
- * The fence delay of `node`: how many ms a peer waits before fencing it. The delay gives `node` a
- * head start if both want to fence each other and `node` runs more services.
+ * The fence delay of `node`: how many ms a peer that runs fewer services waits before it fences
+ * `node`. If both want to fence each other, this lets `node` fence first and survive.
  */
 export function biasMs(config: Fenced, node: NodeName): number {
   return levelsOf(config.fences, node)[0]?.delayMs ?? firstShotMs(config, node);
@@ -64,9 +67,12 @@ export function biasMs(config: Fenced, node: NodeName): number {
 
 /**
  * Returns the shortest and the longest time in ms that the node `own` waits before it fences
- * `node`. To keep two nodes from fencing each other, the one that runs fewer services waits for the
- * other's fence delay. If each believes that it runs fewer, both wait. To break that tie, the one
- * listed later in `nodes` also adds its own fence delay.
+ * `node`.
+ *
+ * Two nodes must not fence each other at the same time. So `own` waits for the fence delay of
+ * `node` if it believes that it runs fewer services than `node`. Both nodes can believe this at
+ * once. To break that tie, the node that is listed later in `nodes` waits longer: for the sum of
+ * both nodes' fence delays.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,

@@ -43,7 +43,10 @@ export const fenceKeys = {
 
 const timeoutMsDefault = 20 * secondMs;
 const retriesDefault = 1;
-/** The daemon sets these parameters itself in every call, so they can not be configured. */
+/**
+ * Parameters of a fence agent that `[fence#NODE]` must not contain, because the daemon sets them
+ * itself.
+ */
 const reserved = new Set(['option']);
 
 /**

@@ -71,8 +71,9 @@ function printable(text: string): string {
 }
 
 /**
- * True if there is an error about the whole file (line 0), such as that it can not be read. Then
- * the error "no nodes" would be misleading, and the caller skips it.
+ * True if an error about the whole file (line 0) was already reported, for example that the file
+ * can not be read. The caller then drops the error "no nodes", which would only be a consequence of
+ * the first error.
  */
 function isRefused(errors: readonly Finding[], {file}: Place): boolean {
   return errors.some((one) => one.file === file && one.line === 0);

@@ -75,8 +75,8 @@ function typeOf(section: IniSection, report: Report): HbType | null {
   const keys = {type: multicastKeys.type};
   const type = readSection({...section, entries}, keys, {report, nodes: []}).get('type');
   if (type === null && entries.length === 0) {
-    // Look for a misspelt `type` here. The usual check for unknown keys would find it, but that
-    // check is skipped for a section without a type.
+    // The key `type` is missing, perhaps because it is misspelt. Look for a similar key here,
+    // because the usual check for misspelt keys does not run on a section without a type.
     const slip = section.entries.find((entry) => nearest(entry.key, ['type']) !== null);
     const found = slip === undefined ? '' : `; ${quote(slip.key)} may be a misspelling`;
     const message = `[${section.name}] lacks the key "type"${found}`;

@@ -127,8 +127,8 @@ export interface HostFacts {
 }
 
 /**
- * Returns facts without devices, interfaces or scripts, so that their checks are skipped. For
- * simulations, tests and previews.
+ * Returns placeholder facts for simulations, tests and previews, where no real host is examined.
+ * They list no devices, interfaces or scripts, so the checks of those are skipped.
  */
 export function unknownHost(nodeName: string): HostFacts {
   return {

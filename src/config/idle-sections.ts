@@ -30,8 +30,9 @@ export function onlyChecks(section: IniSection, document: IniDocument): boolean 
 }
 
 /**
- * Reports an rsync section that has no `target`, and returns true for it. OpenSVC 3 copies nothing
- * for such a section. Version 1.x, whose files end in `.env`, refuses it.
+ * Reports an rsync section that has no `target`, and returns true for it. As in OpenSVC 3, such a
+ * section copies nothing. Returns false for a file of OpenSVC 1.x (`NAME.env`), because in that
+ * version a missing `target` is an error.
  */
 export function copiesNothing(section: IniSection, document: IniDocument, report: Report): boolean {
   if (document.file.endsWith('.env') || !lacks(['target'], section, document)) return false;

@@ -105,17 +105,19 @@ export function watchedWaitMs(
 export const feedsPerTimeout = 4;
 
 /**
- * The longest daemon stall in ms that can not trigger the watchdog (timing rule I6). It must be
- * less than the timeout minus the interval between two feeds.
+ * How many ms the daemon can stall without being reset by the watchdog (timing rule I6). A stall
+ * may begin just before a feed is due. So the result must be less than the watchdog timeout minus
+ * one feed interval. Two thirds of the timeout meet this condition.
  */
 export function feedSlackMs(watchdogMs: number): number {
   return Math.floor((watchdogMs * 2) / 3);
 }
 
 /**
- * The minimum dead time of a disk heartbeat in ms (timing rule I2). It allows two renewal intervals
- * and one write for the sender. The receiver needs another interval and one read, because it polls
- * the disk once per interval.
+ * The minimum dead time of a disk heartbeat in ms (timing rule I2). It is the sum of:
+ * - two renewal intervals and one disk write, for the sender to write a new heartbeat
+ * - one renewal interval and one disk read, for the receiver to see that heartbeat, because the
+ *   receiver reads the disk only once per interval
  */
 export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: number}): number {
   return 3 * disk.renewMs + 2 * disk.ioMs;
@@ -178,9 +180,10 @@ export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number
 }
 
 /**
- * A node must begin to stop a service this many ms before its peers' last acknowledgements expire.
- * Once they have expired, the peers may take over (see `promiseMs`). The result is the time that
- * the stop needs, but at most a fifth of `promisedMs`.
+ * Returns how many ms before its peers' last heartbeat acknowledgements expire a node must begin to
+ * stop a service. An acknowledgement is a peer's promise not to take over for `promisedMs`, so the
+ * stop should be over by then. The result is `stopMs`, the time that the stop needs, but at most a
+ * fifth of `promisedMs`.
  */
 export function promiseReserveMs(stopMs: number, promisedMs: number): number {
   return Math.min(stopMs, promisedMs / 5);
@@ -197,8 +200,9 @@ export interface OwnersNumbers {
 }
 
 /**
- * How many ms to wait before a takeover from the node `owner` (timing rule I5). Normally this is
- * the configured time. It is longer if that node has announced a longer lease or watchdog timeout.
+ * How many ms a peer waits before it takes a service over from the active node (timing rule I5).
+ * Normally this is `configuredMs`, which follows from the peer's own configuration. The wait is
+ * longer if the active node has announced a longer lease or watchdog timeout (`owner`).
  */
 export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): number {
   if (owner.leaseMs <= 0) return configuredMs;
@@ -207,8 +211,10 @@ export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): num
 }
 
 /**
- * Returns how many ms services can keep running on `owner` after it has lost the right to run them.
- * After this time, the node has stopped them or its watchdog has reset it.
+ * Returns how many ms a service can keep running after its active node has lost the right to run
+ * it. After this time, the node has stopped the service, or its watchdog has reset it. A stop is
+ * allowed half a lease time. `owner` has the lease time and watchdog timeout that the node
+ * announced.
  */
 export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {
   const {leaseMs, watchdogMs, clockErrorRatio} = owner;
@@ -221,7 +227,10 @@ export interface BoundQuestion {
   readonly serviceClass: ServiceClass;
   readonly nodeCount: number;
   readonly leaseCount: number;
-  /** True if the peers may count on this node's watchdog to reset it. */
+  /**
+   * True if this node has a hardware watchdog that its peers may accept as proof: they then assume
+   * that the node was reset after its lease expired.
+   */
   readonly mayAttest: boolean;
   /** True with `no_quorum = stop` or `self-fence`: see `isLeasedByMajority`. */
   readonly byMajority: boolean;
@@ -240,10 +249,13 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
 }
 
 /**
- * True if a node must stop the service before its lease expires. That is needed whenever the peers
- * accept an expired lease as proof for a takeover. They do not in these cases:
- * - class `address` or `none`: the takeover does not wait for a lease
- * - class `data` with a disk or etcd lease, if the node has no watchdog: the proof is too weak
+ * True if a node must stop the service before its lease expires, because the peers would accept the
+ * expired lease as proof for a takeover. With a lease and at least two nodes, this applies to:
+ * - class `exclusive`
+ * - class `data`, if the node has a watchdog or the lease comes from the majority. A disk or etcd
+ *   lease alone is too weak a proof for this class.
+ *
+ * It never applies to class `address` or `none`, whose takeover does not wait for a lease.
  */
 export function isBoundByLease(question: BoundQuestion): boolean {
   const {serviceClass, nodeCount, leaseCount, mayAttest, byMajority} = question;

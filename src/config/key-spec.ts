@@ -39,7 +39,10 @@ export interface DurationKey extends KeyBase {
   readonly maxMs: number;
   /** `m` if a number without a unit means minutes. By default it means seconds. */
   readonly bare?: 'm';
-  /** True if a positive time below `minMs` is read as `minMs`, with a warning. */
+  /**
+   * True if a time that is above 0 but below `minMs` is not an error. It is raised to `minMs`, with
+   * a warning.
+   */
   readonly isRaised?: true;
 }
 export interface IntegerKey extends KeyBase {
@@ -183,8 +186,8 @@ export const requiredStates = ['up', 'stdby up', 'down', 'stdby down', 'warn', '
 export type RequiredState = (typeof requiredStates)[number];
 
 /**
- * A condition that holds if the resource `rid` is in one of `states`. If `rid` is null, the
- * condition never holds; this represents the keyword `impossible`.
+ * One condition of a key such as `start_requires`: the resource `rid` must be in one of `states`.
+ * `rid` is null for OpenSVC's keyword `impossible`, a condition that never holds.
  */
 export interface Condition {
   readonly rid: string | null;

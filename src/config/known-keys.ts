@@ -144,8 +144,8 @@ export function isResourceKey(key: string): boolean {
 }
 
 /**
- * Decides how to report a key that this resource type does not support. A key that most other
- * resource types have is reported as unused rather than unknown.
+ * Decides how to report a key that this resource type does not support. If the key is common to
+ * resource sections in general, it is reported as having no effect here, not as unknown.
  */
 export function resourceKeyFate(key: string, section: string): KeyFate {
   const isCommon = key === 'restarts' || Object.hasOwn(sharedKeys, key);

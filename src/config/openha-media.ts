@@ -22,8 +22,9 @@ export interface OpenhaMediaOptions {
   readonly nodes: readonly string[];
   readonly report: Report;
   /**
-   * The timeout for one disk access, ms, from `profile`. A disk with a short TIMEOUT in the monitor
-   * file gets a lower value (see `ioPerDead`), but never less than `ioMsMin`.
+   * The timeout for one disk access, ms. It depends on the key `profile`. If a disk's TIMEOUT (its
+   * dead time) in the monitor file is too short for this value, the disk gets a lower one, but at
+   * least `ioMsMin`. See `ioPerDead`.
    */
   readonly ioMs: number;
   readonly clockErrorRatio: number;

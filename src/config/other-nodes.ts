@@ -9,7 +9,10 @@ import type {Report} from './findings.ts';
 import type {Place} from './place.ts';
 
 export interface OtherNodes {
-  /** Reports the findings for this node unchanged. Read the file for this node first. */
+  /**
+   * The `Report` to use while reading the file for this node. It passes all findings on unchanged.
+   * Use it before `on`, so that this node's errors are not repeated as warnings about other nodes.
+   */
   readonly own: Report;
   /** Reports another node's errors as warnings, and drops its other findings. */
   readonly on: (node: string) => Report;

@@ -9,8 +9,8 @@ import {unquote, type IniDocument, type IniSection} from './ini.ts';
 export const pauseImage = 'ghcr.io/opensvc/pause';
 
 /**
- * The keys that a pause container may have. Any other key suggests that the container should run a
- * program, or that `image` is misspelt.
+ * A container without `image` counts as a pause container only if it has no keys besides these. Any
+ * other key suggests that the container should run a program, or that `image` is misspelt.
  */
 const plainKeys = ['type', 'name', 'hostname', 'netns', 'rm', 'comment'];
 

@@ -65,8 +65,9 @@ export function isPlain(placement: Placement): boolean {
 }
 
 /**
- * True if the service uses the default choice of node: the node where it last ran, or else the
- * first node that can run it. `parents` is ignored here, because it does not choose a node.
+ * True if no placement setting influences the choice of node. The service then starts on the node
+ * where it last ran, or else on the first node that can run it. Unlike in `isPlain`, `parents` may
+ * be set, because it only decides when the service starts, not where.
  */
 export function isByOrder({policy, parents: _parents, ...beside}: Placement): boolean {
   return policy === plainPlacement.policy && Object.values(beside).every((one) => one.length === 0);

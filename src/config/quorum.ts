@@ -59,8 +59,9 @@ export function quorumOf(
     policy,
     needed: Math.floor(nodes.length / 2) + 1,
     leaseMs: policy === 'freeze' ? null : leaseMs,
-    // The nodes of the majority may not all have lost contact with the silent node at the same
-    // moment. Wait one dead time longer than the lease to allow for that.
+    // How long the majority waits before it takes over from a silent node: the lease plus one dead
+    // time. The extra time is needed because the nodes of the majority may have lost contact with
+    // the silent node at different moments.
     waitMs: leaseWaitMs(leaseMs + deadMs, timing.clockErrorRatio),
   };
 }

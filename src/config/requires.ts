@@ -16,7 +16,8 @@ export const conditionsMax = limits.service.conditions.most;
  */
 export function parseRequires(text: string): readonly Condition[] | string | number {
   const conditions: Condition[] = [];
-  // A state may contain a blank, so conditions can not simply be split at blanks.
+  // Matches one condition, such as `fs#1(up,stdby up)`. Conditions are separated by blanks, but
+  // splitting at blanks would not work, because a state such as `stdby up` contains one.
   const pattern = /\s*([^\s()]+)(?:\(([^()]*)\))?(?=\s|$)/y;
   const whole = text.trim();
   while (pattern.lastIndex < whole.length) {

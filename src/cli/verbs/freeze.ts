@@ -63,8 +63,8 @@ function carryOut(
 ): Promise<number> {
   const {what} = reach;
   const steps = reach.nodes.map((node): Step => ({
-    // Address each request to one node. The daemon would forward a request without a node to all
-    // nodes.
+    // Name the node in each request. If a request named no node, the daemon that receives it would
+    // forward it to all nodes.
     node,
     command,
     title: `${command.verb} ${what} on ${node}`,
@@ -78,8 +78,9 @@ function carryOut(
 }
 
 /**
- * Returns the arguments that select the frozen service, node or cluster, such as `web --node
- * node2`. They are used to suggest the matching `ha unfreeze` or a similar command.
+ * Returns the command-line arguments that name what was frozen or unfrozen, such as
+ * `web --node node2`. The output uses them to suggest the next command, such as
+ * `ha unfreeze web --node node2`.
  */
 function wordsFor(invocation: Invocation, {scope}: Reach): string {
   if (scope.kind === 'cluster') return '--all';

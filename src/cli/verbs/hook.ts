@@ -12,7 +12,10 @@ import {ask, explainFailure} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 
-/** The time limit is short, because devd and udev wait for this program. */
+/**
+ * How long to wait for the daemon's answer, ms. The limit is short, because devd and udev wait
+ * until this program has exited.
+ */
 const silenceMs = 1_000;
 
 export async function hook(invocation: Invocation): Promise<number> {

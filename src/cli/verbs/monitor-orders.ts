@@ -61,8 +61,8 @@ export async function giveOrder(invocation: Invocation, key: string): Promise<vo
     world.stderr.write(`ha: there is no ${subject} named "${name}"\n`);
   } else {
     const told = withReason ? await askReason(invocation) : {};
-    // `--all` and `--node` select what `ha monitor` shows. They must not be passed on to the
-    // command.
+    // `ha monitor` may have been started with `--all` or `--node`, to select what it shows. Remove
+    // these options, because they would also change what the chosen command acts on.
     const flags = {...invocation.flags, all: undefined, node: undefined, ...told};
     const command = {name: verb, examples: []};
     await previewAndDo({...invocation, command, operands: [name], flags}, await load());

@@ -48,8 +48,9 @@ export async function checkProxied(
 }
 
 /**
- * Returns the remote copy groups that the services have on this array. Groups that other nodes use
- * are included: to start a service here, this node has to stop the replication of these groups too.
+ * Returns the remote copy (replication) groups that the services have on this array. The groups of
+ * the other nodes are included, because this node also sends commands for them: it must stop their
+ * replication before it can start the service.
  */
 function groupsOn(services: ClusterConfig['services'], array: string): readonly Asked[] {
   return services.flatMap(({name, resources}) =>

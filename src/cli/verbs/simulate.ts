@@ -20,8 +20,8 @@ import {misuse} from '../command-line/usage.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * The default and the largest number of runs. A hundred take a few seconds, and a million take a
- * night.
+ * The default and the maximum number of simulated runs, one per random seed. A hundred runs take a
+ * few seconds, and a million take a night.
  */
 const seedsDefault = 100;
 const seedsMax = 1_000_000;

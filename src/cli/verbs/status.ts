@@ -61,8 +61,8 @@ async function only(world: World, seen: SeenView, name: string): Promise<SeenVie
   const {findService} = await import('../config/find-service.ts');
   const service = findService(world, seen.view, name);
   if (typeof service === 'number') return service;
-  // Alarms of other services are left out, because the monitoring system has a separate check for
-  // each service.
+  // Keep the alarms of this service and the alarms that belong to no service. Drop those of other
+  // services, because a monitoring system runs a separate check for each service.
   const alarms = seen.view.alarms.filter((alarm) => (alarm.service ?? name) === name);
   return {...seen, view: {...seen.view, services: [service], alarms}};
 }

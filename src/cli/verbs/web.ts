@@ -1,6 +1,7 @@
 /**
- * `ha web` runs the HTTP server in the foreground. If cluster.conf has a section `[web]`, the
- * daemon starts the same server. Most responses are the output of another `ha` command.
+ * `ha web` runs the HTTP server in the foreground. The daemon starts the same server by itself if
+ * cluster.conf has a section `[web]`. The server answers most requests by running an `ha` command
+ * and returning its output.
  */
 
 import {hostname} from 'node:os';

@@ -214,9 +214,9 @@ export async function remove(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Rebuilds a witness from a backup of witness.json. The rebuilt witness starts with an empty etcd.
- * The daemons of its clusters refuse that etcd until they are reloaded, so the operator is told to
- * reload them.
+ * Rebuilds a witness from a backup of witness.json. The backup has no etcd data, so all leases are
+ * lost. A running daemon notices that etcd was rebuilt, and refuses to use it until the daemon is
+ * reloaded. So this command tells the operator to reload the daemon on every cluster node.
  */
 export async function restore(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;

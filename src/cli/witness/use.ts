@@ -71,8 +71,8 @@ export async function use(invocation: Invocation): Promise<number> {
   const others = loaded.config.nodes.filter((name) => name !== own);
   const file = `${resolve(paths.conf)}/${clusterFile}`;
   const opened = {service: '', file: clusterFile, path: file, text, loaded};
-  // A renewed access code for the same witness changes only witness.pem, not cluster.conf. In that
-  // case a reload is all that is needed.
+  // If this node already uses this witness and only the access code is new, then witness.pem has
+  // changed but cluster.conf has not. Reloading the daemon is then enough.
   const isSame = edited.value === text;
   const exit = isSame
     ? await reload(invocation)

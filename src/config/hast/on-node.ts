@@ -16,10 +16,11 @@ export function namesOfHost(hostName: string, hostUuid: string | null): readonly
 }
 
 /**
- * Returns the settings of a HAST resource for the host that has these `names`.
+ * Returns the settings of a HAST resource for one host. `names` are the names by which hastd knows
+ * that host.
  * - Returns an error if the resource does not exist, or if hastd would refuse it on this host.
- * - Returns null for "can not tell": none of the resource's `on` blocks has one of the `names`, but
- *   one is named by a host ID, which might be the ID of this host.
+ * - Returns null if the host's `on` block can not be identified. This happens if no block matches
+ *   `names`, but a block is labelled with a host ID, which might belong to this host.
  */
 export function resourceOn(
   conf: HastConf,

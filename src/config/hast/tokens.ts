@@ -10,8 +10,9 @@ export interface Token {
   readonly text: string;
   readonly line: number;
   /**
-   * True for a word that looks commented out, but that hastd reads as a setting. hastd misses a
-   * comment on the last line of a file that does not end with a newline.
+   * True for a word that follows `#`, but that hastd still reads as a setting. hastd only
+   * recognizes a comment that ends with a newline. So this happens on the last line of a file that
+   * has no final newline.
    */
   readonly inComment?: true;
 }

@@ -135,9 +135,9 @@ async function numberIn(path: string): Promise<number | null> {
 }
 
 /**
- * Returns what is wrong with a script or a folder of scripts. Empty if nothing is. The daemon
- * repeats this check before each run. `writerFacts` checks whether other users can change the
- * script.
+ * Returns what is wrong with a script or a folder of scripts, such as `missing`. Returns '' if
+ * nothing is wrong, and undefined if the check itself failed. The daemon checks a script again each
+ * time it runs it. Whether other users can change the script is checked by `writerFacts`.
  */
 export async function scriptFact(
   path: string,

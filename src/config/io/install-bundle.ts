@@ -234,8 +234,9 @@ async function putAside(stage: string, directory: string, path: string): Promise
   const old = `${stage}/old/${path}`;
   await mkdir(dirname(old), {recursive: true});
   if ((await kindOf(old)) === 'folder') {
-    // The backup already has this folder, because the files in it were moved there one by one. What
-    // may be left are files that we never copy, such as editor backups. Move those to `.rest`.
+    // A folder with this path already exists in the backup, because its files were moved there one
+    // by one. The original folder may still hold files that are never part of a bundle, such as
+    // editor backups. If so, move it into the backup under the name `.rest`.
     const isEmpty = (await namesIn(`${directory}/${path}`)).length === 0;
     if (isEmpty) await rmdir(`${directory}/${path}`);
     else await rename(`${directory}/${path}`, `${old}/.rest`);

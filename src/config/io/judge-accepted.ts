@@ -1,9 +1,10 @@
 /**
- * Validates the daemon's saved copy of the last configuration that it accepted. The files in the
- * configuration directory are not read, so their permissions do not matter here.
- * - Scripts, programs and passwords are skipped, because they are checked before each use.
- * - Devices are checked, because a heartbeat slot beyond the end of its device would overwrite
- *   other data.
+ * Validates the daemon's saved copy of the last configuration that it accepted. Fewer facts about
+ * the host are checked than for a new configuration:
+ * - The permissions of the configuration files are not checked, because these files are not read.
+ * - Scripts, programs and passwords are not checked, because that happens before each use.
+ * - Heartbeat devices are still checked. If a slot does not fit on its device, writing heartbeats
+ *   would overwrite other data.
  */
 
 import {hostname} from 'node:os';

@@ -59,8 +59,8 @@ export interface LoadedConfig extends ConfigOutcome {
 
 const deadlineMsDefault = 5_000;
 /**
- * How many files are read in parallel. libuv has only four threads for this, and each read that
- * hangs blocks one of them.
+ * The maximum number of file reads in progress at once. A much higher limit would only queue the
+ * reads: Node.js (libuv) runs them on four threads, and a read that hangs keeps its thread.
  */
 const parallelMax = 8;
 /** How many agents may be queried in parallel. Each query starts a process. */
@@ -136,7 +136,8 @@ export async function reparseBundle(
     } else if (!path.includes('/')) {
       texts.set(path, Buffer.from(content, 'base64').toString('utf8'));
     } else if (isLauncherPath(path)) texts.set(path, '');
-    // The received files are not on disk yet, so check the mode and content that were sent.
+    // Scripts are normally checked on disk, but the received files are not installed yet. So check
+    // the mode and content in the bundle instead.
     const target = `${directory}/${path}`;
     if (kind === 'file') scripts.set(target, await comingFault(target, {mode, content}));
     if (kind === 'folder') scripts.set(target, '');
@@ -201,8 +202,8 @@ async function entriesOf(
   const message = `the directory has ${names.length} entries; the limit is ${directoryEntriesMax}`;
   const hint = `Keep only configuration files in ${directory}.`;
   report('HA_CONF_TOO_MANY', place, message, hint);
-  // Read the configuration files despite this error, up to the limit. Otherwise the user would get
-  // a second, false error that they are missing.
+  // The directory has too many entries, but still return its configuration files, up to the limit.
+  // An empty list would cause a second, false error that the configuration is missing.
   return names.filter(isConfigFile).slice(0, directoryEntriesMax);
 }
 

@@ -17,7 +17,8 @@ export async function storedFacts(
     const read = await within(deadlineMs, readStoredFiles(value));
     if (read === undefined || read.ok) return;
     const {kind, text} = read.error;
-    // Only root may read a secret, so "permission denied" is not reported as a fault.
+    // Do not report "permission denied". Secrets are readable only by root, so this error is
+    // expected if another user runs the check.
     if (kind !== 'forbidden') facts.set(key, {isMissing: kind === 'missing', text});
   });
   return facts;

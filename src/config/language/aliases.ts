@@ -87,8 +87,8 @@ function withNewKeys(
   const stays = ({key, scope}: IniEntry): boolean => {
     const {unless = [], unlessInherited, here} = known?.get(key) ?? {};
     const own = section.entries.filter((other) => unless.includes(other.key));
-    // Only the canonical key is inherited from [DEFAULT], not its aliases. For example, `name` in
-    // [DEFAULT] does not mean `ipname`.
+    // Of the entries in [DEFAULT], only the canonical key (`here`) can override this alias. Other
+    // aliases are not inherited: `name` means `ipname` in `[ip#N]`, but not in [DEFAULT].
     const inherited =
       unlessInherited === true ? defaults.filter((other) => other.key === here) : [];
     return (
@@ -111,9 +111,12 @@ function withNewKeys(
 }
 
 /**
- * True if an alias and its canonical key may apply to the same node; the canonical key must then
- * win. `scope` is the alias's scope, and `other` is the canonical key's. An alias without a scope
- * conflicts only with a key without a scope, because a scoped key wins anyway.
+ * A section may set a key twice, under an alias and under its canonical name. Returns true if both
+ * entries might apply to the same node, in which case the canonical entry must win. `scope` is the
+ * text after `@` in the alias, and `other` is that of the canonical entry.
+ *
+ * An alias without a scope is not in conflict with `key@node`: that entry wins on its node anyway,
+ * and the alias still applies to the other nodes.
  */
 function mayOverride(other: string | null, scope: string | null): boolean {
   if (scope === null) return other === null;

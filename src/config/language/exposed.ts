@@ -28,8 +28,9 @@ interface Disk {
   /** The value of a key in the section. Null if the section does not have the key. */
   readonly get: (key: string) => string | null;
   /**
-   * True if the driver that will use the path can look up the real device itself. The path may then
-   * name an image file or a DRBD resource instead of a device.
+   * True if the path is for a resource whose driver can find the real device by itself: a file
+   * system or an encrypted disk. The path of an image file or of a DRBD resource can then be
+   * returned in place of the device, which is not known yet.
    */
   readonly isSought: boolean;
 }

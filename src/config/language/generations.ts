@@ -45,17 +45,22 @@ export const oldSections: readonly OldSection[] = [
 ];
 
 /**
- * A key that has another name in OpenSVC. `word` is its name there, and `here` is its name in this
- * program. `family` is the kind of section: `DEFAULT`, a family of resources such as `disk`, or
- * `hb` for the heartbeats of cluster.conf. `disk.hp3par` means only `[disk#N]` with `type =
- * hp3par`.
+ * An alias: OpenSVC calls the key `word`, and ha calls it `here`. `family` says in which sections
+ * the alias is valid:
+ * - `DEFAULT`
+ * - a family of resources, such as `disk`
+ * - one type within a family: `disk.hp3par` means `[disk#N]` with `type = hp3par`
+ * - `hb`, for the heartbeats of cluster.conf
  */
 export interface OtherName {
   readonly family: string;
   readonly word: string;
   readonly here: string;
   readonly generations: Generations;
-  /** `word` is not renamed to `here` if one of these keys is already set for the same nodes. */
+  /**
+   * Keys that take precedence over this alias. If the section sets one of them for the same nodes,
+   * the alias (`word`) is not renamed to ha's name for it (`here`).
+   */
   readonly unless?: readonly string[];
   /** True if `word` is not renamed when [DEFAULT] sets the key `here`. */
   readonly unlessInherited?: true;
@@ -66,8 +71,9 @@ const named = (family: string, word: string, here: string, generations: Generati
 };
 
 /**
- * Defines an alias that ha 0.1 ignored. If a section had both `word` and `here`, version 0.1 used
- * the value of `here`. This version must do the same.
+ * Defines an alias that was added after ha 0.1. If a section has both the alias (`word`) and ha's
+ * own key (`here`), the own key wins. Version 0.1 ignored the alias, so this keeps the meaning of
+ * existing files unchanged.
  */
 const added = (...row: Parameters<typeof named>): OtherName => {
   const name = named(...row);
@@ -75,9 +81,9 @@ const added = (...row: Parameters<typeof named>): OtherName => {
 };
 
 /**
- * Like `added`, but `here` also wins if it is inherited from [DEFAULT], as in ha 0.1. This is not
- * used for `max_delay`: in OpenSVC 3, a section's `max_delay` overrides `sync_max_delay` in
- * [DEFAULT].
+ * Like `added`, but ha's own key wins over the alias even if the own key is only set in [DEFAULT],
+ * as it did in ha 0.1. The alias `max_delay` uses `added` instead, because OpenSVC 3 lets
+ * `max_delay` in a section override `sync_max_delay` in [DEFAULT].
  */
 const addedLast = (...row: Parameters<typeof named>): OtherName => ({
   ...added(...row),

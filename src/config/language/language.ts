@@ -1,7 +1,8 @@
 /**
- * Evaluates the values in a service file for one node: scopes, references and expressions. Every
- * value is evaluated at most twice per section and node. The result is a text of limited length, or
- * the reason why there is none. A value that refers to itself is reported with the whole chain.
+ * Evaluates the values in a service file for one node: picks the matching `key@node` entry,
+ * replaces references such as `{nodename}`, and calculates expressions in `$(...)`. The result is a
+ * text of limited length, or an error. If a value refers to itself, the error shows the whole chain
+ * of references. Results are cached, so a value is evaluated at most twice per section and node.
  */
 
 import {limits} from '../../kernel/limit-table.ts';
@@ -87,8 +88,8 @@ export class Language {
   }
 
   /**
-   * Returns the entries whose whole value `entry` includes through references, directly or
-   * indirectly.
+   * Returns the entries that `entry` refers to, directly or through other references. Only
+   * references that insert a whole value count: `{cmd}` does, but `{cmd[0]}` and `{#cmd}` do not.
    */
   sourcesOf(entry: IniEntry, where: Where): readonly IniEntry[] {
     const links = new Map([[entry, where.section]]);
@@ -229,8 +230,8 @@ export class Language {
   }
 
   /**
-   * Returns what another section of the file provides, such as `disk#1.exposed_devs` or
-   * `volume#1.mnt`.
+   * Resolves a reference to the devices of a disk (`disk#1.exposed_devs`) or to the mount point of
+   * a volume (`volume#1.mnt`). Null for any other reference, or if the value is not known.
    */
   #devices(target: string, {where, chain}: At): string | null {
     const [, section, what] = /^(.+)\.(exposed_devs|mnt|mount_point)$/.exec(target) ?? [];
@@ -249,9 +250,9 @@ export class Language {
   }
 
   /**
-   * True if every key in the reference chain is the `dev` of a file system or an encrypted disk.
-   * The drivers of these types can look up the real device themselves, for example from an image
-   * file.
+   * True if the reference being evaluated is only used as the key `dev` of a file system or an
+   * encrypted disk. `chain` lists the keys that led to the reference. The drivers of these two
+   * types can find the real device themselves, so the value may be, for example, an image file.
    */
   #isSought(chain: readonly Link[]): boolean {
     return chain.every(({entry, section}) => {
@@ -273,8 +274,8 @@ export class Language {
     const scopes = this.scopesOn(where.node);
     for (const section of places) {
       const entries = this.#sections.get(section)?.entries ?? [];
-      // Try the name as written first: an alias is not renamed if the section also has the
-      // canonical key.
+      // Look for the key under the name used in the reference, and only then under its canonical
+      // name. An alias keeps its own name in a section that also has the canonical key.
       const has = entries.some((one) => one.key === key);
       const canonical = has ? key : this.#options.keyOf(section, key);
       const entry = inForce(

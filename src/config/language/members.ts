@@ -45,8 +45,9 @@ export function isEmptyScope(scope: string, members: Members): boolean {
 }
 
 /**
- * Returns the scopes that apply to a node, in lower case for comparisons. If `node` is null, the
- * value must be the same on all nodes, so the list is empty.
+ * Returns the scopes that match a node, in lower case: the words that may follow `@` in a key, such
+ * as the node's name or `nodes`. `node` is null when reading a key that must be the same on all
+ * nodes. The list is then empty, so only the entry without `@` applies.
  */
 export function scopesOn(node: string | null, members: Members): readonly string[] {
   if (node === null) return [];

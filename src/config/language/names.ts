@@ -63,9 +63,10 @@ export const knownNames: readonly string[] = [
 const agentFolder = '/var/lib/opensvc';
 
 /**
- * The command that runs ha as `svcmgr`. A path to `svcmgr` is not used, because it would need a
- * symbolic link. It might also point to OpenSVC's own program, which would start and stop resources
- * behind the daemon's back.
+ * The value of the reference `{svcmgr}`: a command that runs ha in place of OpenSVC's `svcmgr`. A
+ * path such as /usr/bin/svcmgr is not used, because it would only work if it were a symbolic link
+ * to ha. If it were OpenSVC's own program, that would start and stop resources behind the daemon's
+ * back.
  */
 const asSvcmgr = '/usr/bin/env HA_PROGRAM=svcmgr ha';
 
@@ -137,8 +138,9 @@ export function namedValue(
 }
 
 /**
- * Returns the value of a predefined name that a service can override with a key of the same name.
- * Null if there is no such name, or if cluster.conf has no value for it.
+ * Returns the value of a "weak" predefined name, such as `{dns}`. Weak means that a key with the
+ * same name in the service file takes precedence. Null if `name` is not one of these names, or if
+ * cluster.conf has no value for it.
  */
 export function weakName(name: string, around: Surroundings): string | null {
   const {service, cluster, clusterNodes, clusterValues} = around;
@@ -161,7 +163,8 @@ export function weakName(name: string, around: Surroundings): string | null {
     case 'svcmgr':
       return asSvcmgr;
     case 'scaler_name':
-      // In OpenSVC the instances of a service have a number before its name: `1.web`.
+      // OpenSVC names the instances of a scaled service `1.web`, `2.web` and so on. `{scaler_name}`
+      // is the name without that number.
       return service.replaceAll(/\d+\./g, '');
     default:
       return null;

@@ -43,8 +43,9 @@ function withScopes(
     if (entry === undefined || text === null) continue;
     const {key, value} = nodeLists[list];
     const named = namesOf(text, members);
-    // `optional_on` and `monitor_on` also set `optional` and `monitor` to false on all nodes that
-    // are not listed.
+    // A list also decides for the nodes that it does not name. For example, `monitor_on = node1`
+    // sets `monitor = false` on all other nodes, and `optional_on` does the same for `optional`.
+    // `disable_on` and `enable_on` leave the other nodes unchanged.
     const others = key === 'disable' ? [] : [...members.nodes, ...members.drpnodes];
     const values = new Map([
       ...others.map((node) => [node.toLowerCase(), 'false'] as const),

@@ -6,13 +6,14 @@ import type {IniEntry} from '../ini.ts';
 const quotedOrEscaped = /\\.|'[^']*'|"(?:[^"\\]|\\.)*"/g;
 
 /**
- * Returns the first shell operator that joins two commands. Null if there is none, or if OpenSVC 2
- * and 3 would interpret the line differently. Version 2 only recognises `&&`, `||` and `|` between
- * blanks, and `;` at the end of a word.
+ * Returns the first shell operator that joins two commands, such as `&&`. Null if there is none, or
+ * if OpenSVC 2 and 3 would interpret the line differently. So only the forms that version 2 also
+ * knows are accepted: `&&`, `||` and `|` with blanks on both sides, and `;` at the end of a word.
  */
 export function shellOperator({raw, cut, isContinued}: IniEntry): string | null {
-  // Some versions run the text after " ;", and others drop it. For a shell, the end of a line also
-  // separates commands, but `raw` no longer shows where it was.
+  // Give up in two ambiguous cases. If the line has " ;" (`cut`), some versions of OpenSVC run the
+  // text after it, and others treat it as a comment. If the value has several lines, a shell would
+  // run each as a command, but `raw` has them joined into one line.
   if (cut !== undefined || isContinued === true) return null;
   const bare = raw.replaceAll(quotedOrEscaped, 'x');
   // OpenSVC reads a relative path as a path in one of its volumes.
@@ -21,10 +22,13 @@ export function shellOperator({raw, cut, isContinued}: IniEntry): string | null 
 }
 
 /**
- * Checks the values that a command refers to (`sources`). Reports a value that is cut off at " ;",
- * or that loses a line break which matters to a shell. If ha would run the command in a shell, this
- * is an error and the result is false. Other commands only get a warning, because ha 0.1 accepted
- * them.
+ * A command can include the values of other keys (`sources`) through references. This reports each
+ * such value that would not reach the command as written:
+ * - The text after " ;" was dropped as a comment.
+ * - Its lines were joined, although a shell would have run them as separate commands.
+ *
+ * If the command has a shell operator such as `&&`, this is an error and the result is false. Other
+ * commands only get a warning, because ha 0.1 accepted them.
  */
 export function checkSources(
   command: IniEntry,

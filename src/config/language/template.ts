@@ -28,9 +28,9 @@ export function parseTemplate(raw: string): readonly Part[] {
 }
 
 /**
- * Splits a value into plain text, references and expressions. `expression` parses the expression
- * that begins at an index. Expressions can not be nested, so inside one, `expression` is a function
- * that always returns null.
+ * Splits a value into plain text, references and expressions. The argument `expression` is the
+ * parser for `$(...)`. To split the text inside an expression, the caller passes a parser that
+ * never matches, because expressions can not be nested.
  */
 function partsOf(raw: string, expression: typeof expressionAt): readonly Part[] {
   const parts: Part[] = [];

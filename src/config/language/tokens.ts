@@ -1,6 +1,6 @@
 /**
- * Splits an expression into tokens. The value of a reference is one token, and its text is never
- * parsed.
+ * Splits an expression into tokens. The value that a reference such as `{nodename}` inserts is
+ * always a single token. So operators or quotes in that value can not change the expression.
  */
 
 export type Value = number | string | boolean | readonly Value[];

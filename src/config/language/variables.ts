@@ -11,7 +11,10 @@ export interface StoreReference extends StoredWord {
   readonly store: Store;
   /** The object in OpenSVC, such as `./sec/web` or `test/cfg/web`. */
   readonly path: string;
-  /** True if OpenSVC creates or fetches the value when its store has none. */
+  /**
+   * True if the reference ends with `source URI`. OpenSVC then creates or fetches the value if it
+   * is missing from its store. ha does not, and reports that `source` has no effect.
+   */
   readonly hasSource: boolean;
 }
 
@@ -49,8 +52,9 @@ function referenceOf(words: readonly string[]): StoreReference | null {
     /^(?:(\.|[a-z\d][\w-]*)\/)?(sec|cfg)\/([^/=]+)$/.exec(path) ?? [];
   const hasSource = sourceWord === 'source';
   if (object === undefined || keyWord !== 'key' || (hasSource && source === undefined)) return null;
-  // ha has no namespaces. Put the namespace into the folder name, so that objects with the same
-  // name in different namespaces do not share a folder.
+  // OpenSVC groups its secret and configuration objects in namespaces. ha has no namespaces, and
+  // keeps each object in a folder. So the namespace becomes a prefix of the folder name, or else
+  // two objects with the same name in different namespaces would share a folder.
   const folder = ['.', 'root'].includes(namespace) ? object : `${namespace}-${object}`;
   const word = wordOf(name, `${folder}/${key}`);
   const store = kind === 'sec' ? 'secrets' : 'configs';
@@ -58,8 +62,9 @@ function referenceOf(words: readonly string[]): StoreReference | null {
 }
 
 /**
- * Parses a variable's name and the location of its value. A `*` in the name is replaced by the
- * store key. The key may be a wildcard pattern only if the name contains `*`.
+ * Parses a variable that is read from the store. `place` is `FOLDER/KEY`. A `*` in the variable's
+ * name is replaced by KEY: `DB_*` with the key `USER` gives `DB_USER`. KEY can be a wildcard
+ * pattern only if the name contains `*`, so that each matching key gets its own variable.
  */
 function wordOf(name: string, place: string): StoredWord | null {
   if (!isVariableName(name.replaceAll('*', 'x'))) return null;

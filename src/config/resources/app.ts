@@ -257,8 +257,9 @@ function orderOf(verb: Verb): number | null {
 }
 
 /**
- * Returns false if the resource has neither a start nor a stop. Reports this, unless an invalid
- * value was already reported.
+ * True if the application has a start or a stop command, or is a valid check-only application.
+ * Otherwise reports an error and returns false. The error is left out if `start` or `stop` has an
+ * invalid value, which was already reported.
  */
 function isUseful(values: AppValues, resource: AppResource, options: ReadOptions): boolean {
   if (resource.start === null && resource.stop === null) {
@@ -277,7 +278,9 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
 }
 
 /**
- * Reports an application that has only a `check` command. Returns false if it has `monitor = yes`.
+ * Handles an application that has only a `check` command, and returns true if it is allowed. With
+ * `monitor = yes` it is an error, because ha could not stop the application after a failed check.
+ * Otherwise a finding just tells the user that a failed check has no effect.
  */
 function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOptions): boolean {
   const what = `[${values.name}] has only "check"`;

@@ -34,8 +34,8 @@ export interface ImageContainer extends ResourceBase, WithStored {
   /** True if the container is removed when it stops. */
   readonly remove: boolean;
   /**
-   * True if the container uses the network of another container. It then starts after the IP
-   * addresses of that network are up.
+   * True if the container shares the network namespace of another container. It then starts after
+   * the `[ip#N]` resources that add addresses to containers.
    */
   readonly joins?: true;
 }
@@ -62,8 +62,9 @@ export const runKeys = {
   ipcns: word,
   utsns: {type: 'choice', choices: ['host'], fallback: '-', scoped: true},
   userns: {type: 'choice', choices: ['host'], fallback: '-', scoped: true},
-  // A container does not inherit these keys from [DEFAULT], where `user` and `cwd` are meant for
-  // applications. Version 0.1 did not know these keys in a container section.
+  // A container does not inherit these keys from [DEFAULT], because `user` and `cwd` there are
+  // meant for `[app#N]`. Also, ha 0.1 did not support these keys for containers, so inheriting them
+  // would change the containers of existing files.
   ...ownOnly({
     user: word,
     cwd: {type: 'path', fallback: 'the working directory of the image', scoped: true},
@@ -251,8 +252,9 @@ function wordsOf(
 }
 
 /**
- * Returns only the plain `NAME=VALUE` words. Variables whose values come from files are left to
- * `readStored`, which also reports their errors.
+ * Returns the words of `environment` that have the plain form `NAME=VALUE`. The other words refer
+ * to values in files. `readStored` parses those and reports their errors, so a malformed one only
+ * makes this function return null.
  */
 function plainOf(words: readonly string[]): readonly string[] | null {
   const variables = splitVariables(words);

@@ -47,9 +47,9 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
-    // The configuration file can name commands that LXC runs on the host. So it is listed here, and
-    // ha checks that other users can not change it. A file at the default location is not checked,
-    // because LXC makes the container's root user the owner of that folder.
+    // The configuration file can name commands that LXC runs on the host. Listing it here makes ha
+    // check that other users can not change it. A file at the default location is not listed. LXC
+    // gives that folder to the container's root user, who can be another user on the host.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
   digest: ({name}) => [name],

@@ -33,8 +33,9 @@ export interface CopyBase extends ResourceBase {
 const scheduleDefault = '04:00-06:00@121';
 const maxDelayMsDefault = 27 * hourMs;
 /**
- * A placeholder for the start timeout, ms: replication resources are never started. The value is
- * tiny because the service's start timeout is the sum of the timeouts of its resources.
+ * The start timeout of a replication resource, ms. It is a placeholder, because these resources are
+ * never started. It is tiny so that it hardly adds to the service's start timeout, which is the sum
+ * of the start timeouts of all resources.
  */
 const neverMs = 1;
 /** The default time limit for ending a running transfer when the service stops, ms. */

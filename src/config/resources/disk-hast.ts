@@ -30,8 +30,8 @@ const workerMsDefault = 25_000;
 const workerMsMax = 600_000;
 const namesMax = limits.service.hastResources.most;
 /**
- * Makes HAST resources start before any disk that has no start order, because such a disk may be
- * built on a HAST device.
+ * The start order of a HAST disk. Disks with a number start before disks without one, so HAST
+ * starts before them. This is needed because those disks may be built on a HAST device.
  */
 const beforeOthers = 0;
 

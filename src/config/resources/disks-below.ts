@@ -14,9 +14,9 @@ import type {ResourceConfig, ResourceOf} from './table.ts';
 const layersMax = 8;
 
 /**
- * Works out which storage each of the requested reservations (`asked`) must cover. Nothing is
- * reserved twice: storage that several reservations need goes to the first of them. A reservation
- * that has nothing left to cover is dropped.
+ * Works out which storage each requested SCSI reservation (`asked`) must cover. If several
+ * reservations would cover the same storage, only the first of them in `asked` keeps it. A
+ * reservation that is left without any storage is dropped.
  */
 export function settleReservations(
   asked: readonly ScsiReservation[],

@@ -73,7 +73,8 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   needs: ({fsType, owner}) => ({
     programs: [...programsOf(fsType), ...(owner === undefined ? [] : ownerPrograms(owner))],
   }),
-  // Inside a container, the mount table does not reliably identify a btrfs or ZFS file system.
+  // Refuse btrfs and ZFS inside a container. The driver finds a mount in the mount table, and the
+  // table of a container does not reliably identify these two types.
   faultInside: ({fsType}) =>
     ['btrfs', 'zfs'].includes(fsType)
       ? 'btrfs and ZFS must be mounted on the host. To use the mount in the container, add a ' +

@@ -40,13 +40,15 @@ export interface CarpResource extends ResourceBase {
 }
 
 /**
- * The default `advskew`. It is not 0, because on FreeBSD every CARP group has `advskew` 0 until the
- * daemon starts it. A nonzero value therefore shows that the group was started.
+ * The default `advskew` of the active node. On FreeBSD every CARP group begins with `advskew` 0,
+ * and the daemon sets the configured value when it starts the resource. The default is not 0, so
+ * that a probe can tell from the value whether the daemon has started the resource.
  */
 const advskewDefault = 1;
 /**
- * The highest `advskew` allowed for the active node. It must be below 240, the value of a passive
- * node. Values above 240 are no use either, because FreeBSD lowers them to 240.
+ * The highest `advskew` allowed for the active node. CARP prefers the node with the lowest value,
+ * so this must be below the 240 that passive nodes use. Passive nodes can not use more than 240,
+ * because FreeBSD lowers higher values to 240.
  */
 const advskewMax = 239;
 

@@ -29,8 +29,9 @@ export interface ReadOptions {
   /** The node for which the keys are read. */
   readonly node: string;
   /**
-   * For a resource that runs inside a container: the name to use as NODE when `key@NODE` is looked
-   * up. This is the first name in the key `encapnodes`. Null if there is none; `node` is then used.
+   * A resource inside a container takes its `key@NAME` values from the container's node name, not
+   * from the host's. This is that name: the first one in the key `encapnodes`. If it is null, the
+   * host's name (`node`) is used.
    */
   readonly encapNode: string | null;
   readonly service: string;

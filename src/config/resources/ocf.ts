@@ -31,7 +31,10 @@ export interface OcfResource extends ResourceBase {
   readonly parameters: ReadonlyMap<string, string>;
   /** The value of OCF_CHECK_LEVEL for the monitor action. 0 is the fastest check. */
   readonly checkLevel: number;
-  /** True if the user accepts that a promotable agent is started, but never promoted. */
+  /**
+   * True if the user allows an agent with a `promote` action (a promotable clone in Pacemaker). ha
+   * only starts such an agent and never promotes it, so it is refused by default.
+   */
   readonly unpromoted: boolean;
 }
 

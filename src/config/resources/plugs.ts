@@ -1,6 +1,6 @@
 /**
- * Adds volume paths and networks to each container's options. They come from other sections of the
- * service.
+ * Completes the docker or podman options of each container with settings from other sections of the
+ * service: the host paths of `[volume#N]`, and the networks and ports of `[ip#N]`.
  */
 
 import type {Report} from '../findings.ts';
@@ -33,7 +33,8 @@ interface Around {
 function plugged(container: ImageContainer, {volumes, addresses, report}: Around): ImageContainer {
   const joined = addresses.filter((one) => one.container === container.rid && one.joined !== null);
   const networks = joined.flatMap(({joined: to}) => [
-    // OpenSVC calls the default network `default`. For docker and podman, just omit the option.
+    // `default` is OpenSVC's name for the container engine's default network. docker and podman use
+    // that network if `--network` is left out.
     ...(to!.network === 'default' ? [] : [`--network=${to!.network}`]),
     ...to!.ports.map((port) => `--publish=${port}`),
   ]);

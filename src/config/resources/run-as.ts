@@ -79,9 +79,10 @@ export interface Launch {
 }
 
 /**
- * Returns an application's programs, so that the host check can test them with their user, working
- * directory and limits. Only programs with an absolute path are included. Launchers are left out,
- * because they run as the daemon's user.
+ * Returns the programs of an application's start, stop and check commands, each with the user,
+ * working directory and limits that it runs with. The host check tests whether they can be started
+ * that way. Programs without an absolute path are left out. So are the launchers in `SERVICE.d`,
+ * which always run as the daemon's user.
  */
 export function launchesOf({
   runAs,

@@ -50,7 +50,10 @@ const scsiReservationKeys = {
   ...reservationKeys,
 } as const satisfies KeyTable;
 
-/** The keys with which a resource's section requests and configures a reservation of its disks. */
+/**
+ * The keys for SCSI reservations in the section of a disk or file system. `scsireserv = yes`
+ * requests a reservation of the resource's disks, and the other keys configure it.
+ */
 export const reservedKeys = {
   scsireserv: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
   ...reservationKeys,
@@ -201,8 +204,9 @@ function devicesOf(values: Read, {report}: ReadOptions): readonly string[] | nul
 }
 
 /**
- * Returns the reservation keys of all nodes, or null after an error. A node must know its peers'
- * keys, so that it can tell them apart from the key of a foreign host.
+ * Returns what is needed to compute the SCSI reservation key of each node, including the keys set
+ * with `prkey`. Null after an error. A node needs the keys of all nodes, to tell whether a key on a
+ * disk belongs to a peer or to a host outside the cluster.
  */
 function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions): KeyScheme | null {
   const {cluster, nodes, report} = options;
