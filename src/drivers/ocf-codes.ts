@@ -69,9 +69,11 @@ export function exitReason(stderr: string): string {
 }
 
 /**
- * Converts the result of `monitor` to the state of the resource. The code "not installed" normally
- * counts as down, because it is expected on a passive node where the software's file system is not
- * mounted. It counts as unknown if the resource was up and has not been stopped since (`wasUp`).
+ * Converts the result of the agent's `monitor` action to the state of the resource.
+ * The exit code "not installed" is a special case. It is normal on a passive node, where the file
+ * system with the software is not mounted, so it usually counts as down. But if the resource was up
+ * here and has not been stopped since (`wasUp`), it could still be running, so the state is
+ * unknown.
  */
 export function ocfVerdict(asked: {
   readonly program: string;

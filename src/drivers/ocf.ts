@@ -122,7 +122,8 @@ class OcfAgents {
     const context = {...order.context, deadlineMs};
     const result = await this.#call({...order, context}, 'meta-data', 0);
     const has = /<action\s[^>]*\bname\s*=\s*["']promote["']/.test(result.stdout);
-    // The result is cached only after a success, or if the agent does not implement `meta-data`.
+    // Cache the result only if it is definite: the agent has printed its metadata, or has reported
+    // that it does not implement `meta-data`. After any other failure, ask again next time.
     const isAnswer = result.code === 0 || result.code === ocfUnimplemented;
     if (result.kind === 'exited' && isAnswer) this.#roles.set(path, has);
     return has;

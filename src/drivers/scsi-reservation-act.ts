@@ -20,8 +20,9 @@ export class Broken extends Error {
 }
 
 /**
- * Maximum number of commands for reserving one disk, as a guard against an endless loop. Reserving
- * needs about one command per key of another node, which is far below this limit.
+ * Maximum number of commands for reserving one disk, as a guard against an endless loop. Normally
+ * it takes about one command to remove each key that another node has registered, so this limit is
+ * not reached.
  */
 const roundsMax = 64;
 /**

@@ -83,8 +83,9 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
 export interface LunVerdict {
   readonly state: 'up' | 'down' | 'unknown';
   /**
-   * True if this node does not hold the disk's reservation. If the resource was up here, everything
-   * that uses the disk must be stopped.
+   * True if this node does not hold the disk's reservation. For a resource that was up on this
+   * node, this means that the reservation was lost, and everything that uses the disk must be
+   * stopped.
    */
   readonly lost: boolean;
   readonly says: string;
@@ -128,8 +129,9 @@ function whose(key: string, {scheme}: Self): string {
 }
 
 /**
- * Builds the status text for a disk that this node has reserved. It warns about paths without this
- * node's key, because they can not write. It also names other nodes that are registered.
+ * Builds the status text for a disk that this node has reserved. The text warns if this node's key
+ * is not registered on all paths, because the disk refuses writes over an unregistered path. It
+ * also names any other nodes that have a key on the disk.
  */
 function coverage(
   keys: readonly string[],

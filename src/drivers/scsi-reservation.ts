@@ -212,8 +212,10 @@ async function leaveLun(lun: Lun, {self, budget}: Work): Promise<void> {
 }
 
 /**
- * Removes this node's keys that were registered through a path that no longer exists. A disk only
- * accepts this request from a registered node, so a temporary key is registered first.
+ * Removes this node's leftover keys (`left`). They were registered through paths that no longer
+ * exist, so they can not be unregistered in the normal way and must be preempted. A disk accepts
+ * PREEMPT only over a registered path, so a temporary key is registered first and removed
+ * afterwards.
  */
 async function sweep(
   lun: Lun,
@@ -238,8 +240,9 @@ async function sweep(
 }
 
 /**
- * Returns a temporary key for this node that differs from its leftover keys (`left`). The key
- * contains an old epoch, so that it can not block the next start if it is left behind on the disk.
+ * Returns a temporary key for this node that differs from its leftover keys (`left`). Every key
+ * encodes an epoch, and a start is refused if the disk has a key with a later epoch than its own.
+ * So the temporary key uses an old epoch, in case it is left behind on the disk.
  */
 function temporaryKey({scheme, node, epoch}: Self, left: readonly string[]): string {
   let earlier = epoch;
@@ -271,8 +274,9 @@ async function probe(work: Work): Promise<ProbeOutcome> {
   }
   const detail = seen.map(({says}) => says).join('; ');
   const verdicts = seen.map(({verdict}) => verdict);
-  // A disk that was added to the volume group while the service was running has no keys. No other
-  // node uses it, so the resource still counts as up if this node has reserved all other disks.
+  // If a disk is added to the volume group while the service runs, no node has a key on it yet
+  // (`isFree`). Such a disk does not make the resource fail: if this node has reserved all other
+  // disks, the resource counts as up, but impaired.
   const isGrown = seen.every(({verdict, isFree}) => isFree || verdict?.state === 'up');
   if (work.resource.below.length > 0 && isGrown && !seen.every(({isFree}) => isFree)) {
     const impaired = seen.some(({isFree}) => isFree) ? ({impaired: true} as const) : {};

@@ -73,8 +73,8 @@ async function start(order: Order): Promise<StepOutcome> {
 
 const heedless = ['--job-mode=ignore-dependencies'];
 /**
- * The systemd targets that start before the daemon, directly or indirectly. So a shutdown stops
- * these targets after the daemon.
+ * The systemd targets that are ordered before the ha daemon at boot, directly or indirectly. A
+ * shutdown uses the reverse order, so systemd stops these targets only after the daemon has exited.
  */
 const earlierTargets: ReadonlySet<string> = new Set(
   (
@@ -108,11 +108,11 @@ async function stop(order: Order): Promise<StepOutcome> {
 }
 
 /**
- * Removes our drop-in file, which tells systemd to stop the unit after the daemon. Returns the
- * options for `systemctl stop`.
- * The same ordering may also come from another unit file or a target. At shutdown it would cause a
- * deadlock: the daemon waits for the unit to stop, and systemd waits for the daemon to exit. In
- * that case the options tell systemd to ignore the ordering.
+ * Prepares the stop of a unit, and returns the extra options for `systemctl stop`.
+ * Our drop-in file tells systemd to stop the unit only after the ha daemon has exited. During a
+ * shutdown this would be a deadlock: the daemon waits for the unit to stop, and systemd waits for
+ * the daemon to exit. So the file is removed first. If another unit file or a target imposes the
+ * same order, the returned options tell systemd to ignore the order.
  */
 async function letGo(order: () => Order): Promise<readonly string[]> {
   const {unit} = await show(order());
@@ -151,7 +151,8 @@ function systemctl(order: Order, verb: Verb, options: readonly string[] = []): P
 
 /**
  * Makes systemd reread the drop-in files. `action` says whether the reload is part of a start or a
- * stop. This matters if the state directory is full: only the commands of a stop still run then.
+ * stop. The difference matters if the disk with the state directory is full: the daemon then
+ * refuses to run the commands of a start, but still runs those of a stop.
  */
 function reloadUnits(order: Order, action: 'start' | 'stop'): Promise<RunResult> {
   const argv = [program(order), '--no-ask-password', 'daemon-reload'];

@@ -110,8 +110,9 @@ async function callOnce(
   const stored = await storedVariables(resource.type === 'task' ? resource : {}, order.context);
   const durationMs = performance.now() - sinceMs;
   if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
-  // If a stored environment variable can not be read, fail without running the command. But run an
-  // `on_error` command anyway, without the variable, because its job is to report this failure.
+  // Some environment variables are read from files. If such a file can not be read, fail without
+  // running the command. The exception is an `on_error` command (`isReport`): its job is to report
+  // failures like this one, so it runs without the variable.
   if (stored.fault !== null && order.isReport !== true) {
     return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
   }

@@ -14,7 +14,8 @@ import {call, withRest, type DriverHost} from './call.ts';
 import {outcomeOf, refused, type Untimed} from './outcome.ts';
 
 /**
- * An action on a resource, with all of the resource's triggers, including those for other actions.
+ * Describes an action on a resource, for running the triggers before and after it. `triggers` is
+ * the resource's full list. It is not yet filtered by `action`.
  */
 export interface Around {
   readonly host: DriverHost;

@@ -41,8 +41,9 @@ async function missingBelow(path: string, points: readonly string[]): Promise<st
   if (point === undefined) return null;
   const found = await lstat(place).catch((error: NodeJS.ErrnoException) => error.code ?? '');
   if (found !== 'ENOENT') return null;
-  // Return the mount point only if nothing is mounted there. Otherwise somebody has deleted the
-  // program file, and the program may still be running.
+  // The missing file proves that the resource is down only if the file system is not mounted. If it
+  // is mounted, somebody has deleted the program file, and the program could still be running. In
+  // that case, return null.
   const mounts = await readMounts();
   return typeof mounts !== 'string' && mountAt(mounts, point) === null ? point : null;
 }

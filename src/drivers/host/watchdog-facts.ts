@@ -33,8 +33,8 @@ export async function watchdogFacts(rdev: number, sys = '/sys'): Promise<Watchdo
   const folder = watchdogFolder(rdev, sys);
   const nowayout = await textOf(`${folder}/nowayout`);
   const isFirst = folder.endsWith('/watchdog0');
-  // /sys has no data about watchdog0. It may be the IPMI watchdog, which has module parameters
-  // instead.
+  // If /sys has no data about watchdog0, the device could be the IPMI watchdog. That driver
+  // publishes its properties as module parameters, so read those instead.
   if (nowayout === null && isFirst) return ipmiFacts(`${sys}/module/ipmi_watchdog/parameters`);
   const options = Number((await textOf(`${folder}/options`)) ?? 'not told');
   return {

@@ -24,8 +24,8 @@ export interface InterfaceWord {
  */
 const lookEveryMs = process.platform === 'linux' ? interfaceLookMs : 5 * interfaceLookMs;
 /**
- * The timeout of a check, as a number of check intervals. After it, the state of the interfaces
- * counts as unknown.
+ * If a check of the interfaces is still running after this many check intervals, it is treated as
+ * hung, and the state of all interfaces is reported as unknown.
  */
 const patienceLooks = 3;
 

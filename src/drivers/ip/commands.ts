@@ -44,8 +44,8 @@ export function deleteCommand(
 /** Sends one ping and waits `seconds` for the answer. Exit code 0 means that a host answered. */
 export function pingCommand(address: IpAddress, seconds: number): readonly string[] {
   const family = address.family === 6 ? ['-6'] : [];
-  // Choose the option that limits the total run time of ping. (`-W` would only limit the wait for a
-  // reply.)
+  // `seconds` must limit the total run time of ping. The option for that is `-t` on FreeBSD and
+  // `-w` elsewhere. (`-W` would only limit the wait for a reply.)
   const end = platformHere() === 'freebsd' ? '-t' : '-w';
   return ['ping', ...family, '-n', '-q', '-c', '1', end, String(seconds), address.text];
 }

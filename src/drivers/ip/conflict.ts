@@ -40,8 +40,8 @@ export interface ConflictQuestion {
 export type Conflict = string | null;
 
 /**
- * How many ARP requests are sent. The next two constants are the pause after each request and the
- * polling interval for replies, both in ms.
+ * The conflict check sends `probeCount` ARP requests. After each request it waits `probeGapMs` for
+ * a reply, and meanwhile polls the socket every `lookMs`.
  */
 export const probeCount = 3;
 const probeGapMs = 200;

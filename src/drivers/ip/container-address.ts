@@ -105,8 +105,9 @@ async function start(order: Order): Promise<Untimed> {
       ? await act(within(), [...enter(pid), ...routeCommand(plug.gateway, name)])
       : added;
   if (routed.kind === 'done') return added;
-  // Adding the address or its route has failed, so roll back by removing the interface. Otherwise
-  // the next start could find the address in place, and skip the missing route.
+  // Adding the address or its route has failed, so roll back by removing the interface. If the
+  // address stayed without its route, the next start could take the resource for already started,
+  // and would never add the route.
   await act(within(), [...enter(pid), 'ip', 'link', 'del', name]);
   return {...routed, untouched: false};
 }

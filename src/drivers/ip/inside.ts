@@ -145,7 +145,11 @@ function callOf(task: InsideTask, pid: number): Pick<Call, 'argv'> & Required<En
 
 type Environment = Pick<Call, 'environment'>;
 
-/** The helper processes that are still repeating an announcement after their start has returned. */
+/**
+ * After a start has added an address, a helper process keeps announcing it in the background. This
+ * map holds an abort controller for each such process, keyed by `SERVICE/RESOURCE`, so that a stop
+ * can end the announcements.
+ */
 const announcing = new Map<string, AbortController>();
 const announceMsMax = 15_000;
 

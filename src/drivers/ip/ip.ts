@@ -37,8 +37,8 @@ import {Names} from './resolve.ts';
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
 /**
- * How long the result of an address conflict check is cached, ms. One check covers all addresses of
- * a service, so the later addresses reuse the result.
+ * How long the result of an address conflict check is cached, ms. The start of a service's first
+ * address checks all of its addresses, and the starts of the other addresses reuse that result.
  */
 const checkedMs = 5_000;
 

@@ -109,8 +109,8 @@ async function resolvConf(): Promise<string> {
   try {
     return await readFile('/etc/resolv.conf', 'utf8');
   } catch {
-    // Without resolv.conf, only the name server on this host is asked, and no search domain is
-    // added to the name.
+    // If resolv.conf can not be read, treat it as empty. The defaults then apply: only the name
+    // server on this host is asked, and no search domain is added to the name.
     return '';
   }
 }

@@ -28,8 +28,9 @@ function interfaceOf([head = '', ...lines]: readonly string[]): Interface | null
     hardware: valueOf(lines, /^ether ([0-9a-f:]+)/),
     broadcast: null,
     isUp: flags.includes('UP'),
-    // Test for "no carrier", which is the same for all interfaces, apart from an optional reason
-    // after it. The status text for a working link differs between wired and wireless interfaces.
+    // ifconfig has no single status text for a working link: wired and wireless interfaces use
+    // different words. But the status of a broken link always begins with "no carrier", so test for
+    // that text.
     hasCarrier: status === null ? null : !status.startsWith('no carrier'),
     hasNeighbours: !flags.includes('NOARP') && !flags.includes('LOOPBACK'),
     addresses: lines.flatMap((line) => addressOf(line) ?? []),

@@ -26,8 +26,8 @@ export function parseIpJson(text: string): readonly Interface[] | null {
 }
 
 /**
- * Returns the entries of a JSON list, without the empty objects. `ip` prints an empty object in
- * place of each entry that was not requested.
+ * Returns the entries of a JSON list, without the empty objects. When `ip` filters its output, it
+ * prints `{}` in place of each entry that it leaves out. Null if `list` is not a list of objects.
  */
 function toldIn(list: unknown): readonly Fields[] | null {
   if (!Array.isArray(list) || !list.every(isFields)) return null;

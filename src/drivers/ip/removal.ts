@@ -37,8 +37,9 @@ export function removalByHand(
 const listMs = 5_000;
 
 /**
- * Returns the command that removes the address. `log` gets a line about every other change on the
- * host, such as a changed kernel setting.
+ * Returns the command that removes the address. To protect the other addresses on the interface,
+ * this function switches on the sysctl `promote_secondaries` if needed, or else makes the command
+ * restore them. Both of these side effects are reported through `log`.
  */
 export async function removalOf(found: Held, log: (line: string) => void): Promise<Removal> {
   const {at, held} = found;

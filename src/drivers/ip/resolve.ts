@@ -15,14 +15,14 @@ import {askServers, type Patience} from './name-servers.ts';
 const namesMax = 4_096;
 /** After this time the name servers are asked again, ms. */
 const freshMs = 60_000;
-/** The upper limit for the DNS timeout, ms. Otherwise it is half of the action's timeout. */
+/** A DNS lookup gets half of the timeout of the action that needs it, but at most this many ms. */
 const askMsMax = 5_000;
 
 interface Known {
   readonly address: IpAddress;
   /**
-   * The time of the last lookup, on the monotonic clock. Null if the entry comes from a previous
-   * daemon, or must be refreshed.
+   * When the name was last resolved, on the monotonic clock. Null forces a new lookup. It is null
+   * in an entry that was loaded from disk after a restart of the daemon, and after `release`.
    */
   readonly atMs: number | null;
   /** True from the time when this node adds the address to an interface until it removes it. */

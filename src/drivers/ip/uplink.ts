@@ -56,8 +56,9 @@ export class Uplink {
   }
 
   /**
-   * Returns the network cards below the interface. The interface itself is left out, because it was
-   * already checked.
+   * Returns the physical network cards on which a virtual interface is built, such as the members
+   * of a bond. `device` itself is never in the list, because the caller has already checked its
+   * carrier.
    */
   async #cardsBelow(device: string, depth: number): Promise<readonly string[]> {
     if (depth === 0) return [];

@@ -11,8 +11,9 @@ import {accessFault} from '../host/secret-file.ts';
 /** Timeout for reading the file, ms. After it, the file system counts as hung. */
 const readMsMax = 5_000;
 /**
- * A valid secret has at least twelve characters (RFC 7143, 9.2.1). It must not contain quotes or
- * backslashes, because it is written as a quoted string for one of the supported iSCSI servers.
+ * A valid secret has at least twelve characters (RFC 7143, 9.2.1). Double quotes and backslashes
+ * are not allowed, because one of the supported iSCSI servers needs the secret as a quoted string,
+ * and these characters would break the quoting.
  */
 const pattern = /^[\x21\x23-\x5b\x5d-\x7e]{12,255}$/;
 

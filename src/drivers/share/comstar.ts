@@ -10,7 +10,10 @@ import {volumeOf} from './trial-names.ts';
 
 interface ComstarSeen extends Seen {
   readonly hasDisk: boolean;
-  /** The names of host groups, with their members. A client can be in only one group. */
+  /**
+   * Maps the name of each COMSTAR host group to its members, which are iSCSI clients. A client can
+   * be in only one group.
+   */
   readonly groups: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -125,9 +125,9 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
     const naa = valueOf(block, 'naa').replace(/^0x/, '').toLowerCase();
     return [{lun: Number(lun), device: valueOf(block, 'file'), naa, isOnline: true}];
   });
-  // If ctl.conf has a hand-written target with our target's name, report a dummy disk for it, so
-  // that the start is refused. Adding our block would define the target twice, and ctld would
-  // reject the file.
+  // If somebody has added a target with our target's name to ctl.conf by hand, the start must be
+  // refused: our block would define the target twice, and ctld would reject the file. The driver
+  // refuses a target that serves a disk other than the configured one, so report a dummy disk here.
   const name = share.iqn.replaceAll('.', String.raw`\.`);
   if (new RegExp(`^\\s*target\\s+"?${name}"?\\s*\\{`, 'm').test(without(written, share.iqn))) {
     units.push({

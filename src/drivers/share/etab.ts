@@ -62,8 +62,9 @@ export function judgeShare(
   const otherwise: string[] = [];
   for (const {client, options} of clients) {
     const found = exports.find((one) => one.path === path && isSameClient(one.client, client));
-    // An exported option is wrong if it is the opposite of a configured one. The exception is a
-    // configuration that has both, for different security types: `sec=krb5,rw,sec=sys,ro`.
+    // Look for an option in the export table that contradicts the configuration, such as `ro` where
+    // `rw` is configured. There is no contradiction if the configuration has both options, for
+    // different security types: `sec=krb5,rw,sec=sys,ro`.
     const wrong = options
       .map((word) => opposites[word] ?? '')
       .find((word) => !options.includes(word) && found?.options.includes(word) === true);

@@ -27,8 +27,9 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
   [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
 
 /**
- * Reads the stored identity. Only two kinds of disk have one: a ZFS volume, and a file on ZFS in a
- * service that uses ZFS replication. Returns null for any other disk.
+ * Reads the disk's identity from its ZFS property. Only two kinds of disk have this property: a ZFS
+ * volume, and a file that lies on ZFS and belongs to a service with ZFS replication. Returns null
+ * for any other disk.
  */
 export async function readKept(order: Order, from?: string): Promise<Kept | null> {
   const {resource, context} = order;

@@ -16,8 +16,9 @@ export interface LioSeen extends Seen {
   readonly links: readonly string[];
   readonly folders: readonly string[];
   /**
-   * The parent folders of the target's disks (backstores) in configfs, such as `core/iblock_1`. LIO
-   * calls such a folder an adapter. It can be removed only after its last backstore is gone.
+   * The "adapter" folders in configfs, such as `core/iblock_1`. An adapter is LIO's term for the
+   * parent folder of a backstore (the folder that describes one disk). An adapter can be removed
+   * only after all backstores in it are gone.
    */
   readonly adapters: readonly string[];
 }

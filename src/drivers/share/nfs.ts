@@ -138,8 +138,8 @@ async function callAll(order: Order, {action, sinceMs, path}: Calls): Promise<Un
       continue;
     }
     if (isLeftOut) return {kind: 'failed', detail: outcome.detail};
-    // Keep the flag `untouched` ("nothing to roll back") only if the earlier exportfs calls have
-    // not changed anything either.
+    // A failed exportfs call can have the flag `untouched`, which tells the caller that nothing
+    // needs a rollback. Drop this flag if an earlier call in this loop may have changed an export.
     const {untouched, ...touched} = outcome;
     worst = untouched === true && !hasEffect ? outcome : touched;
     hasEffect ||= untouched !== true;

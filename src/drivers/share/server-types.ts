@@ -76,13 +76,13 @@ export interface Guests {
 
 export interface TargetServer<Own extends Seen = Seen> {
   /**
-   * The identity fields that this iSCSI server chooses itself. They are not compared with the
-   * configuration.
+   * The identity fields that can not be configured on this iSCSI server, because the server
+   * generates their values. The identity check skips them.
    */
   readonly isSilentOn?: readonly (keyof LunIdentity)[];
   /**
-   * The identity fields that may be empty on a disk that another program has created. An empty one
-   * is not compared with the configuration.
+   * The identity fields that this server can report as empty, if the disk was set up by a program
+   * other than ha. The identity check skips such a field if it is empty.
    */
   readonly mayLack?: readonly (keyof LunIdentity)[];
   /**

@@ -39,8 +39,9 @@ export function lookOf(order: Order): Look {
 }
 
 /**
- * Runs one command. If its arguments contain a secret, it runs as a `status` action, because those
- * are not logged.
+ * Runs one command. The commands of a start or stop are logged, but those of a `status` action are
+ * not. So a command with a secret in its arguments is run as a `status` action, to keep the secret
+ * out of the log.
  */
 function run(order: Order, action: 'start' | 'stop' | 'status', command: Command) {
   const {argv, input, isSecret} = command;

@@ -17,9 +17,9 @@ import {readKept} from './kept-identity.ts';
 import {volumeOf} from './trial-names.ts';
 
 export interface TrialPlace {
-  /** The name of the replicated dataset on this node. */
+  /** The name of the replicated dataset on the node that runs the service (the key `src`). */
   readonly source: string;
-  /** `root` is the replica of `source` on this node. `trial` is the test clone of the replica. */
+  /** `root` is the dataset on this node that holds the replica. `trial` is its test clone. */
   readonly root: string;
   readonly trial: string;
   /** Where the clone is mounted. */
@@ -117,8 +117,9 @@ function lunsOf(service: ServiceConfig, place: TrialPlace): readonly TriedLun[] 
 }
 
 /**
- * Finds one of the service's disks in the replica. Returns the disk's path in the test clone
- * (`device`) and its dataset in the replica (`copy`). Null if the disk is not replicated.
+ * Maps `device`, a disk that the service exports in production, to its counterparts on this node.
+ * In the result, `device` is the disk's path in the test clone, and `copy` is the dataset of the
+ * replica that holds the disk. Null if the disk is not replicated.
  */
 export function placeOf(
   device: string,

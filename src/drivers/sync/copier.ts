@@ -15,8 +15,9 @@ import {neutral} from '../verdict.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
-   * The replica contains all writes up to this time (ms since 1970). This may be set even after a
-   * failed transfer. After a successful transfer it defaults to the time when the transfer began.
+   * The replica contains all writes up to this time (ms since 1970). A driver can report this time
+   * even if the transfer has failed. If a successful transfer does not report it, the time at which
+   * the transfer began is used.
    */
   readonly asOfMs?: number | null;
   /** How current each dataset is, if there are several. See `CopyLag.datasets`. */

@@ -136,9 +136,9 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
 }
 
 /**
- * Guards the array command `line`, which takes the volumes away from another node. A start may send
- * it only with proof that the other node is off or was reset (P3), regardless of the service's
- * class. Returns an error message without such proof, otherwise null.
+ * Checks whether a start is allowed to send the array command `line`, which takes the volumes away
+ * from another node. This needs proof that the other node is off or was reset (P3), regardless of
+ * the service's class. Returns an error message if that proof is missing, otherwise null.
  */
 export function lacksProof({proof}: DriverContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;

@@ -19,7 +19,7 @@ export interface PlaceJob {
   readonly host: DriverHost;
   readonly resource: Pick<ResourceConfig, 'rid' | 'type'>;
   readonly context: DriverContext;
-  /** The time from which the timeout in `context` is counted, on the monotonic clock. */
+  /** When the action began, on the monotonic clock. The timeout in `context` counts from then. */
   readonly sinceMs: number;
   /**
    * The socket of the shared ssh connection to the other node. Absent if each command opens its own
@@ -90,9 +90,9 @@ export async function withConnection<Job extends PlaceJob, Value>(
   const ending = new AbortController();
   const signal = AbortSignal.any([context.signal, ending.signal]);
   const argv = ['ssh', ...remoteOptions, '-M', '-N', '-S', socket, '--', place];
-  // Start the shared ssh connection with `call`, which records it as an action, so that a restarted
-  // daemon can kill it. Do not log the connection's errors, because the commands that use it report
-  // them too.
+  // Start the shared ssh connection through `call`. `call` records the process, so that the next
+  // daemon can find and kill it if this daemon dies. Errors of the connection are not logged here,
+  // because each command that uses the connection reports them too.
   const quiet = {...context, signal, log: () => undefined};
   const master = call({
     host,

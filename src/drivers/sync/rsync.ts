@@ -52,8 +52,8 @@ export function rsyncArguments(
     ...(resetOptions ? [] : baseOptions),
     `--timeout=${silenceS}`,
     ...(bandwidth > 0 ? [`--bwlimit=${bandwidth}`] : []),
-    // Exclude the btrfs snapshots of other resources, which appear in our snapshot as empty
-    // folders.
+    // Other resources can have their own btrfs snapshots inside the source. In our snapshot these
+    // appear as empty folders, so exclude them from the transfer.
     ...(snap ? [`--exclude=.${namePrefix}*`] : []),
     ...exclude.map((word) => (word.startsWith('--') ? word : `--exclude=${word}`)),
     ...options,

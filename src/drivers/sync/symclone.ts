@@ -300,7 +300,7 @@ async function until(
 
 /**
  * Rescans the clone disks on this host. This is done even if the clones were already active,
- * because an earlier start may have been interrupted.
+ * because an earlier start could have activated them and then been interrupted before its rescan.
  */
 async function usable(
   sessions: readonly CloneSession[],

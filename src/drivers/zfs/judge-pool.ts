@@ -8,7 +8,7 @@ export interface PoolFacts {
   readonly name: string;
   /** The state of the pool, as ZFS names it. */
   readonly state: string;
-  /** What `zpool status` reports. Null if this was not requested, or if there was no answer. */
+  /** What `zpool status` reports. Null if that command was not run, or did not answer. */
   readonly status: PoolStatus | null;
   /** The property `multihost` of the pool: `on`, `off` or empty. */
   readonly multihost: string;

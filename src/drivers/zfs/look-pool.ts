@@ -23,7 +23,7 @@ export interface PoolOrder {
 export type PoolSeen =
   | {readonly kind: 'absent'; readonly why: string}
   /**
-   * `status` is what `zpool status` reports. Null if this was not needed, or if there was no
+   * `status` is what `zpool status` reports. Null if that command was not needed, or did not
    * answer.
    */
   | {readonly kind: 'imported'; readonly state: string; readonly status: PoolStatus | null}

@@ -191,11 +191,11 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 }
 
 /**
- * Updates what we assume about silent nodes when a service is unfrozen here. A silent node has not
- * received the unfreeze, and it keeps a frozen service running even after its lease has expired. So
- * if a silent node had the service frozen and running, we record STOP_FAILED for that node, which
- * blocks a takeover. If the service's class tolerates running twice, we treat it as stopped
- * instead.
+ * Updates what we assume about silent nodes when a service is unfrozen here.
+ * A silent node has not received the unfreeze. If it was running the frozen service, it keeps doing
+ * so even after its lease has expired. A takeover could then run the service twice, so we block it
+ * by recording the state STOP_FAILED for the silent node. If the service's class tolerates running
+ * twice, we record STOPPED instead.
  */
 function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
@@ -251,9 +251,9 @@ export function expireNodeFreezes(engine: Engine): void {
 }
 
 /**
- * Ends a freeze or drain of this node. An operator may have moved services by hand meanwhile, so
- * all nodes must probe all services again. The pending probes are saved to disk first (`noteLift`),
- * so that a restart of the daemon does not lose them.
+ * Ends a freeze or drain of this node. While it lasted, an operator could have moved services by
+ * hand, so all nodes must probe all services again. `noteLift` first saves to disk that these
+ * probes are due, so that they are not forgotten if the daemon restarts.
  */
 function liftFromNode(engine: Engine, facts: NodeFacts): void {
   const {frozen, drained, clusterFrozen} = engine.facts;

@@ -124,8 +124,9 @@ function onServiceCommand(
       });
       return;
     case 'freeze-stop':
-      // A service that runs on two nodes can be stopped on one of them, even if other services need
-      // it.
+      // Refuse the stop if other services depend on this one. The exception is a service that runs
+      // on two nodes at once (`dual`): it can be stopped here, because it keeps running on the
+      // other node.
       if (!service.dual && isNeeded(engine, service, {asked})) return;
       onFreezeCommand(engine, command, asked);
       return;
@@ -178,8 +179,8 @@ function orderStart(
     reply(engine, asked.id, busy(engine, service));
     return;
   }
-  // Do not remember the command if the service is already running. It would otherwise cause an
-  // unexpected start later.
+  // `ordered` stores the operator's start command until it can be carried out. Do not set it if the
+  // service is already running, or the stored command would cause an unexpected start later.
   if (service.state !== 'STARTED') {
     service.ordered = verb;
     service.startForced = isForced;
@@ -206,7 +207,8 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   if (refused !== null) return refused;
   const passed = passPeers(engine, service, new Reading(engine));
   const unmet = unmetHere(engine, service);
-  // A pending probe is no reason to refuse the restart, because it finishes before the stop does.
+  // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
+  // time the restart has stopped the service, so this is no reason to refuse the restart.
   const passes = passed.ok || passed.cause.reason === 'waiting-for-probe';
   if (passes && unmet === null) return null;
   const {cause: why, exit} = passed.ok ? {cause: unmet!, exit: exitCodes.unsafe} : passed;
@@ -276,7 +278,8 @@ function orderStop(
   const why = cause('operator-order', `stop by ${asked.actor}`);
   const isByOrder = isDisasterNode(service.config, engine.node);
   const movesByItself = service.config.orchestrate === 'ha' && !isByOrder;
-  // If the service does not run here, the command only prevents this node from starting it.
+  // If the service does not run here, there is nothing to stop or hand over. `ha stop` then only
+  // prevents this node from starting the service.
   const isHere = activeStates.includes(service.state);
   const isOpen = service.freeze === null && movesByItself && isHere;
   const target = isOpen ? chooseTarget(engine, service, null) : null;
@@ -456,7 +459,8 @@ function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer
   }
   const under = service.plan === null ? '' : `, and a ${service.plan.kind} is running`;
   const exit = service.plan === null ? exitCodes.failed : exitCodes.busy;
-  // The hint names `ha start`, because that command waits for a start that is already running.
+  // If a start is in progress, suggest `ha start` to the operator. That command does not start the
+  // service a second time, but waits until the current start is done.
   const isStarting = service.plan?.kind === 'start' && !service.plan.aborted;
   const way = isStarting
     ? `; to wait until it is done: ha start ${name} --node ${engine.node}`

@@ -16,7 +16,11 @@ import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine, Drain} from '../state/state.ts';
 
-/** The drain is complete once no service has moved for `restDeads` times the dead time. */
+/**
+ * When all moves have ended but a moved service does not run on any node yet, the drain command
+ * waits for it a little longer before it replies. This is that wait, as a multiple of the dead
+ * time.
+ */
 const restDeads = 2;
 
 /** Returns a refusal if too many drain commands are already in progress, otherwise null. */

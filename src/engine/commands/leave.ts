@@ -77,8 +77,8 @@ export function continueLeave(engine: Engine): void {
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
   const late = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
-  // Wait for running actions, even with `keep`. If a start were interrupted, the next daemon would
-  // roll it back and so stop the service.
+  // Wait for running starts and stops, even if the services are to keep running (`keep`). If the
+  // exit interrupted a start, the next daemon would roll that start back, and so stop the service.
   if (busy.length > 0 && !late) return;
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
@@ -86,7 +86,8 @@ export function continueLeave(engine: Engine): void {
   // watchdog must stay armed while a peer could still take over a service that keeps running here.
   if (holdsLeave(engine) && !late) return;
   // With `keep`, delay the exit until our record in the arbiter says that our services keep
-  // running. A peer that is just restarting misses our last heartbeat, but can read the record.
+  // running. Our last heartbeat says the same, but a peer that is restarting right now would miss
+  // the heartbeat. It can still read the record.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';

@@ -29,8 +29,9 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   if (!isAlive(peer) || !peer.proven) return false;
   if (isShut(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
-  // The peer must report either STOPPED without the flag `unable`, or START_READY. In START_READY,
-  // `unable` is ignored, because the peer has just verified that it can start.
+  // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`
+  // ("I can not start this service"). It also can if it reports START_READY. In that state the flag
+  // is ignored, because the peer has just verified that it can start the service.
   const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
   return able && claim.handTo === 0;
 }

@@ -19,8 +19,8 @@ export interface PlacementQuestion {
   /** The node that last started the service. Null if there is none. */
   readonly lastOwner: NodeName | null;
   /**
-   * The nodes that could start the service, each with the number of `soft_affinity` and
-   * `soft_anti_affinity` conditions that it violates.
+   * Maps each node that could start the service to the number of `soft_affinity` and
+   * `soft_anti_affinity` conditions that a start on that node would violate.
    */
   readonly able: ReadonlyMap<NodeName, number>;
   /** The load of each node, as far as it is known. */

@@ -169,9 +169,8 @@ export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
 }
 
 /**
- * How long the move backoff is remembered, ms. Each time a service moves because clients can not
- * reach it, the next such move is delayed longer. The delay is reset once the service has not
- * made such a move for this long.
+ * Each time a service is moved because clients can not reach it, the next move for this reason is
+ * delayed longer (backoff). The backoff is reset after this many ms without such a move.
  */
 const movesKeptMs = 24 * 3_600_000;
 
@@ -191,8 +190,9 @@ export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName)
 }
 
 /**
- * How long a peer's report about client reachability stays valid, ms. If the services do not fit
- * into one heartbeat, they are reported in rotation, so the time for one rotation is added.
+ * How long a peer's report on whether clients can reach a service stays valid, ms. A heartbeat has
+ * room for a limited number of services, so with many services each one is reported only every few
+ * heartbeats. The time between two such reports is added to the validity.
  */
 function wordMs({config, services}: Engine): number {
   const {deadMs, beatMs} = config.timing;

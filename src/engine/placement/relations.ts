@@ -73,8 +73,9 @@ function missingParent(engine: Engine, {parents}: Placement): string | null {
 }
 
 /**
- * Rules out `to` as the node for a service if one of the service's parents is tied to a different
- * node, as in `db@node1`. Returns the reason in that case, otherwise null.
+ * Checks whether the key `parents` forbids running the service on the node `to`. An entry such as
+ * `db@node1` names a node, and so rules out every other node. Returns the reason if `to` is ruled
+ * out, otherwise null.
  */
 export function parentElsewhere({parents}: Placement, to: NodeName): string | null {
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
@@ -134,10 +135,10 @@ function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): nu
 }
 
 /**
- * Checks whether a service may be stopped. Returns an error message if a running service has it as
- * a parent and must be stopped first, otherwise null. If the stop is part of a move (`moves`), only
- * services that require the parent on this node (`NAME@NODE`) count, because the parent will soon
- * be up again elsewhere.
+ * Returns an error message if `service` must not be stopped yet, because a running service lists it
+ * in `parents`. Otherwise returns null.
+ * If the stop is part of a move (`moves`), `service` will soon be up on another node. A dependent
+ * service then blocks the stop only if it requires `service` on this very node (`NAME@NODE`).
  */
 export function neededBy(
   engine: Engine,

@@ -60,8 +60,9 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
 const leaseLives = 2;
 
 /**
- * True if a silent peer must still be renewing its lease in the arbiter, and so is alive. The peer
- * has been silent for so long that the lease would otherwise have expired.
+ * True if a silent peer is evidently alive, because it still renews its lease in the arbiter. We
+ * conclude this if the lease still exists, although the peer has been silent for longer than a
+ * lease can last without a renewal.
  */
 export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;

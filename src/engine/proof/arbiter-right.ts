@@ -8,10 +8,12 @@ export function isHeld({arbiter, nowMs}: Engine): boolean {
 }
 
 /**
- * Returns the time until which the arbiter lease lets this node run services. A daemon that has
- * just started has no lease yet. So that its services can keep running, it gets a grace period of
- * one TTL to acquire a lease. There is no grace period if a peer has marked this node as dead in
- * the arbiter, if the arbiter has the fault `foreign`, or if `basis` is `proven`.
+ * Returns the time until which the arbiter lease lets this node run services.
+ * A daemon that has just started has no lease yet. So that its services can keep running, it gets a
+ * grace period of one TTL to acquire a lease. It gets no grace period in these cases:
+ * - A peer has marked this node as dead in the arbiter.
+ * - The arbiter is a different etcd than before, or has conflicting entries (fault `foreign`).
+ * - The caller counts only a lease that was really obtained (`basis` is `proven`).
  */
 export function arbiterRightMs(
   {arbiter, config}: Engine,

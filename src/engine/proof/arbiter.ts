@@ -95,7 +95,8 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || engine.leaving === 'gone') return;
   if (arbiter.asked !== null && nowMs < arbiter.asked.untilMs) return;
-  // A request that is still pending has timed out. A late response to it is ignored.
+  // If a request is still pending at this point, it has timed out. Forget it, so that a late
+  // response is ignored. A release of the lease is not retried.
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
@@ -108,8 +109,8 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const [peer] = arbiter.wanted;
   if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
-  // Pause before the next mark only once the queue is empty, so that several silent peers are
-  // marked without a delay between them.
+  // Requests that mark a peer as dead are sent with a pause between them. Begin that pause only
+  // when no other peer is waiting to be marked, so that several silent peers are marked at once.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});
@@ -255,7 +256,8 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
     case 'release':
       return;
     case 'read':
-      // If the entries just read allow it, request the lease now. Otherwise try again later.
+      // The response has updated our copy of the arbiter's entries. If this node is now allowed to
+      // acquire a lease, request it at once. Otherwise try again later.
       arbiter.nextMs = mayAcquire(engine) ? nowMs : nowMs + config.timeoutMs;
       return;
     case 'acquire':
@@ -329,16 +331,18 @@ function noteMarkAgainstUs(engine: Engine): void {
   if (revision === undefined) arbiter.markedUs = null;
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
-    // A peer has newly marked this node as dead. Send a heartbeat now, because `mayAcquire` may
-    // need the peers to acknowledge one before we can request a lease.
+    // A peer has newly marked this node as dead. If services run here, we can request a new lease
+    // only after every peer has acknowledged a heartbeat that was sent from now on (see
+    // `mayAcquire`). So send a heartbeat at once.
     engine.announce = true;
   }
 }
 
 /**
- * Handles a failed request, and schedules a retry. Normally our lease stays valid until it expires
- * by our own clock. If the fault is `foreign`, we drop the lease at once. One cause of that fault
- * is a response from a different etcd cluster.
+ * Handles a failed request to the arbiter, and schedules a retry. Normally our lease stays valid
+ * until it expires by our own clock. But the fault `foreign` means that we can not rely on this
+ * arbiter, for example because a different etcd cluster has answered. Then we drop the lease at
+ * once.
  */
 function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;

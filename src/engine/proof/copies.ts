@@ -15,8 +15,9 @@ import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * The resource types with live replication whose replicas can not tell by themselves that they are
- * out of date. For these types, the daemon keeps track of it.
+ * The resource types that replicate every write to other nodes. A replica of these types can not
+ * tell by itself that it has missed writes, so the daemon keeps track of which replicas are out of
+ * date.
  */
 const copied: ReadonlySet<ResourceConfig['type']> = new Set(['disk.drbd', 'disk.hast']);
 
@@ -28,9 +29,9 @@ export function lacksCopy(service: ServiceRuntime): boolean {
 }
 
 /**
- * True if a probe result says reliably whether the peers' replicas are up to date. False if a
- * replicated resource has the state `unknown`, for example because an unreachable replica is
- * blocking its writes.
+ * True if this probe result can be used to decide whether the peers' replicas are up to date. That
+ * requires a known state for every replicated resource. A state can be `unknown`, for example,
+ * while the resource's writes are blocked by an unreachable replica.
  */
 export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const isCopied = (rid: ResourceId): boolean =>
@@ -39,8 +40,9 @@ export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe)
 }
 
 /**
- * Records whether the active peer reports our replica as out of date. A peer that runs the service
- * signals this with the flag `unable`. Returns true if the recorded value has changed.
+ * Records whether the peer that runs the service reports our replica as out of date. The report
+ * reuses the heartbeat flag `unable`: if a node sets this flag for a service that it is running,
+ * the flag means "the other replicas are out of date". Returns true if the record has changed.
  */
 export function noteCopy(
   service: ServiceRuntime,

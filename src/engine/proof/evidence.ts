@@ -70,8 +70,9 @@ export class Reading {
   }
 
   /**
-   * Returns the value of the option `takeover` for this service. `takeover = manual` only prevents
-   * automatic takeovers. So for a start that an operator has requested, the value is `proven`.
+   * Returns the `takeover` mode that applies to this service: `proven` (take over if there is
+   * proof) or `manual` (no automatic takeover). This is normally the configured value. But `manual`
+   * must not block a start that an operator has requested, so the result is then always `proven`.
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;
@@ -115,9 +116,10 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
 }
 
 /**
- * Returns the peer's fencing state. This is `damped` during the cooldown after an automatic
- * fencing, and null if the peer has no fence device. A fencing result stays valid even if the
- * section `[fence#NODE]` is later removed from the configuration.
+ * Returns the peer's fencing state. Two values are special: `damped` means that the peer was
+ * recently fenced automatically and the cooldown has not ended, and null means that the peer has no
+ * fence device. An existing fencing result is still returned after the peer's fence device has been
+ * removed from the configuration.
  */
 function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence'] {
   const {name, fence} = peer;
@@ -135,9 +137,9 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   const watchdogMs = Math.max(peer.watchdogMs, member?.watchdogMs ?? 0);
   const owner = {leaseMs: member?.ttlMs ?? 0, watchdogMs, clockErrorRatio};
   // Can we rely on the peer's watchdog? The peer announces its watchdog in two places: in its
-  // record in the arbiter, and in its heartbeats. We require both, because the watchdog may have
-  // failed since the older announcement. If we have never received a heartbeat from the peer, the
-  // record in the arbiter is enough.
+  // record in the arbiter, and in its heartbeats. One of the two can be outdated and still announce
+  // a watchdog that has failed since, so both must announce it. If we have never received a
+  // heartbeat from the peer, the record in the arbiter is enough.
   const isAttested =
     (member?.watchdogMs ?? 0) > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   return {

@@ -102,8 +102,8 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   }
   peer.fence.asked.push(asked.id);
   if (peer.fence.state === 'pending') return;
-  // A fence device that once reported a false "off" is trusted again from here on. The operator's
-  // request counts as confirmation that the device works.
+  // `lied` is set if the fence device once reported "off" for a node that was still running. Clear
+  // it, because an operator's request to fence counts as confirmation that the device works.
   peer.fence.lied = false;
   rememberFences(engine);
   peer.fence.automatic = false;
@@ -185,7 +185,8 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
   fence.lied = true;
-  // Before the fence device is trusted again, it must report "on" while the node is alive.
+  // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
+  // more report "on" while the node is alive.
   fence.look.device = null;
   fence.sinceMs = engine.nowMs;
   fence.detail =

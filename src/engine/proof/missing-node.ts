@@ -31,8 +31,9 @@ function hasMajority({config, peers}: Engine): boolean {
 const powerOnMs = 60_000;
 
 /**
- * Returns the earliest time at which a node that this daemon has never heard may be fenced
- * automatically. Even a node without power is not fenced earlier, because it may be about to boot.
+ * Returns the earliest time for automatically fencing a node that this daemon has never heard. This
+ * limit applies even if the fence device reports that the node has no power, because after a power
+ * outage the node could be about to switch on.
  */
 export function offFromMs({startedMs}: Engine): number {
   return startedMs + powerOnMs;

@@ -46,8 +46,8 @@ export function createPowerLook(known: string | null): PowerLook {
 }
 
 /**
- * Restarts the polling of a node's power state when a fencing delay begins. `freeMs` is the
- * earliest time at which the delay may end, even if the node turns out to have no power.
+ * Restarts the polling of a node's power state when a fencing delay begins. If a poll shows that
+ * the node has no power, the delay is cut short, but it never ends before the time `freeMs`.
  */
 export function beginWait(look: PowerLook, nowMs: number, freeMs: number): void {
   look.attempt += 1;
@@ -78,9 +78,10 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
 function isDue(engine: Engine, peer: PeerRuntime): boolean {
   const {look} = peer.fence;
   if (isMissing(engine, peer)) return isWaiting(peer);
-  // A device that has reported "on" is trusted. It is then polled only during the fencing delay,
-  // and only a limited number of times. An untrusted device is polled without a limit, because it
-  // can not be used for fencing until it has reported "on".
+  // A fence device is trusted once it has reported "on" for the living node. A trusted device is
+  // polled only during the fencing delay, and only a limited number of times. A device that is not
+  // trusted yet is polled without a limit, because it can not be used for fencing until it has
+  // reported "on".
   return look.trusted ? look.vain < vainMax && isWaiting(peer) : isNext(engine, peer);
 }
 

@@ -1,7 +1,8 @@
 /**
  * Tracks the majority: which nodes respond, which nodes the peers have heard, and how long the
- * majority allows this node to run services. All times are measured with our own clock. A network
- * delay can make a node's silence look shorter than it was, but never longer.
+ * majority allows this node to run services. All times are measured with our own clock. A peer's
+ * report that it has heard a node can arrive late. This errs on the safe side: that node's silence
+ * then looks shorter than it was, never longer.
  */
 
 import type {PeerEvidence} from '../../arbitration/types.ts';
@@ -35,8 +36,9 @@ export function hasQuorum({config, peers}: Engine): boolean | null {
 }
 
 /**
- * Returns until when this node may run services as a member of the majority: one lease period after
- * the last heartbeat that a majority has acknowledged. -Infinity if the majority gives no lease.
+ * Returns the time until which this node is allowed to run services because it belongs to a
+ * majority. That time is one lease period after we sent the last heartbeat that a majority has
+ * acknowledged. Returns -Infinity if no majority lease is configured.
  */
 export function quorumRightMs(
   {config, peers, peerView, startedMs}: Engine,

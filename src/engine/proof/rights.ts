@@ -36,8 +36,9 @@ import type {Engine} from '../state/state.ts';
  */
 export type RightBasis = 'presumed' | 'proven';
 /**
- * Returns until when the current configuration allows this node to run services. Call this before a
- * new configuration is applied.
+ * Captures when this node's leases and its peers' promises expire under the current configuration.
+ * Call this before a reload applies a new configuration, because these expiry times still matter
+ * after the reload.
  */
 export function rightsLeft(engine: Engine): RightsLeft {
   const {config, nowMs} = engine;
@@ -86,9 +87,9 @@ export class Rights {
   readonly #mayAttest: boolean;
   readonly #byMajority: boolean;
   /**
-   * The leases in the current configuration, plus leases from before a reload that may not have
-   * expired yet. `stopBeginsMs` needs them all, because the time that it reserves for stopping a
-   * service is limited to half of the shortest lease.
+   * The leases of the current configuration, plus those from before a reload that could still be
+   * running. `stopBeginsMs` reserves at most half of the shortest lease for stopping a service, and
+   * the shortest lease can be one from before the reload.
    */
   readonly #leases: Leases;
   readonly #linkDeadMs: number;
@@ -125,7 +126,10 @@ export class Rights {
     return Math.max(this.#leaseMs, this.#promiseMs(service));
   }
 
-  /** The time when this node must begin to stop the service, so that the stop ends in time (I4). */
+  /**
+   * The time when this node must begin to stop the service, so that the stop is complete before its
+   * permission to run the service expires (rule I4 in docs/safety.md).
+   */
   stopBeginsMs(service: ServiceRuntime): number {
     // At most half of the shortest lease can be reserved for the stop.
     const stopMs = stopReserveMs(service.config, this.#leases);
@@ -163,9 +167,10 @@ export class Rights {
 }
 
 /**
- * Returns the nodes that compete for the service when a lease expires: the service's nodes at our
- * site, including this node. A node at the other site is included only if it may have a different
- * configuration, in which it could belong to our site.
+ * Returns the nodes that could take the service over when our lease expires, plus this node.
+ * Normally these are the service's nodes at our own site. A node at the other site is included if
+ * its configuration could differ from ours, because its own configuration might place it at our
+ * site.
  */
 function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   if (config.drpnodes.length === 0) return config.nodes;
@@ -176,10 +181,11 @@ function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly N
 const noTimes = {promisedMs: Infinity, leases: []} as const;
 
 /**
- * Returns the lease durations from before the last reload, until those leases have expired. This
- * prevents a needless stop when a reload makes the lease longer. With a longer lease, more time is
- * reserved for stopping a service. If that reserve were longer than what remains of the old lease,
- * this node would stop its services at once.
+ * Returns the lease durations from before the last reload, for as long as those leases can still be
+ * running. This prevents a needless stop after a reload that makes the lease longer. The time
+ * reserved for stopping a service grows with the lease duration. If the new, larger reserve were
+ * subtracted from the old, short lease, this node could find that it must stop its services at
+ * once.
  */
 function formerTimes({
   rightsLeft: before,
@@ -214,8 +220,8 @@ function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'pr
 
 /**
  * A peer that acknowledges our heartbeat promises not to take over for one dead time. Returns when
- * this promise expires, for each peer. Peers that have shut down or were off are included, because
- * they may have restarted and be unable to hear this node.
+ * this promise expires, for each peer. Even a peer that has shut down or was switched off is
+ * listed. It could have restarted without our knowledge and, unable to hear this node, take over.
  */
 function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);

@@ -1,9 +1,10 @@
 /**
- * Prevents takeovers while this daemon may have an outdated configuration. If the configuration
- * files have errors, the daemon starts with the last configuration that it accepted. Other nodes
- * may already use newer files, with longer leases or other services. So if a node has not been
- * heard since this start, its silence proves nothing. This ends when the node turns out to have our
- * configuration, or when the new files are loaded here.
+ * Prevents takeovers while this daemon could be running with an outdated configuration. That is the
+ * case if the configuration files had errors at its start, so that it fell back to the last
+ * configuration that it had accepted.
+ * Other nodes could already use newer files, with longer leases or other services. So the silence
+ * of a peer that has not been heard since our start is not accepted as proof. It is accepted again
+ * once that peer turns out to have our configuration, or once the new files are loaded here.
  */
 
 import type {Engine} from '../state/state.ts';

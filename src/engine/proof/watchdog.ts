@@ -105,10 +105,11 @@ export function tendWatchdog(
 }
 
 /**
- * True if this daemon may open the watchdog device. Opening it restarts the timer. If the previous
- * daemon was killed with the watchdog armed, that would postpone a reset on which other nodes rely.
- * So the device is only opened once this daemon has itself obtained a lease, or acknowledged
- * heartbeats, for the services that run here.
+ * True if this daemon is allowed to open the watchdog device, which restarts its timer. If the
+ * previous daemon was killed with the watchdog armed, other nodes rely on the reset that is now
+ * due, and opening the device would postpone it. So this daemon must first show that the services
+ * here are allowed to keep running: it must itself have obtained a lease, or acknowledgements of
+ * its heartbeats.
  */
 function mayProlong(engine: Engine): boolean {
   const proven = new Rights(engine, 'proven');
@@ -151,8 +152,8 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       watchdog.isLeft = watchdog.state === 'off';
       return;
     case 'released':
-      // The input `released` also arrives after an unusable device was closed. In that case the
-      // state must stay `failed`.
+      // `released` reports that the device was closed. This also happens after the device has
+      // turned out to be unusable. In that case the state must stay `failed`, and not become `off`.
       if (watchdog.state === 'failed') return;
       watchdog.state = 'off';
       watchdog.detail = 'disarmed: no service of class data runs here';
@@ -160,8 +161,9 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       break;
     case 'failed': {
       // Decide whether this failure matters. If `isLeft` is set, we only tried to open the device
-      // because the previous daemon may have left it armed. A failure then means that another
-      // program now feeds the watchdog. That is harmless unless a service here needs the watchdog.
+      // because the previous daemon could have left it armed. The failure then means that another
+      // program has the device open and feeds the watchdog. This is harmless, and is ignored unless
+      // a service here needs the watchdog.
       const isMissed = !watchdog.isLeft || isNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
@@ -224,8 +226,8 @@ function arm(engine: Engine, config: WatchdogConfig): void {
 
 /**
  * Feeds the watchdog, or resets this node if a service has missed its deadline for stopping. The
- * deadline is checked again right before the write to the device, because a late feed would
- * postpone the reset.
+ * request to feed carries a deadline (`untilMs`), which is checked again right before the write to
+ * the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
  */
 function feedOrFence(engine: Engine, rights: Rights): void {
   const {watchdog, nowMs} = engine;
@@ -247,7 +249,10 @@ function feedOrFence(engine: Engine, rights: Rights): void {
   engine.out.push({type: 'feed-watchdog', untilMs});
 }
 
-/** With `no_quorum = self-fence`, the node resets itself and does not try to stop its services. */
+/**
+ * True if this node must now reset itself instead of stopping the service. This is the policy
+ * `no_quorum = self-fence`: the reset happens at the time when the stop would otherwise begin.
+ */
 function isForfeit({config, nowMs}: Engine, service: ServiceRuntime, rights: Rights): boolean {
   if (config.quorum?.policy !== 'self-fence' || !isBusy(service.state)) return false;
   return nowMs >= rights.stopBeginsMs(service);

@@ -75,9 +75,10 @@ async function promote(
 }
 
 /**
- * True if all other nodes respond, and none has data from a later epoch than `last`. `last` is the
- * epoch of the local data. Comparing `last` with the service's current epoch would be too strict,
- * because a start that fails before writing anything also raises the epoch.
+ * True if all other nodes respond, and none has newer data than this node. `last` is the epoch of
+ * the local data, and it is compared with the epoch of each other node's data. The service's
+ * current epoch is not used for this test: it also grows with a start that fails before writing
+ * anything, so up-to-date local data could look outdated.
  */
 async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -95,9 +96,9 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. This test is used when no node has recorded
- * an epoch that could be compared. `node` may still hold data from before replication was
- * configured.
+ * True if the subvolume on `node` is missing or empty. The caller uses this test if neither this
+ * node nor `node` has recorded an epoch, so that epochs can not tell whose data is newer. Even
+ * without an epoch, `node` could hold data that was written before replication was configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;
@@ -151,7 +152,8 @@ async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise
   const {top, subvolumes} = store;
   const name = `${former}.e${job.context.epoch}`;
   let free = name;
-  // A retried start has the same epoch, so this name may already be in use.
+  // The new name contains the epoch. A retried start has the same epoch, so an earlier attempt
+  // could have used this name already. In that case, append a counter.
   for (let count = 2; subvolumes.has(free); count += 1) free = `${name}.${count}`;
   const fault = await order(job, null, ['mv', '-T', `${top}/${former}`, `${top}/${free}`]);
   if (fault !== null) return fault;
@@ -173,9 +175,9 @@ function handOver(job: BtrfsJob): Promise<StepOutcome> {
     if (store.run !== context.epoch) {
       return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
     }
-    // `forced` means that this stop rolls back a start with `--force`, which may have used outdated
-    // data. In that case, send a snapshot only if no other node has newer data. Otherwise our
-    // outdated snapshot would supersede that data.
+    // `forced` means that this stop is the rollback of a start with `--force`. Such a start can
+    // have used outdated data, but a snapshot taken now gets the latest epoch, and would supersede
+    // newer data on the other nodes. So send a snapshot only if no other node has newer data.
     if (context.forced === true) {
       const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
       if (!(await hasNobodyMore(job, last))) return unsent('another node may have newer data');

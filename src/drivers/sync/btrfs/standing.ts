@@ -13,13 +13,15 @@ interface Standing {
    */
   readonly copy: CopyPoint | null;
   /**
-   * The latest epoch whose writes are all present on this node. 0 if the service has never used the
-   * subvolume. Null if unknown.
+   * The epoch of the data that a start on this node would use, provided that this node has all
+   * writes of that epoch. 0 if this node has no data from any run of the service. Null if the
+   * received snapshot is not final, so that later writes could be missing.
    */
   readonly last: number | null;
   /**
-   * The time up to which this node has the service's data. Null if the service last ran on this
-   * node, so that nothing can be missing.
+   * The time up to which this node has the service's data: the time of the received snapshot, or of
+   * the final snapshot that this node took when it stopped the service. Null if a start would use
+   * the local subvolume and there is no such final snapshot.
    */
   readonly asOfMs: number | null;
 }

@@ -31,7 +31,7 @@ export interface CopyPoint {
   /** Identifies the snapshot. All nodes that have this snapshot use the same id. */
   readonly id: string;
   readonly timeMs: number;
-  /** The epoch of the last start that wrote to this data. */
+  /** The epoch in which the service last wrote to the data in this snapshot. */
   readonly epoch: number;
   readonly isFinal: boolean;
   readonly isReceived: boolean;
@@ -46,9 +46,15 @@ export interface Store {
   readonly subvolumes: ReadonlySet<string>;
   /** The complete snapshots. The oldest comes first. */
   readonly points: readonly CopyPoint[];
-  /** The epoch in which the service last used the subvolume on that node. Null if it never has. */
+  /**
+   * The epoch in which the service last used the subvolume, on the node from which this `Store` was
+   * read. Null if the service has never used the subvolume on that node.
+   */
   readonly run: number | null;
-  /** For each other node, the name of the last snapshot that it has received. */
+  /**
+   * The names of the snapshots that other nodes received last, one per node (from the links
+   * `to.NODE`). These snapshots are kept, as the base for the next incremental transfer.
+   */
   readonly common: ReadonlySet<string>;
 }
 
@@ -113,8 +119,9 @@ export async function lookAt(
   }
   const {subvolumes, points} = readSubvolumes(list.stdout, folder);
   const {run, common} = readLinks(links.stdout);
-  // The symlink named `run` can be missing if replication was configured while the service was
-  // running. The epoch then comes from the last snapshot that this node has taken.
+  // A start records its epoch in the symlink named `run`. If replication was configured while the
+  // service was already running, this symlink can be missing. In that case, use the epoch of the
+  // last snapshot that the node has taken itself.
   const sent = points.findLast(({isReceived}) => !isReceived);
   return {top: mountPoint, folder, subvolumes, points, run: run ?? sent?.epoch ?? null, common};
 }

@@ -62,11 +62,12 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
   const name = snapshotName(job, path);
   const snapshot = `${origin.group}/${name}`;
   const tag = `ha_snap:${context.service.name}:${resource.rid}`.replaceAll(/[^\w+.:#-]/g, '_');
-  // If the volume is tagged with this node's name, the snapshot gets that tag too. LVM would not
-  // activate the snapshot without it.
+  // A volume that is tagged with this node's name indicates that LVM only activates volumes with
+  // this tag. So give the snapshot the same tag, or it could not be activated.
   const tags = [tag, ...(origin.tags.includes(host.node) ? [host.node] : [])];
-  // For a thin volume (type `V`), flag the snapshot so that a later activation of the volume group
-  // skips it, but activate it now. A thick snapshot needs a size instead.
+  // The snapshot of a thin volume (type `V`) gets LVM's "activation skip" flag, so that activating
+  // the volume group later leaves it inactive. `--ignoreactivationskip` still activates it this one
+  // time. The snapshot of a thick volume needs a size instead.
   const kind = origin.letters.startsWith('V')
     ? ['--setactivationskip', 'y', '--ignoreactivationskip']
     : ['--extents', `${roomPercent}%ORIGIN`];

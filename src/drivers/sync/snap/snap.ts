@@ -121,9 +121,10 @@ function scriptOf(
 }
 
 /**
- * A shell function that makes sure that rsync reads the snapshot and not live data. It runs before
- * and after the transfer, and fails if the source path $1 is not on the snapshot mounted at $2.
- * That happens if the service has replaced a source folder, or a link to one.
+ * A shell function that makes sure that rsync reads the snapshot and not live data. It fails if the
+ * source path $1 is not on the snapshot that is mounted at $2. This happens if the running service
+ * has replaced a source folder, or a symbolic link that leads to the folder. The check runs before
+ * and after the transfer.
  */
 const checkFunction =
   'check() { [ "$(stat -L -c %d "$1" 2>&1)" = "$(stat -c %d "$2")" ] || ' +

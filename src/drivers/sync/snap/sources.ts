@@ -90,9 +90,10 @@ export async function findSources(
 }
 
 /**
- * Makes sure that a transfer can not block the unmounts of other services. rsync's mount namespace
- * gets a copy of every mount of the host, and an unmount on the host reaches these copies only if
- * the root mount has shared propagation. Returns an error message if it does not, otherwise null.
+ * Returns an error message unless the root mount has shared propagation, otherwise null.
+ * rsync runs in its own mount namespace, which gets a copy of every mount of the host. Without
+ * shared propagation, an unmount on the host does not remove that copy. The file systems of other
+ * services would then stay in use until the transfer ends.
  */
 async function propagationFault(job: PlaceJob): Promise<string | null> {
   const printed = await output(job, 'status', ['findmnt', '-n', '-o', 'PROPAGATION', '/']);

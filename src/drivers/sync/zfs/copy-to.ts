@@ -19,8 +19,9 @@ import {transfer} from './transfer.ts';
 type Ends = CopyEnds & {readonly target: Tree | null};
 
 /**
- * Maximum number of rounds. Each round compares both sides and sends what is missing. An earlier
- * transfer that was interrupted is completed first, which takes a round of its own.
+ * A sync with one node works in rounds: each round compares the snapshots on both sides and sends
+ * what is missing. This is the maximum number of rounds. One is not always enough, because
+ * completing an interrupted earlier transfer takes a round of its own.
  */
 const roundsMax = 4;
 /** Maximum number of datasets whose errors are reported. */
@@ -126,8 +127,8 @@ async function send(
     const back = fault.kind === 'changed' ? await rollBack(job, place, ends, {path, common}) : null;
     if (back === 'done') return null;
     if (fault.kind !== 'stale') return `${to}: ${fault.text}${back === null ? '' : `; ${back}`}`;
-    // This interrupted transfer can never be completed, so its data is deleted. The next transfer
-    // sends everything again.
+    // The receiver holds partial data from an interrupted transfer that can no longer be resumed.
+    // Discard that data (`zfs receive -A`), so that the next transfer can start over.
     const left = await order(job, place, ['zfs', 'receive', '-A', to]);
     return left === null ? null : `${to}: ${left}`;
   }
@@ -212,8 +213,8 @@ async function protect(job: CopyJob, place: Place, root: Dataset): Promise<reado
 }
 
 /**
- * For each dataset, the time of the last snapshot that both sides have. Null if there is no such
- * snapshot. The oldest time comes first.
+ * Returns how current the replica of each dataset is: the time of the last snapshot that sender and
+ * receiver both have, or null if they have none in common. The list is sorted, oldest first.
  */
 function timesOf({src, source, target}: Ends, goal: Point): readonly DatasetTime[] {
   const targets = new Map(target?.datasets.map((one) => [one.path, one]));

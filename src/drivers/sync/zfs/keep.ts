@@ -44,7 +44,8 @@ export async function keepCommon(
   const copy = copyNameOf(job);
   const there = holdTag(copy, null);
   const {nodes, drpnodes} = context.service;
-  // The tags of holds that the receiver may still have from a time when it was the sender.
+  // If the service once ran on the receiver, the receiver was the sender then, and set one hold for
+  // each node that it sent to. Collect the tags of those holds, so that they are released too.
   const former = [...new Set([...nodes, ...drpnodes])].map((node) => holdTag(copy, node));
   const held = ['zfs', 'hold', ...below(resource), there, `${resource.dst}@${goal.name}`];
   await quietly(job, place, held);

@@ -43,8 +43,9 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         : [`# send the latest changes in ${copy.src} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
-    // The stop that rolls back a failed forced start inherits the flag `forced`. Clear the flag, or
-    // the stop would overwrite newer data on the other nodes.
+    // If a start with `--force` fails, the stop that rolls it back also has the flag `forced`. In a
+    // transfer, this flag allows overwriting newer data on the other nodes. A stop must not do
+    // that, so clear the flag.
     stop: (resource, context) => handOver(jobOf(resource, {...context, forced: false})),
   };
 }
@@ -68,8 +69,8 @@ export async function lossHere(job: CopyJob): Promise<string | null> {
 }
 
 /**
- * True if the first transfer was interrupted. The service can not start with such a copy, not even
- * with `--force`.
+ * True if the dataset has no snapshot, which means that the very first transfer to this node was
+ * interrupted. The service can not start with such a copy, not even with `--force`.
  */
 const isHalf = ({datasets}: Tree): boolean =>
   datasets[0]!.points.every(({kind}) => kind !== 'snapshot');
@@ -114,7 +115,8 @@ async function promote(
     ({text} = judged);
   }
   context.log(text);
-  // ZFS reports a dataset as busy for a moment after a transfer, or while another program reads it.
+  // Retry while ZFS reports the dataset as busy. It does so for a moment after a transfer, or while
+  // another program reads the dataset.
   return untilFree(context, async () => {
     const fault = await takeUp(job, wasOriginal);
     return fault === null ? {kind: 'done', detail: text} : {kind: 'failed', detail: fault};
@@ -152,9 +154,10 @@ async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean
     const theirs = await standingOf(job, node, {dataset: resource.dst, tree});
     if (typeof theirs === 'string') return false;
     if (theirs.last !== null) return theirs.last <= last;
-    // The other node's dataset has no epoch, so the two can not be compared. If the service has run
-    // here (`last` is not 0), a copy there was made from our dataset and can not be newer. If it
-    // has never run here, a copy there was made by a third node, which may have newer data.
+    // The other node's dataset has no epoch to compare with ours, so reason from its origin. If the
+    // service has run on this node (`last` is not 0), a copy on the other node was made from our
+    // dataset and can not be newer. If the service has never run here, that copy came from a third
+    // node, which could have newer data.
     if (last !== 0) return theirs.isCopy;
     // If the other node has snapshots taken by this resource, the service has run on that node.
     // OpenSVC's snapshots do not count, because all nodes have them.
@@ -166,15 +169,17 @@ async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean
 
 async function makeWritable(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;
-  // `zfs inherit -S` restores the sender's value of `readonly`, if it was received with the data.
-  // An older ZFS does not support -S.
+  // Undo the `readonly=on` that protected the copy. `zfs inherit -S` resets the property to the
+  // value that came from the sender, if there is one. An older ZFS does not support -S, so fall
+  // back to a plain `zfs inherit`.
   const words = ['zfs', 'inherit', '-r'];
   if (!(await quietly(job, null, [...words, '-S', 'readonly', src]))) {
     const fault = await order(job, null, [...words, 'readonly', src]);
     if (fault !== null) return fault;
   }
   for (const {device, mountPoint} of mountsIn(job)) {
-    // Without `canmount=noauto`, the next command would mount the dataset, and so would each boot.
+    // Set `canmount=noauto` first. Otherwise ZFS would mount the dataset as soon as `mountpoint` is
+    // set below, and again at each boot.
     const noauto = await order(job, null, ['zfs', 'set', 'canmount=noauto', device]);
     const fault =
       noauto ?? (await order(job, null, ['zfs', 'set', `mountpoint=${mountPoint}`, device]));
@@ -242,7 +247,8 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
       .join('; ');
     context.log(detail);
     await keepHere(still);
-    // From now on any of the nodes may start the service, so this dataset also becomes a copy.
+    // If the service has stopped completely and another node has received all data, that node can
+    // run the service next. So the local dataset stops being the original, and becomes a copy too.
     const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
     const failure = isHandedOver ? await makeCopy(still) : null;
     if (failure === null) return {kind: 'done', detail};
@@ -264,8 +270,9 @@ const unsent = (why: string): Untimed => ({
  */
 async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   const {kind, detail, hasArrived} = await copyTo(job, node);
-  // If all data has arrived, only log an error such as a failure to make the replica read-only.
-  // Such an error must not prevent a start on that node.
+  // A transfer can report an error although all data has arrived, for example if the replica could
+  // not be made read-only. Only log such an error, and still mark the copy as complete, so that the
+  // service can start on `node`.
   if (hasArrived === true) job.context.log(`${node}: ${detail}`);
   else if (kind !== 'done') return detail;
   const last = job.context.stillRuns === true ? 0 : job.context.epoch;
@@ -274,9 +281,11 @@ async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
 }
 
 /**
- * Turns the original into a copy. Returns null if this succeeded, otherwise an error message. It
- * stops at the first failed step, for two reasons. A copy without its epoch would count as
- * incomplete. And a read-only dataset without the copy mark would stay read-only at the next start.
+ * Turns the original into a copy, in three steps: store the epoch, set the copy mark, and make the
+ * dataset read-only. Returns null on success, otherwise an error message.
+ * If a step fails, the later ones are skipped, because they would do harm. A dataset with the mark
+ * but without the epoch would count as an incomplete copy. A read-only dataset without the mark
+ * would not be made writable by the next start.
  */
 async function makeCopy(job: CopyJob): Promise<string | null> {
   const {src} = job.resource;

@@ -17,8 +17,8 @@ import {copyNameOf, type CopyJob} from './job.ts';
 export interface Standing {
   readonly isCopy: boolean;
   /**
-   * For an original: the epoch in which the service last ran on it. For a copy: the last epoch from
-   * which it has received all data. Null if this is unknown.
+   * If the dataset is the original, this is the epoch in which the service last used it. If it is a
+   * copy, this is the last epoch whose writes have all arrived in the copy. Null if unknown.
    */
   readonly last: number | null;
 }
@@ -39,9 +39,10 @@ export async function standingOf(
     const said = sentence({program: argv.join(' '), result, deadlineMs});
     return `could not read the epoch in which the service last wrote to ${dataset}: ${said}`;
   }
-  // Only use the property if its source is `local`. A received value describes the dataset on the
-  // sender, and an inherited value describes a parent. The value 0 means that the copy may be
-  // incomplete, because the service was still running during the transfer.
+  // The ZFS property holds the epoch of the data. Trust it only if it was set on this very dataset
+  // (source `local`): a received value describes the sender's dataset, and an inherited value
+  // describes a parent. The value 0 is not an epoch. It marks a copy that could be incomplete,
+  // because the service was still running during the transfer.
   const last = source === 'local' && value !== '0' ? Number(value) : null;
   if (isMarked || last !== null) return {isCopy: isMarked, last};
   return {isCopy: source === 'received' || cameByStream(tree), last};

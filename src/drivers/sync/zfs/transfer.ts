@@ -37,8 +37,9 @@ export async function transfer(
     return {kind: 'broken', text: sentence({program, result, deadlineMs})};
   }
   const [receiver = '', ...others] = results.map(({stderr}) => complaintsOf(stderr));
-  // An older `ha dr serve` refuses the options -o and -x of `zfs receive`. In that case the
-  // property that marks a replica is set after the transfer instead.
+  // `zfs receive -o` sets the property that marks the dataset as a replica. If the receiver runs an
+  // older version of `ha dr serve`, it refuses the options -o and -x. Then repeat the transfer
+  // without them. The property is set after the transfer instead.
   if (what.mark !== null && /^ha: refused: receive -[ox] /m.test(receiver)) {
     return transfer(job, place, {...what, mark: null});
   }

@@ -96,7 +96,8 @@ async function copyHere(job: CopyJob): Promise<string | {readonly fault: string}
   const mark = markOf(copyNameOf(job));
   const rows = stdout.split('\n').map((line) => line.split('\t'));
   const names = rows.flatMap(([name = '', value]) => (value === mark ? [name] : []));
-  // An older replica may still exist under another name, so prefer the configured name.
+  // Several datasets can have the mark, if an older replica still exists under another name. In
+  // that case, choose the dataset with the configured name (`dst`).
   const {dst} = job.resource;
   if (names.length < 2 || names.includes(dst))
     return names.includes(dst) ? dst : (names[0] ?? null);
