@@ -323,8 +323,8 @@ const serviceCodes = {
     "Mount one of the service's file systems on that folder, or copy the folder with [sync#N].",
   ),
   HA_CONF_STANDBY: error(
-    'This resource can not have standby = yes, because it must not run on two nodes, or ' +
-      'because it is the only resource.',
+    'standby = yes runs a resource on all nodes. Either this resource must not run on two ' +
+      'nodes, or the service has only standby resources.',
     'Remove "standby" from this section, or add a resource that is not a standby resource.',
   ),
   HA_CONF_ENCAP: error(

@@ -169,7 +169,7 @@ const running = table({
   },
   alertNotes: {
     most: 200,
-    of: 'alerts that the nodes report to each other as already sent, to avoid duplicates',
+    of: 'records of sent alerts, which the nodes share so that no alert is sent twice',
     beyond: 'The oldest alerts may be sent twice.',
   },
   webTokens: {most: 100, of: 'tokens in `web-tokens`', beyond: 'No token is accepted.'},

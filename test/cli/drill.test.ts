@@ -119,7 +119,9 @@ test('a drill says that a killed daemon may start too late', async () => {
   await serve(operator, healthy({services: [service('web', {instances})]}));
   const {exit, stderr} = await operator.ha(['drill', '--kill', 'node2', '--dry-run']);
   expect(stderr).toMatch(/^forecast: web: stays on node2$/m);
-  expect(stderr).toMatch(/^forecast if the daemon is restarted too late: web: .* on two nodes /m);
+  expect(stderr).toMatch(
+    /^forecast if the lease expires before the restart: web: .* on two nodes /m,
+  );
   expect(exit).toBe(0);
 });
 

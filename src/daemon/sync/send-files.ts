@@ -58,7 +58,7 @@ function noTargetText({service, verb}: FilesOrder, own: NodeName): string {
   const others = filesTargets(service, 'all', own) ?? [];
   if (others.length === 0) return `${name}: no other node to copy the files to`;
   const [key, order] = verb === 'nodes' ? ['drpnodes', 'drp'] : ['nodes', 'nodes'];
-  const what = `nothing was copied, because all other nodes are listed in "${key}"`;
+  const what = `nothing was copied: this command skips the nodes in "${key}"`;
   return `${name}: ${what}. To copy to them, type: ha sync ${order} ${name}`;
 }
 

@@ -92,7 +92,8 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const orders = `drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}`;
     const what = 'by a command, or because of a split brain (see dmesg)';
     const other = `Then type on the other node: drbdadm connect ${name}`;
-    const ways = `type on the node whose data you want to discard: ${orders}. ${other}`;
+    const choice = 'choose the node whose data you want to discard';
+    const ways = `${choice}. Only there, type: ${orders}. ${other}`;
     const plain = `If it was a command, type: drbdadm connect ${name}`;
     const split = `If it was a split brain, ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;

@@ -81,7 +81,7 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
-    : `it can not run on ${to}, because "parents" lists ${bound}, which names another node`;
+    : `it can not run on ${to}, because ${bound} in "parents" ties the parent to another node`;
 }
 
 /**

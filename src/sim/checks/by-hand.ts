@@ -14,7 +14,7 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 
-/** The probe interval of a stopped service is this many times that of a running one. */
+/** A stopped service is probed less often: its probe interval is multiplied by this factor. */
 const restingFactor = 6;
 
 export class ByHand implements Observer {
