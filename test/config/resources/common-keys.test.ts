@@ -131,7 +131,7 @@ describe('a key that is not heeded', () => {
     const {findings} = parse({'cluster.conf': withDisk, 'web.conf': `${webService}${line}\n`});
     const [{message, hint} = {message: '', hint: ''}] = findings;
     expect(message).toBe(`${line.split(' ')[0]} is not used by this version: ${why}`);
-    expect(hint).toMatch(/^(?:Create|Write) /);
+    expect(hint).toMatch(/^(?:Create|Write|Use) /);
   });
 });
 

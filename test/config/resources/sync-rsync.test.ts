@@ -47,7 +47,7 @@ describe('[sync#N] with rsync', () => {
     ['dst = /srv/a\nsrc = /srv\ntagret = nodes\n', '[sync#1] lacks the key "target"'],
     ['dst = /srv/a\nsrc = /srv\ntarget = nodez\n', '"target" accepts only nodes, drpnodes, local'],
     [`${ends}snap = yes\noptions = -vL\n`, 'with the option -vL, rsync would follow symlinks'],
-    [`${ends}snap = yes\noptions = --copy-unsafe-links\n`, 'out of the snapshot'],
+    [`${ends}snap = yes\noptions = --copy-unsafe-links\n`, 'follow symlinks out of'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);
   });

@@ -38,7 +38,10 @@ test.each<[string, Partial<DrillOrder>]>([
   ['a link it does not have', {medium: 'hb#7'}],
   ['a link that is asked to fail as a disk', {fault: 'disk-fail', medium: 'hb#1'}],
 ])('%s is said, and nothing is done', (_name, order) => {
-  expect(begin(order)).toMatchObject({exit: 5, text: expect.stringContaining('it has hb#')});
+  expect(begin(order)).toMatchObject({
+    exit: 5,
+    text: expect.stringMatching(/its (?:links|disks) are hb#/),
+  });
   expect(notes).toEqual([]);
 });
 

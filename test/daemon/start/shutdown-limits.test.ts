@@ -26,7 +26,7 @@ test.each<[string, number, [string, string], string | null]>([
   ],
   ['both were raised', 600, ['600\n', '900\n'], null],
   ['init alone ends too early', 600, ['600\n', '0\n'], 'kern.init_shutdown_timeout=600'],
-  ['rc.shutdown waits for ever, and init for its 120 s', 121, ['\n', ''], '2m to stop'],
+  ['rc.shutdown waits for ever, and init for its 120 s', 121, ['\n', ''], 'waits only 2m for'],
 ])('%s', async (_, seconds, [rc, init], expected) => {
   const fault = await shutdownFault(seconds * 1_000, host(rc, init));
   if (expected === null) expect(fault).toBeNull();
