@@ -11,7 +11,7 @@ import {answer, cause, reply} from '../state/emit.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
-import {isOnItsWay, orderBudgetMs, runnerOf} from '../service/orders.ts';
+import {isOnItsWay, orderBudgetMs, runnerOf, tooManyOrders} from '../service/orders.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine, Drain} from '../state/state.ts';
@@ -25,8 +25,7 @@ const restDeads = 2;
 
 /** Returns a refusal if too many drain commands are already in progress, otherwise null. */
 export function drainRefusal(engine: Engine): Answer | null {
-  if (engine.drains.length < ordersMax) return null;
-  return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
+  return engine.drains.length < ordersMax ? null : tooManyOrders();
 }
 
 /** Moves the services that another node can take. The others continue to run here. */

@@ -28,6 +28,11 @@ export function orderBudgetMs({config}: ServiceRuntime): number {
   );
 }
 
+/** The answer to a command that arrives while `ordersMax` others are in progress. */
+export function tooManyOrders(): Answer {
+  return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
+}
+
 export function openOrder(
   engine: Engine,
   service: ServiceRuntime,
@@ -44,11 +49,7 @@ export function openOrder(
     // A restart is not cancelled, because its stop has already begun and the service would stay
     // down.
     if (service.ordered !== 'restart') withdrawStart(service);
-    reply(
-      engine,
-      order.id,
-      answer(exitCodes.busy, `${ordersMax} commands are already running; try again`),
-    );
+    reply(engine, order.id, tooManyOrders());
     return;
   }
   engine.orders.set(order.id, {
