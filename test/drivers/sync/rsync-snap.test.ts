@@ -123,11 +123,13 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
   });
 
   it('removes the snapshot after a timeout, and after a stop has cancelled the copy', async () => {
-    const hang = 'ls -d web/.ha_snap_* >>../seen; exec tail -f /dev/null';
-    const [late] = await drive({meanwhile: hang, deadlineMs: 8_000}, 'copy sync#1');
+    const record = 'ls -d web/.ha_snap_* >>../seen';
+    const hang = 'exec tail -f /dev/null';
+    const [late] = await drive({meanwhile: `${record}; ${hang}`, deadlineMs: 8_000}, 'copy sync#1');
     expect(late?.detail).toMatch(/^rsync: not finished within 8s/);
     expect(await snapshots()).toBe('');
-    const meanwhile = `kill -USR2 $(cat ../pid); ${hang}`;
+    // The signal cancels the copy and kills this shell, so the shell records the snapshot first.
+    const meanwhile = `${record}; kill -USR2 $(cat ../pid); ${hang}`;
     const [stop] = await drive({meanwhile}, 'cancel sync#1');
     expect(stop?.detail).toMatch(/^the current run was ended: rsync: cancelled/);
     expect(await snapshots()).toBe('');
