@@ -16,9 +16,10 @@ export function checkCommand(fsType: FsType, device: string): readonly string[] 
 
 /**
  * True if the exit code of the file system check allows mounting. For e2fsck, the accepted codes
- * are 0 (clean), 1 (repaired), 32 (cancelled) and 33 (cancelled after a repair). For btrfs, every
- * exit code is accepted: its "check" is only a scan of all devices, and an unrelated device can
- * make the scan fail.
+ * are 0 (clean), 1 (repaired), 32 (cancelled) and 33 (cancelled after a repair). As in OpenSVC, an
+ * operator can thus skip a long check by interrupting it. A check that has reached its timeout is
+ * refused by the caller. For btrfs, every exit code is accepted: its "check" is only a scan of all
+ * devices, and an unrelated device can make the scan fail.
  */
 export function checkPassed(fsType: FsType, code: number | null): boolean {
   return fsType === 'btrfs' || (code !== null && [0, 1, 32, 33].includes(code));
