@@ -90,6 +90,44 @@ it('a drain that is refused as one too many does not drain the node', () => {
   expect(desk.engine.facts.drained).toBeNull();
 });
 
+describe('a command that is refused as one too many', () => {
+  /** A node on which web runs, and which has the maximum number of commands in progress. */
+  const crowded = () => {
+    const db = serviceName('db');
+    const desk = new Desk(clusterConfig({}));
+    const other = new Desk(clusterConfig({}), {node: node2});
+    desk.probe('up');
+    other.probe('down');
+    run([desk, other], 6_000);
+    for (let id = 1_000; id < 1_000 + ordersMax; id += 1) {
+      const waiting = {id, verb: 'stop', actor: 'root', service: db, target: null, along: []};
+      desk.engine.orders.set(id, {...waiting, startedMs: 0, deadlineMs: Infinity, epoch: 0});
+    }
+    desk.take();
+    return desk;
+  };
+
+  it.each([
+    {verb: 'stop', service: web},
+    {verb: 'restart', service: web},
+    {verb: 'switch', service: web, to: null},
+    {verb: 'freeze-stop', service: web, freeze},
+  ] as const)('changes nothing: $verb', (command) => {
+    const desk = crowded();
+    desk.command(command);
+    expect(replies(desk)).toEqual([
+      `reply 109: ${ordersMax} commands are already running; try again`,
+    ]);
+    expect(desk.state()).toBe('STARTED');
+  });
+
+  it('does not keep the operator from freezing the service', () => {
+    const desk = crowded();
+    desk.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
+    expect(desk.state()).toBe('FROZEN_START');
+  });
+});
+
 describe('a stop that failed', () => {
   const stuck = () => {
     const desk = new Desk(clusterConfig({}));

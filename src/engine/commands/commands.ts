@@ -18,7 +18,13 @@ import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isAlive} from '../state/peer.ts';
 import {forbidden} from '../service/may-start.ts';
-import {openOrder, runnerOf, withdrawStart} from '../service/orders.ts';
+import {
+  isOneTooMany,
+  openOrder,
+  runnerOf,
+  tooManyOrders,
+  withdrawStart,
+} from '../service/orders.ts';
 import {orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
@@ -48,7 +54,8 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
     cause: cause('operator-order', `${orderText(command)} ordered by ${asked.actor}`),
     data: {command, actor: asked.actor},
   });
-  if (service !== undefined) onServiceCommand(engine, service, command, asked);
+  if (isOneTooMany(engine, command)) reply(engine, asked.id, tooManyOrders());
+  else if (service !== undefined) onServiceCommand(engine, service, command, asked);
   else onNodeCommand(engine, command, asked);
 }
 

@@ -15,7 +15,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, markDirty} from '../state/state.ts';
 import type {Engine, Order} from '../state/state.ts';
-import type {Answer} from '../state/types.ts';
+import type {Answer, Command} from '../state/types.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
@@ -33,6 +33,22 @@ export function tooManyOrders(): Answer {
   return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
 }
 
+/** The commands that call `openOrder`, because their client waits for an action to finish. */
+const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
+  'start',
+  'takeover',
+  'restart',
+  'stop',
+  'switch',
+  'freeze-stop',
+  'freeze-start',
+]);
+
+/** True if the command would exceed `ordersMax`. Ask this before the command changes anything. */
+export function isOneTooMany(engine: Engine, {verb}: Command): boolean {
+  return waitingVerbs.has(verb) && engine.orders.size >= ordersMax;
+}
+
 export function openOrder(
   engine: Engine,
   service: ServiceRuntime,
@@ -44,14 +60,6 @@ export function openOrder(
     readonly along?: readonly ServiceName[];
   },
 ): void {
-  if (engine.orders.size >= ordersMax) {
-    // Too many commands are waiting, so refuse this one and cancel the start that it has requested.
-    // A restart is not cancelled, because its stop has already begun and the service would stay
-    // down.
-    if (service.ordered !== 'restart') withdrawStart(service);
-    reply(engine, order.id, tooManyOrders());
-    return;
-  }
   engine.orders.set(order.id, {
     along: [],
     ...order,
