@@ -202,9 +202,9 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;
-  // The same fault can occur repeatedly, and a note about an earlier occurrence must not match.
-  // While the fault lasts, a `clear` ("fault is over") note is taken to be about an earlier
-  // occurrence. Once the fault is over, a note matters only if this node is still retrying an alert
-  // about it, because the note then makes the retry unnecessary.
+  // A fault can recur, so the other node's note might be about an earlier occurrence. While the
+  // fault lasts, accept only a `problem` note, and treat a `clear` note as old. After the fault has
+  // ended, accept a note only if this node is still retrying its own alert, because the note makes
+  // the retry unnecessary.
   return overMs === null ? said === 'problem' : own.tries > 0;
 }

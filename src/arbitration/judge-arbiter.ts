@@ -29,22 +29,21 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
   }
   if (member.keeping) {
     const detail =
-      `according to its own entry in ${medium}, ` +
-      `${peer.node} has left its services running on purpose`;
+      `${peer.node} has recorded in ${medium} ` + 'that it left its services running on purpose';
     return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
   const restMs = restOfPromise(peer, arbiter.stopMs);
   if (restMs > 0) {
     const rest = formatAge(restMs);
-    const detail = `${peer.node} may need another ${rest} to stop its services`;
+    const detail = `${peer.node} might need another ${rest} to stop its services`;
     return {...wait, detail, waitMs: restMs};
   }
   if (arbiter.markedMs === null) {
     const detail = arbiter.present
       ? `${peer.node} holds its lease in ${medium}`
       : `the lease of ${peer.node} in ${medium} has ended, ` +
-        'but this node has not yet written its takeover claim to the arbiter';
+        `but this node has not yet marked ${peer.node} as dead there`;
     return {...wait, detail};
   }
   return attested(peer, arbiter.markedMs);
@@ -59,7 +58,7 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
 function attested(peer: PeerEvidence, markedMs: number): Part {
   const {medium, resetMs} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const noted = `this node wrote its takeover claim ${ago} ago`;
+  const noted = `this node marked ${peer.node} as dead there ${ago} ago`;
   const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};

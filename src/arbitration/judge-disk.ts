@@ -21,10 +21,14 @@ export function judgeDisks(peer: PeerEvidence): Part | null {
   const usable = peer.disks.filter(isUsable);
   // A majority of the disks must be usable: two of three, both of two, or the only one.
   if (usable.length * 2 <= peer.disks.length) {
-    const which = names(peer.disks.filter((disk) => !isUsable(disk)));
+    const unusable = peer.disks.filter((disk) => !isUsable(disk));
     const foul = peer.disks.find((disk) => disk.fault !== null);
-    const why = foul?.fault ?? 'this node can not read the disk, or can not write to it';
-    const detail = `${which} proves nothing: ${why}`;
+    const why =
+      foul?.fault ??
+      'this node can not read the disk, can not write to it, ' +
+        `or has not yet seen a heartbeat of ${peer.node} on it`;
+    const verb = unusable.length === 1 ? 'proves' : 'prove';
+    const detail = `${names(unusable)} ${verb} nothing: ${why}`;
     return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
   }
   const waitMs = Math.max(

@@ -39,7 +39,9 @@ export function judgeQuorum(peer: PeerEvidence): Part | null {
     // change the result.
     return {...wait, detail, waitMs: Math.max(restMs, stepMs)};
   }
-  const detail = `${needed} nodes have not heard ${peer.node} for ${formatAge(quietMs)}`;
+  const detail =
+    `${needed} nodes have not heard from ${peer.node} for ${formatAge(quietMs)}, ` +
+    `so ${peer.node} has lost its majority`;
   return {
     decision: 'take',
     proof: 'P2',

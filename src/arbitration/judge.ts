@@ -175,7 +175,8 @@ function judgeProof(question: JudgeQuestion): Part {
   // peer with a different configuration might need longer, so no waiting time is safe.
   if (question.own.configSkew) {
     const detail =
-      `${peer.node} had a different configuration when it was last heard; if it is off, ` +
+      `${peer.node} had a different configuration when it was last heard, so this node can not ` +
+      `tell how long ${peer.node} needs to stop its services. If ${peer.node} is off, ` +
       `type: ha confirm-dead ${peer.node} --i-have-checked`;
     return refusal('refuse', 'config-skew', detail, 'D18');
   }
@@ -241,8 +242,9 @@ function enough(question: JudgeQuestion, part: Part): Part {
   if (part.decision !== 'take') return part;
   if (proofRank(proof) < proofRank(need)) {
     const detail =
-      `${question.peer.node} is silent; a takeover of class ${question.serviceClass} needs ` +
-      `proof ${need}, but there is only ${proof} (${part.detail})`;
+      `${question.peer.node} is silent, and the proof that it has stopped the service is too ` +
+      `weak: class ${question.serviceClass} needs ${need}, but there is only ${proof} ` +
+      `(${part.detail})`;
     const reason = weaknessOf(question, proof);
     return {
       ...part,

@@ -61,7 +61,7 @@ export function presumedOptions(identity: string): number {
 export function weaknessOfDriver(driver: DriverNature): string | null {
   const options = optionsOf(driver);
   if (options === undefined) {
-    return 'if the daemon is killed, the watchdog might be disarmed and not reset the node';
+    return 'if the daemon is killed, the watchdog might be disarmed and fail to reset the node';
   }
   const isGuarding = (options & magicClose) !== 0 || driver.nowayout === true;
   return (

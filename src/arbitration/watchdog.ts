@@ -59,11 +59,11 @@ export function gradeWatchdog(nature: WatchdogNature): {
       ? {proof: 'P3', detail}
       : {proof: 'P2', detail: `${name}: this is not a kernel watchdog device`};
   }
-  if (identity === '') return {proof: 'P2', detail: `${name}: it may be a software watchdog`};
+  if (identity === '') return {proof: 'P2', detail: `${name}: it might be a software watchdog`};
   if (software.test(identity)) {
     return {
       proof: 'P2',
-      detail: `${name} is a software timer, which also stops if the kernel hangs`,
+      detail: `${name} is a software timer: it can not reset the node if the kernel hangs`,
     };
   }
   const weakness = weaknessOfDriver(nature);

@@ -28,7 +28,7 @@ export function readGroup(
     const isClone = isNumber(valueOf(block, 'Target (TGT) Device Symmetrix Name'), clone);
     const source = isClone ? named(sourceNumber) : undefined;
     if (isClone && source === undefined) {
-      return err(`the group has no device ${sourceNumber}, the source of ${clone}`);
+      return err(`the source of ${clone} is device ${sourceNumber}, which is not in the group`);
     }
     const path = valueOf(block, 'Device Physical Name');
     sessions.push({

@@ -151,7 +151,8 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
     const hint =
       role === 'Primary-Rev'
         ? '. The group was promoted by a failover. To discard the data written ' +
-          `on ${here.array} since then: ${loss}. To keep that data, run: ` +
+          `on ${here.array} since then, run: ${loss}. To keep that data and overwrite ` +
+          'the other array with it, run: ' +
           recoverLine(here)
         : '';
     const text =

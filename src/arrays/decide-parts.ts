@@ -111,5 +111,5 @@ export function lossText(group: CopyGroup, nowMs: number): string {
   }
   if (group.mode.known !== 'Periodic')
     return 'the local copy lacks the data written since replication stopped';
-  return 'the local copy may lack any amount of data: the array does not report its last sync';
+  return 'the array does not report its last sync, so the local copy might be far out of date';
 }

@@ -42,7 +42,7 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
   // request has just promoted the local array.
   if ((role === 'Primary' && status === 'Started') || order.ran.includes('promote')) return done;
   if (remote.kind !== 'group') {
-    const text = `role of ${here.group} is already ${role}, replication is ${status}`;
+    const text = `role of ${here.group} is already ${role}, and replication is ${status}`;
     return decide('done', 'primary', `${text}; the array ${group.target} does not answer`);
   }
   const theirs = remote.group.role;
@@ -51,7 +51,7 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
     return decide(
       'unknown',
       'word-unknown',
-      `role of ${where} is "${theirs.text}", which ha does not recognize`,
+      `the role of ${where} is "${theirs.text}", which ha does not recognize`,
     );
   }
   if (!isWritable(theirs.known)) return done;
@@ -126,7 +126,7 @@ function reverse(sight: CopySight, order: CopyOrder, known: Known): CopyDecision
   if (syncing !== '') return decide('wait', 'syncing', `${group.name}: ${syncing}`);
   const stale = volumesIn(group, 'Stale');
   if (stale !== '' && !order.forced) {
-    const text = `${group.name}: ${stale}; ${lossText(group, order.nowMs)}`;
+    const text = `${group.name} has outdated volumes (${stale}); ${lossText(group, order.nowMs)}`;
     return decide(
       'refused',
       'copy-stale',
@@ -146,7 +146,9 @@ const oppositeRoles: Readonly<Record<string, string>> = {
 function conflictOf({role}: Known, partner: Partner, order: CopyOrder): CopyDecision | null {
   if (oppositeRoles[role] === partner.role) return null;
   const {at} = partner;
-  const text = `${order.here.group} is ${role}, and ${at.group} on ${at.array} is ${partner.role}`;
+  const text =
+    `the roles on the two arrays do not match (${order.here.group} is ${role}, ` +
+    `and ${at.group} on ${at.array} is ${partner.role})`;
   return decide(
     'refused',
     'roles-conflict',
@@ -160,7 +162,9 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
   if (needsSync && !order.ran.includes('sync')) {
     return run('sync', where, {reason: 'final-sync', text: `updating the copy of ${group.name}`});
   }
-  const text = `the array ${order.here.array} can reach the array ${partner.at.array}`;
+  const text =
+    `the array ${order.here.array} can reach the array ${partner.at.array}: ` +
+    'stopping replication in order to reverse it';
   return run('stop', where, {reason: 'step', text});
 }
 
@@ -205,7 +209,7 @@ function failover(order: CopyOrder, {group, role, status}: Known): CopyDecision 
   if (unfit !== '' && !order.forced) {
     const text =
       `the links to ${group.target} are down, and the copy of ${group.name} is not ` +
-      `complete: ${unfit}; ${loss}`;
+      `complete (volume status: ${unfit}); ${loss}`;
     return decide(
       'refused',
       'copy-stale',

@@ -59,7 +59,10 @@ const run = ({side, state}: Known, line: string, takes = false): SrdfDecision =>
   return {kind: 'run', text: `${side}, ${state}`, words: line.split(' '), takes};
 };
 const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
-  refuse(`${side}, ${state}: the action "${intent}" is not possible in this state`);
+  refuse(
+    `${side} on this node, and its pair state is ${state}; ` +
+      `the action "${intent}" is not possible in this state`,
+  );
 
 /**
  * Decides whether the service may start on R1, the sending array. Its devices are writable unless
@@ -71,16 +74,20 @@ function startFirst(known: Known): SrdfDecision {
   // But while the links between the arrays are down, the state is `Partitioned` whether or not R2
   // was promoted. A promotion of R2 also makes the local devices read-only, so check for that too.
   if (word === 'failedover' || writable === false) {
-    const text = `R1, ${state}: the other side was promoted and has newer data`;
+    const text =
+      `R1 on this node, and its pair state is ${state}; ` +
+      'the R2 side was promoted and has newer data';
     return refuse(
-      `${text}. Start the service on the R2 side, or copy the data back to R1: ` +
+      `${text}. Start the service on a node that uses the R2 array, or copy the data back to R1: ` +
         'symrdf failback',
     );
   }
   const fine = ['synchronized', 'syncinprog', 'partitioned', 'suspended', 'split'];
   return fine.includes(word)
     ? done(known)
-    : refuse(`R1, ${state}: a start is not possible in this state`);
+    : refuse(
+        `R1 on this node, and its pair state is ${state}; a start is not possible in this state`,
+      );
 }
 
 function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
@@ -92,7 +99,10 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
   if (word === 'split') {
     return order.forced
       ? done(known)
-      : refuse(`R2, ${state}: both sides are writable, and their data differs. ${way}`);
+      : refuse(
+          `R2 on this node, and its pair state is ${state}; ` +
+            `both R1 and R2 are writable, so their data might differ. ${way}`,
+        );
   }
   if (word === 'partitioned' || word === 'suspended') {
     // `Partitioned` and `Suspended` do not tell whether R2 (the local array) has already been
@@ -100,15 +110,19 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
     if (known.writable === true) return done(known);
     if (known.writable === null)
       return refuse(
-        `R2, ${state}: can not tell whether the local devices are writable, ` +
+        `R2 on this node, and its pair state is ${state}; ` +
+          'ha can not tell whether the local devices are writable, ' +
           'because their states differ or are unknown',
       );
     if (order.forced) return run(known, 'failover', true);
     return refuse(
-      `R2, ${state}: the local copy lacks the data written since replication stopped. ${way}`,
+      `R2 on this node, and its pair state is ${state}; ` +
+        `the local copy lacks the data written since replication stopped. ${way}`,
     );
   }
-  return refuse(`R2, ${state}: a start is not possible in this state`);
+  return refuse(
+    `R2 on this node, and its pair state is ${state}; a start is not possible in this state`,
+  );
 }
 
 const start: Table = (known, order) =>
@@ -149,7 +163,7 @@ const tables: Readonly<Record<CopyIntent, Table>> = {
     return order.ran.length > 0
       ? done(known)
       : refuse(
-          `R1, ${known.state}: this node uses the R1 array, ` +
+          `R1 on this node (pair state ${known.state}), ` +
             'but the swap must run on a node that uses the R2 array',
         );
   },

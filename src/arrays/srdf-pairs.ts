@@ -45,7 +45,7 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
   if (!about.ok) return err(`symdg list ld: the output can not be parsed: ${about.error}`);
   if (!query.ok) return err(`symrdf query: the output can not be parsed: ${query.error}`);
   const found = within(query.value, 'DG', 'RDF_Pair');
-  if (found.length === 0) return err('symrdf query: the group has no pair');
+  if (found.length === 0) return err('symrdf query: the group contains no SRDF device pairs');
   const one = (key: string): string => {
     const words = new Set(found.map((pair) => textOf(pair, key)));
     return words.size === 1 ? [...words][0]! : 'mixed';

@@ -15,13 +15,13 @@ export const agentCodes = {
   },
   HA_CONF_OCF_PARAMETER: {
     severity: 'warning',
-    sentence: 'A key in an [ocf#N] section is neither a key of ha nor a parameter of the agent.',
+    sentence: 'An [ocf#N] section has a key that neither ha nor the agent knows.',
     remedy: 'Correct the key\'s name. To list the agent\'s parameters, run it with "meta-data".',
   },
   HA_CONF_OCF_REQUIRED: {
     severity: 'error',
     sentence: 'A required parameter of an agent is missing.',
-    remedy: 'Add the parameter to the section as a key.',
+    remedy: 'Add a line PARAMETER = VALUE to the section.',
   },
   HA_CONF_OCF_VALUE: {
     severity: 'warning',
@@ -36,23 +36,22 @@ export const agentCodes = {
   HA_CONF_OCF_TIMEOUT: {
     severity: 'warning',
     sentence: 'A timeout is shorter than the agent recommends.',
-    remedy: 'Increase the timeout. Otherwise ha may abort an action that is only slow.',
+    remedy: 'Increase the timeout. Otherwise ha might abort a slow action that would succeed.',
   },
   HA_CONF_OCF_PROMOTABLE: {
     severity: 'error',
-    sentence: 'An agent supports promotion, but ha only starts resources and never promotes them.',
+    sentence: 'An agent has a promoted (master) role, but ha never promotes a resource.',
     remedy:
       'If the agent also works without promotion, as pgsql and mysql do, write unpromoted = yes.',
   },
   HA_CONF_HAST_FILE: {
     severity: 'warning',
-    sentence: 'hast.conf is invalid, or lacks the resource for this host.',
-    remedy:
-      'Make the same correction in hast.conf on both nodes, then type "service hastd onereload".',
+    sentence: 'hast.conf is invalid, or does not define the HAST resource for this host.',
+    remedy: 'Correct hast.conf on both nodes, then type "service hastd onereload".',
   },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',
-    sentence: 'A HAST resource is asynchronous, so a takeover may lose the last writes.',
+    sentence: 'A HAST resource is asynchronous, so a takeover might lose the last writes.',
     remedy:
       'Write "replication memsync" into hast.conf, or "fullsync" if this ' +
       'version of HAST does not support memsync.',
@@ -61,9 +60,9 @@ export const agentCodes = {
     severity: 'warning',
     sentence:
       'When DRBD loses its peer, it keeps writing without first marking the peer as outdated. ' +
-      'A takeover may lose these writes.',
+      'A takeover might lose these writes.',
     remedy:
-      'Add the fence-peer handler from docs/hooks.md to the resource on both nodes, ' +
+      'Add the fence-peer handler from docs/hooks.md to the DRBD resource on both nodes, ' +
       'then type "drbdadm adjust all".',
   },
   HA_CONF_DRBD_ROLES: {

@@ -148,8 +148,8 @@ function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
   if (kind === undefined || written.length > 1) {
     const found = kind === undefined ? 'none of them' : written.join(' and ');
     const message =
-      'an alert needs exactly one of the keys mail, ' +
-      `webhook and command, but this one has ${found}`;
+      'an alert needs exactly one of the keys mail, webhook, webhook_file ' +
+      `and command, but this one has ${found}`;
     const hint = 'Set one of these keys. To use several, add an [alert#N] section for each.';
     const code = kind === undefined ? 'HA_CONF_MISSING_KEY' : 'HA_CONF_BAD_VALUE';
     report(code, values.place, message, hint);

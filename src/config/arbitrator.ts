@@ -61,7 +61,7 @@ export function readArbitrator(
   if (first === undefined) return null;
   if (second !== undefined) {
     const name = quote(`[${second.name}]`);
-    const message = `only one arbitrator is allowed, but ${name} is a second one`;
+    const message = `${name} is a second arbitrator, but only one is allowed`;
     report(
       'HA_CONF_TOO_MANY',
       second,

@@ -92,7 +92,7 @@ export function readArrays(
   const {report} = options;
   const excess = sections[arraysMax];
   if (excess !== undefined) {
-    const message = `expected at most ${arraysMax} arrays, found ${sections.length}`;
+    const message = `${sections.length} arrays are configured, but the limit is ${arraysMax}`;
     report('HA_CONF_TOO_MANY', excess, message);
   }
   return sections.slice(0, arraysMax).flatMap((section) => readOne(section, options) ?? []);
@@ -197,7 +197,7 @@ function hostKeyOf(name: string, values: ArraySection, report: Report): string |
   const words = text.trim().split(/\s+/).slice(0, 2).join(' ');
   if (hostKeyPattern.test(words)) return words;
   const wanted = 'an SSH host key such as "ssh-ed25519 AAAA..."';
-  const message = `hostkey expected ${wanted}, found ${quote(text)}`;
+  const message = `the key "hostkey" must be ${wanted}, but is ${quote(text)}`;
   report('HA_CONF_BAD_VALUE', values.placeOf('hostkey'), message);
   return null;
 }

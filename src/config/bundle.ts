@@ -76,22 +76,25 @@ export function bytesOf(content: string): number {
 export function parseBundle(value: unknown, service: string): Result<Bundle> {
   const list = isObject(value) && value['service'] === service ? value['entries'] : null;
   if (!isName(service) || !Array.isArray(list))
-    return err(bad('they are not for the requested service'));
+    return err(bad('the response does not list the files of the requested service'));
   if (list.length === 0 || list.length > bundleEntriesMax) {
-    return err(bad(`expected 1 to ${bundleEntriesMax} files, found ${list.length}`));
+    return err(bad(`there are ${list.length} files, but there must be 1 to ${bundleEntriesMax}`));
   }
   const kinds = new Map<string, BundleEntry['kind']>();
   const entries: BundleEntry[] = [];
   let bytes = 0;
   for (const item of list as readonly unknown[]) {
     const entry = readEntry(item);
-    const fault = entry === null ? 'an invalid entry' : misplaced(entry, service, kinds);
+    const fault =
+      entry === null ? 'they include an invalid entry' : misplaced(entry, service, kinds);
     if (entry === null || fault !== null) return err(bad(fault ?? ''));
     kinds.set(entry.path, entry.kind);
     bytes += bytesOf(entry.content);
     entries.push(entry);
   }
-  if (bytes > bundleBytesMax) return err(bad(`expected at most ${bundleBytesMax} bytes`));
+  if (bytes > bundleBytesMax) {
+    return err(bad(`together they exceed the limit of ${bundleBytesMax} bytes`));
+  }
   const bundle = {service, entries};
   if (definingFile(bundle) === null) {
     return err(bad(`they must include exactly one of ${service}.conf and ${service}.env`));
@@ -111,7 +114,9 @@ function misplaced(
   const parts = path.split('/');
   const isPlain = parts.every((part) => part !== '' && part !== '.' && part !== '..');
   const [root = ''] = parts;
-  if (!isPlain || path.length > pathCharsMax || kinds.has(path)) return `an invalid path`;
+  if (!isPlain || path.length > pathCharsMax || kinds.has(path)) {
+    return 'they include an invalid path';
+  }
   if (!rootNames(service).includes(root)) return `${root} does not belong to ${service}`;
   if (parts.length > bundleDepthMax + 1)
     return `folders are nested more than ${bundleDepthMax} deep`;

@@ -115,7 +115,7 @@ export function checkSecret(secret: HostFacts['secret'], report: Report): void {
   }
   if ((secret.mode & 0o077) !== 0) {
     const found = (secret.mode & 0o777).toString(8).padStart(4, '0');
-    report('HA_CONF_SECRET_READABLE', place, `expected mode 0600, found ${found}`);
+    report('HA_CONF_SECRET_READABLE', place, `the file must have mode 0600, but has ${found}`);
   }
   if (secret.fault !== undefined) {
     const message = `the file can not be read: ${secret.fault}`;
@@ -124,10 +124,11 @@ export function checkSecret(secret: HostFacts['secret'], report: Report): void {
     const message = `the file is too short: ${secret.bytes} bytes (minimum: ${secretBytesMin})`;
     report('HA_CONF_SECRET_SHORT', place, message);
   } else if (secret.isSample === true) {
-    report('HA_CONF_SECRET_SAMPLE', place, 'the key is a public sample, or is not random');
+    report('HA_CONF_SECRET_SAMPLE', place, 'the key is a published example, or is not random');
   } else if (secret.isMalformed === true) {
     const message =
-      'wrong format: the file must have one or two lines, each a key id and 64 hexadecimal digits';
+      'wrong format: the file must have one or two lines, ' +
+      'each with a key id and 64 hexadecimal digits';
     report('HA_CONF_SECRET_FORMAT', place, message);
   }
 }
@@ -145,22 +146,28 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
   const blocks = Math.max(1, device.blockBytes / blockBytes);
   const why = `the device has logical blocks of ${device.blockBytes} bytes`;
   if (slotBlocks % blocks !== 0) {
-    const message = `${id}: slot size must be a multiple of ${blocks} blocks, not ${slotBlocks}`;
+    const message =
+      `${id}: each node's area (slot) on the heartbeat disk is ${slotBlocks} blocks long, ` +
+      `but its size must be a multiple of ${blocks} blocks`;
     const hint =
-      'Make the distance between the slots a multiple of ' +
-      `${blocks} blocks of 512 bytes: ${why}.`;
+      `Make the distance between the slots a multiple of ${blocks} blocks, because ${why}. ` +
+      'The configuration counts in blocks of 512 bytes.';
     report('HA_CONF_SLOT_UNALIGNED', place, message, hint);
   }
   for (const [node, slot] of disk.config.slotBlock) {
     const slotPlace = disk.places.get(node) ?? place;
     if (slot % blocks !== 0) {
-      const message = `${node}'s slot must begin at a multiple of ${blocks} blocks, not at ${slot}`;
+      const message =
+        `${node}'s area (slot) on the heartbeat disk begins at block ${slot}, ` +
+        `but must begin at a multiple of ${blocks}`;
       const hint = `Use block ${Math.ceil(slot / blocks) * blocks}, because ${why}.`;
       report('HA_CONF_SLOT_UNALIGNED', slotPlace, message, hint);
     }
     const endBytes = (slot + slotBlocks) * blockBytes;
     if (endBytes <= device.bytes) continue;
-    const message = `${node}'s slot ends at byte ${endBytes}; the device ends at ${device.bytes}`;
+    const message =
+      `${node}'s area (slot) does not fit on the heartbeat disk: ` +
+      `it ends at byte ${endBytes}, but the device has only ${device.bytes} bytes`;
     const hint = `Configure a lower start block for the slot on ${path}, or use a larger device.`;
     report('HA_CONF_SLOT_BEYOND_END', slotPlace, message, hint);
   }

@@ -155,7 +155,7 @@ function reportOverlap(before: Slot, slot: Slot, report: Report): void {
   const range = ({first, end, owner}: Slot): string =>
     `${owner} (${end - first === 1 ? `block ${first}` : `blocks ${first} to ${end - 1}`})`;
   const found = `${range(before)} and ${range(slot)}`;
-  const message = `two slots overlap on ${slot.device}: ${found}`;
+  const message = `two heartbeat areas (slots) overlap on ${slot.device}: ${found}`;
   const hint =
     `Move one slot to block ${Math.max(before.end, slot.end)} or higher, ` +
     `or reduce slot_blocks.`;

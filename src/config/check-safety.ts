@@ -25,8 +25,9 @@ export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequ
     if (inequality.holds || code === undefined) continue;
     const {id, subject, formula, leftMs, rightMs, remedy} = inequality;
     const message =
-      `the times configured for ${subject} break the rule ${formula} (${id} in docs/safety.md): ` +
-      `the left side is ${leftMs} ms, but must be at least ${rightMs} ms`;
+      `the times configured for ${subject} break safety rule ${id}: in ${formula}, ` +
+      `the left side is ${leftMs} ms, but must be at least ${rightMs} ms ` +
+      '(docs/safety.md explains the rule and its symbols)';
     report(code, inequality.place, message, remedy);
   }
   if (config.nodes.length > 1) {
@@ -63,7 +64,7 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
   const unproven = ofClass('none');
   if (unproven[0] !== undefined) {
     const message =
-      `with class none, a node takes over ${named(unproven)} as soon as its peer is silent, ` +
+      `with class none, a node takes over ${named(unproven)} from a silent peer at once, ` +
       `without proof that the peer has stopped its services`;
     report('HA_CONF_CLASS_NONE', unproven[0].place, message);
   }
@@ -80,8 +81,9 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     const [first] = lacking;
     if (first === undefined) continue;
     const expected =
-      'needs proof that the failed node has stopped its services, but this configuration has no ' +
-      `proof that is strong enough (it reaches level ${proofOf(first)}, and ${needed} is required)`;
+      'needs proof that the failed node has stopped its services. Proofs range from P0 (the node ' +
+      `is silent) to P4 (it is off). This class needs ${needed}, ` +
+      `but this configuration can give only ${proofOf(first)}`;
     const message = `a takeover of ${named(lacking)} (class ${serviceClass}) ${expected}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }

@@ -33,7 +33,9 @@ export function checkStored(
       told.add(path);
       if (fault.isMissing) {
         const command = fillCommand(value, value.path ?? objectPath(value));
-        const hint = `Write the value into the file. On an OpenSVC node, type: ${command}`;
+        const hint =
+          'Write the value into the file. On an OpenSVC node, ' +
+          `you can do that with: ${command}`;
         report(
           'HA_CONF_VALUE_MISSING',
           place,

@@ -20,7 +20,7 @@ const fileCodes = {
   ),
   HA_CONF_FILE_WRITABLE: error(
     'Another user can change a file that the daemon uses, or one of its parent folders.',
-    'Type the command that the finding shows, and check whether the file was changed.',
+    'Type the command that the finding shows. Then check whether anyone has altered the file.',
   ),
   HA_CONF_FILE_UNREADABLE: error(
     'A file of the configuration can not be read.',
@@ -40,10 +40,10 @@ const fileCodes = {
   ),
   HA_CONF_BAD_CHARACTER: error(
     'A line contains a control character.',
-    'Remove the character; tabs and blanks are allowed.',
+    'Remove the character. You can keep tabs and spaces.',
   ),
   HA_CONF_SYNTAX: error(
-    'A line is neither a section, nor a key with its value, nor a comment.',
+    'A line is not a section header, a "key = value" pair or a comment.',
     'Write "key = value", "[section]" or "# comment".',
   ),
   HA_CONF_DUPLICATE_SECTION: error(
@@ -66,53 +66,55 @@ const fileCodes = {
   HA_CONF_NOT_USED: note('This version does not use the key or section.', 'No action is needed.'),
   HA_CONF_NOT_SUPPORTED: error(
     'This version does not support the key.',
-    'Remove the key, or use a script for this purpose.',
+    'Remove the key. If you need its function, use a script instead.',
   ),
   HA_CONF_BAD_VALUE: error('A value has the wrong type for its key.', 'Correct it.'),
-  HA_CONF_OUT_OF_RANGE: error('A value is outside the range of its key.', 'Correct it.'),
+  HA_CONF_OUT_OF_RANGE: error('A value is too small or too large for its key.', 'Correct it.'),
   HA_CONF_INTERVAL_NOT_POSITIVE: error(
     'An interval is zero or negative.',
     'Write a positive duration, such as "1s".',
   ),
   HA_CONF_MISSING_KEY: error('A required key is missing.', 'Add the key.'),
   HA_CONF_REFERENCE: error(
-    'A {reference} in a value names something that does not exist, or is not allowed in this key.',
+    'A {reference} is not allowed in this key, or it names something that does not exist.',
     'Correct the name, or replace the reference with a literal value.',
   ),
   HA_CONF_CIRCULAR: error(
     'A value refers to itself, directly or through other values.',
-    'Write one of these values without a reference.',
+    'Remove one of the references that form the loop.',
   ),
   HA_CONF_EXPRESSION: error(
     'An expression in $() can not be evaluated.',
-    'Use numbers, references, quoted texts and the operators of docs/configuration.md.',
+    'Use only numbers, references, quoted text and the operators listed in docs/configuration.md.',
   ),
   HA_CONF_VALUE_TOO_LONG: error(
     'A value is too long after its references are replaced.',
-    'Shorten the value, or write the text into a script.',
+    'Shorten the value, or move the commands into a script and set the key to its path.',
   ),
   HA_CONF_SHELL: error(
     'A command uses shell syntax, but ha runs commands without a shell.',
     'Put the command into a script, or write: /bin/sh -c "COMMAND".',
   ),
   HA_CONF_ONLY_TASKS: warning(
-    'A service has tasks, but nothing to start. Its tasks run on one node at a time.',
-    'If that is intended, add [fs#1] with type = flag. Otherwise define one service per node.',
+    'A service has tasks, but nothing to start. Unlike OpenSVC, ha runs tasks on one node only.',
+    'To silence this warning, add [fs#1] with type = flag. To run the tasks on every node, ' +
+      'define one service per node.',
   ),
   HA_CONF_IDLE_SECTION: warning(
-    'A section lacks a key, so it has nothing to start or copy. As in OpenSVC, this is allowed.',
+    'An [app#N] without "start" starts nothing, and a [sync#N] without "target" copies nothing. ' +
+      'As in OpenSVC, this is allowed.',
     'Add the key, or remove the section.',
   ),
   HA_CONF_IN_SHELL: note(
     'The command of an application or a task combines several programs, so it runs in /bin/sh.',
-    'No action is needed. "ha check" does not look at the programs in such a command.',
+    'No action is needed. "ha check" does not check the programs in such a command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
     'ha can not use this OpenSVC setting as written, and uses a substitute value.',
     'Set the intended value explicitly.',
   ),
   HA_CONF_COMMENT: warning(
-    'Either " ;" starts a comment that cuts a command short, ' +
+    'A command might not run as intended: the text after " ;" is ignored as a comment, ' +
       'or several lines are joined into one command.',
     'If the text after ";" is a comment, use "#" instead. If it is a second command, put both ' +
       'commands into a script.',
@@ -123,7 +125,7 @@ const fileCodes = {
   ),
   HA_CONF_TOO_MANY: error('A limit is exceeded.', 'Reduce the number of entries.'),
   HA_CONF_NO_SUCH_KEY: error(
-    'The key or the service file does not exist.',
+    'The file does not contain this key.',
     'Look at the file with "ha config print SVC".',
   ),
   HA_CONF_MORE_FINDINGS: note(
@@ -134,7 +136,7 @@ const fileCodes = {
 
 const nodeCodes = {
   HA_CONF_BAD_NAME: error(
-    'The name of a cluster, node or service is not allowed.',
+    'A cluster, node or service has an invalid name.',
     'Use 1 to 64 letters, digits, ".", "_" or "-". Begin with a letter or digit.',
   ),
   HA_CONF_NO_NODES: error('No nodes are configured.', 'Write "nodes = node1 node2" in [cluster].'),
@@ -143,7 +145,7 @@ const nodeCodes = {
     'Set "nodes" in the [DEFAULT] section of the service file.',
   ),
   HA_CONF_UNKNOWN_NODE: error(
-    'A node does not belong to the cluster.',
+    'The named node is not a member of the cluster.',
     'Correct the name, or add it to the nodes of the cluster.',
   ),
   HA_CONF_DUPLICATE_NODE: error('A list names a node twice.', 'Name it once.'),
@@ -172,7 +174,7 @@ const openhaCodes = {
     'Write one node name per line, as "uname -n" prints it.',
   ),
   HA_CONF_MONITOR_LINE: error(
-    'A line of the monitor file has an unknown form.',
+    'A line of the file "monitor" has an unknown format.',
     'Write "NODE net IFACE GROUP PORT TIMEOUT", "NODE unicast IFACE ADDR PORT TIMEOUT", ' +
       '"NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".',
   ),
@@ -182,7 +184,7 @@ const openhaCodes = {
   ),
   HA_CONF_NO_SUCH_LINE: error(
     'The line to remove does not exist.',
-    'Look at the lines with "service -s" or "hb -s".',
+    'Use the OpenHA commands to list the lines: "service -s" for services, "hb -s" for heartbeats.',
   ),
   HA_CONF_NO_CHECK_SCRIPT: warning(
     'A line of the services file has no check script.',
@@ -192,7 +194,7 @@ const openhaCodes = {
 
 const mediaCodes = {
   HA_CONF_NO_LINK: error(
-    'There is no heartbeat, so the nodes can not see each other.',
+    'No heartbeat is configured, so the nodes can not see each other.',
     'Add an [hb#1] section to cluster.conf, or add heartbeat lines to OpenHA\'s file "monitor".',
   ),
   HA_CONF_SINGLE_LINK: warning(
@@ -212,23 +214,24 @@ const mediaCodes = {
     'Give one of the heartbeats another group or port.',
   ),
   HA_CONF_SHARED_ENDPOINT: warning(
-    'Two nodes send to the same group and port.',
+    'Two nodes send heartbeats to the same group and port.',
     'No action is needed. Unlike OpenHA, ha can tell which node sent a packet.',
   ),
   HA_CONF_INTERFACE_MISSING: warning(
-    'This host does not have the interface. The link stays down.',
+    'The interface of a heartbeat does not exist on this host, so that link stays down.',
     'Correct the name, or connect the interface.',
   ),
   HA_CONF_SLOT_OVERLAP: error(
-    "Two disk slots overlap, so the nodes would overwrite each other's data.",
+    'Two slots (the blocks that a node writes on a heartbeat disk) overlap, so the nodes would ' +
+      "overwrite each other's data.",
     'Move one of the slots.',
   ),
   HA_CONF_SLOT_UNALIGNED: error(
-    'A disk slot is not aligned to the logical block size of its device.',
+    "A node's area (slot) on a heartbeat disk is not aligned to the logical block size.",
     'Make the start and the size of the slot multiples of the logical block size.',
   ),
   HA_CONF_SLOT_BEYOND_END: error(
-    'A disk slot ends beyond the end of its device.',
+    "A node's area (slot) on a heartbeat disk extends past the end of the disk.",
     'Configure a lower start block for the slot, or use a larger device.',
   ),
   HA_CONF_DEVICE_MISSING: warning(
@@ -248,19 +251,19 @@ const secretCodes = {
   ),
   HA_CONF_SECRET_SHORT: error(
     'secret.key is too short for a key of 256 bits.',
-    'Move secret.key away, type "ha init", and copy the new one to the other nodes.',
+    'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
   ),
   HA_CONF_SECRET_LINK: error(
-    'secret.key is a symbolic link, or not a regular file.',
+    'secret.key is not a regular file. It might be a symbolic link.',
     'Replace secret.key with a regular file.',
   ),
   HA_CONF_SECRET_SAMPLE: error(
-    'secret.key is a public sample, or not random.',
-    'Move secret.key away, type "ha init", and copy the new one to the other nodes.',
+    'The key in secret.key can be guessed: it is a published example, or is not random.',
+    'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
   ),
   HA_CONF_SECRET_FORMAT: error(
-    'secret.key does not contain one or two keys, each a number and 64 hexadecimal digits.',
-    'Copy secret.key again from another node, or move it away and type "ha init".',
+    'secret.key is malformed. It must have one or two lines, each with a key id and 64 hex digits.',
+    'Copy secret.key again from another node. Or move the malformed file away and type "ha init".',
   ),
 } as const satisfies Record<string, CodeEntry>;
 
@@ -274,16 +277,17 @@ const serviceCodes = {
     'Correct the name. If the service has a file NAME.conf, move the settings into that file.',
   ),
   HA_CONF_OTHER_NODE: warning(
-    'A resource is valid on this node, but not with the settings that apply to another node.',
-    'Correct the file before you copy it, or the other node will reject its whole configuration.',
+    'The settings of a resource are valid on this node, but would be invalid on another node.',
+    'Correct the file before you copy it. Otherwise the other node will reject the whole ' +
+      'configuration.',
   ),
   HA_CONF_NO_RESOURCE: error(
     'A service has nothing to start.',
-    'Add an [app#1] section, or put launchers into SERVICE.d.',
+    'Add an [app#1] section, or put start scripts such as S10web into the folder SERVICE.d.',
   ),
   HA_CONF_RESOURCE_UNSUPPORTED: error(
     'This version does not support this type of resource.',
-    'Use a script in [app#N], or remove the section.',
+    'Remove the section. If you need its function, use a script in [app#N] instead.',
   ),
   HA_CONF_NO_START: error(
     'A resource has neither a start nor a stop command.',
@@ -291,10 +295,10 @@ const serviceCodes = {
   ),
   HA_CONF_NO_CHECK: note(
     'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
-    'Write check = true, or check = COMMAND, or add a launcher whose name begins with C.',
+    'Write check = true, or check = COMMAND, or add a script such as C10web to SERVICE.d.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
-    'Two resources of a service use the same folder of launchers.',
+    'Two resources of a service would both run the scripts in SERVICE.d.',
     'Keep one of the resources.',
   ),
   HA_CONF_REQUIRES: error(
@@ -302,7 +306,7 @@ const serviceCodes = {
     'Correct the name of the resource, or the start order.',
   ),
   HA_CONF_IPDEV_MISSING: warning(
-    'A service address is configured on an interface that this host does not have.',
+    'The interface named for a service address does not exist on this host.',
     'Set "ipdev" to an existing interface. If the name differs between nodes, set ipdev@NODE.',
   ),
   HA_CONF_ENGINE: note(
@@ -323,16 +327,16 @@ const serviceCodes = {
     "Mount one of the service's file systems on that folder, or copy the folder with [sync#N].",
   ),
   HA_CONF_STANDBY: error(
-    'standby = yes runs a resource on all nodes. Either this resource must not run on two ' +
-      'nodes, or the service has only standby resources.',
+    'standby = yes runs a resource on all nodes. The resource must be safe to run that way, ' +
+      'and the service must also have a non-standby resource.',
     'Remove "standby" from this section, or add a resource that is not a standby resource.',
   ),
   HA_CONF_ENCAP: error(
-    'A resource can not run inside a container, or the container is not known.',
+    '"encap" is set, but the resource can not run in a container, or the container is unknown.',
     'Remove "encap" from the resource\'s section, or name a container of the service.',
   ),
   HA_CONF_STOP_ORDER: warning(
-    'The stop order is not the reverse of the start order.',
+    'The numbers in "stop" give a stop order that is not the reverse of the start order.',
     'Resources always stop in the reverse order of their start. Change the numbers in "stop" ' +
       'accordingly.',
   ),
@@ -341,12 +345,13 @@ const serviceCodes = {
     'Set a different key for each node, such as prkey@NODE = 0x1234abcd.',
   ),
   HA_CONF_PRKEY_SHARED: warning(
-    'All nodes have the same key for SCSI reservations. A computed key is used instead.',
+    'prkey is ignored, because it would give all nodes the same SCSI reservation key. ' +
+      'Instead, ha computes a key for each node.',
     'Remove prkey. To choose the keys yourself, set a different prkey@NODE for each node.',
   ),
   HA_CONF_SCRIPT_MISSING: warning(
-    'This host does not have the script.',
-    'Install the script. If it is on a file system of the service, no action is needed.',
+    'A configured script is missing on this host.',
+    'Install the script, unless it is on a file system that the service mounts.',
   ),
   HA_CONF_VALUE_MISSING: warning(
     'A resource reads an environment variable from a file that is missing on this host, so the ' +
@@ -354,13 +359,14 @@ const serviceCodes = {
     'Write the value into the file, without a trailing newline. A secret file needs mode 0600.',
   ),
   HA_CONF_VALUE_UNFIT: warning(
-    'A resource reads an environment variable from a file that ha can not use, so the resource ' +
-      'can not start.',
+    'A resource can not start, because ha can not use the file that holds the value of an ' +
+      'environment variable.',
     'Correct the file. If somebody may have read a secret, change the secret.',
   ),
   HA_CONF_PROGRAM_MISSING: warning(
-    'A resource needs a program that is missing on this host, or that other users can change.',
-    'Install the program. docs/resources.md lists the programs that each resource type needs.',
+    'A program that a resource needs is missing on this host, or can be changed by other users.',
+    'Install the program, or correct its owner and permissions. docs/resources.md lists the ' +
+      'programs that each resource type needs.',
   ),
   HA_CONF_SCRIPT_NOT_EXECUTABLE: warning(
     'A script is not executable.',
@@ -372,14 +378,13 @@ const serviceCodes = {
     'Correct the reported fault. Until then the resource can not be started or stopped.',
   ),
   HA_CONF_LAUNCHER_NAME: warning(
-    'The name of a launcher is invalid, so it is never called. It may be a backup file of an ' +
-      'editor.',
-    'Remove or rename the launcher, for example to S10web.',
+    'A script in SERVICE.d is skipped, because its name is invalid or suggests a backup file.',
+    'Remove the script, or give it a name such as S10web.',
   ),
   HA_CONF_RUN_AS: warning(
     'A command can not run with the configured user, working directory or resource limits.',
-    'Correct "user", "group", "cwd" or the limit; if the folder is on a file system of the ' +
-      'service, no action is needed.',
+    'Correct "user", "group", "cwd" or the resource limits. If "cwd" is missing only because ' +
+      'the service has not mounted it yet, ignore this warning.',
   ),
   HA_CONF_SCRIPT_WRITABLE: error(
     'Another user can change a script, or one of its parent folders.',
@@ -389,12 +394,11 @@ const serviceCodes = {
 
 const fenceCodes = {
   HA_CONF_FENCE_METHOD: error(
-    'A [fence#NODE] needs either an agent or a command.',
+    'A [fence#NODE] section needs either an agent or a command.',
     'Either set "agent" and the agent\'s parameters, or set "command" and "status".',
   ),
   HA_CONF_FENCE_NO_STATUS: error(
-    'A fence section has a command but no status command, so it does not prove that the node ' +
-      'is off.',
+    'A fence section sets "command" but not "status", so ha can not verify that the node is off.',
     'Set "status" to a command that exits with 2 if the node is off, and with 0 if it is on.',
   ),
   HA_CONF_FENCE_UNVERIFIED: warning(
@@ -403,17 +407,17 @@ const fenceCodes = {
     'If possible, set "status" and remove "verify".',
   ),
   HA_CONF_FENCE_UNFIT: warning(
-    'A fence agent does not control the power, so it can not prove that a node is off. ha ' +
-      'ignores its section.',
-    'Use an agent that switches the power. To protect disks, write type = scsireserv in ' +
-      '[disk#N] of the service.',
+    'This fence agent does not control the power, so it can not prove that a node is off. ha ' +
+      'ignores the section that uses this agent.',
+    'Use an agent that can power the node off. To protect disks, write type = scsireserv in ' +
+      'a [disk#N] section of the service.',
   ),
   HA_CONF_FENCE_TIMEOUT: warning(
-    'The timeout may be too short for the fence agent, so fencing may fail.',
+    'The fence agent can take longer than "timeout" allows, so fencing might fail.',
     'Increase the timeout, or remove the key "timeout".',
   ),
   HA_CONF_FENCE_PROGRAM: warning(
-    'This host can not run a fence agent or command, so this fence level will fail.',
+    'The fence agent or fence command can not run on this host, so this fence level will fail.',
     'Install the package fence-agents, or correct the path.',
   ),
   HA_CONF_FENCE_PARAMETER: warning(
@@ -426,8 +430,8 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_SECRET_READABLE: error(
     'Other users can read the password of a fence device.',
-    'Type "chmod 600" with the path of the file; if somebody may have read it, change the ' +
-      'password.',
+    'Type "chmod 600" with the path of the file. If somebody may have read the file, ' +
+      'change the password.',
   ),
   HA_CONF_FENCE_PARTIAL: warning(
     'Some nodes can not be fenced, so fencing can not prove that they are off.',
@@ -438,7 +442,7 @@ const fenceCodes = {
 const arrayCodes = {
   HA_CONF_ARRAY_HOST_KEY: warning(
     'The host key of an array is not known, so ha sends no commands to the array.',
-    'Type "ha array check" with the name of the array, and compare the fingerprint.',
+    'Type "ha array check NAME", and compare the fingerprint with the one on the array console.',
   ),
   HA_CONF_ARRAY_FILE: warning(
     'This host can not read the private key or password file for an array.',
@@ -454,7 +458,7 @@ const arrayCodes = {
     'Add an [array#NAME] section, or correct the name.',
   ),
   HA_CONF_ARRAY_ALONE: error(
-    'All nodes of a service use the same array, so no other array has a copy.',
+    'All nodes of a service use the same array, but replication needs a second array.',
     'Set "array" and "rcg" for each node, such as array@node2 = NAME.',
   ),
   HA_CONF_ARRAY_PROGRAM: warning(

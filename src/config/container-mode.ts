@@ -49,7 +49,7 @@ export function withModeContainer(
   if (mayLaunch || document.sections.some((section) => isOf('app', section))) return document;
   const message =
     'mode = lxc is read as [container#0] with type = lxc; ' +
-    'ha does not run the launchers in /svc/etc/init.d of the container';
+    'ha does not run the start scripts in /svc/etc/init.d inside the container';
   const hint = 'Configure the container to start its own programs.';
   report('HA_CONF_VALUE_REPLACED', mode, message, hint);
   const written = document.sections.find(isDefaults)!.entries.filter(({key}) => key === 'vm_name');
@@ -69,7 +69,7 @@ export function withModeContainer(
 function leftToContainer(section: IniSection, report: Report): IniSection {
   const {file, line, name} = section;
   const message =
-    `with mode = lxc, the container must set the address of [${name}]; ` +
+    `with mode = lxc, the container itself must set the address given in [${name}]; ` +
     'ha does not monitor this address, and does not check whether another host uses it';
   report(
     'HA_CONF_VALUE_REPLACED',

@@ -76,7 +76,7 @@ export const otherFiles = {
   proxy: {
     files:
       '`array-proxy.ini`, its certificate and its key. ' +
-      'The certificate and the key may belong to the account in `user`',
+      'The certificate and the key may belong to the account that `user` names',
     code: null,
   },
   tokens: {files: '`web-tokens`', code: null},

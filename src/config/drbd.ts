@@ -42,7 +42,9 @@ function checkDisk({rid, name, place}: DrbdDisk, text: string, report: Report): 
   }
   for (const key of ['allow-two-primaries', 'become-primary-on']) {
     if ((optionIn(text, key) ?? 'no') === 'no') continue;
-    const message = `${rid}: DRBD resource ${name} has ${key}, so both nodes could become primary`;
+    const message =
+      `${rid}: DRBD resource ${name} has the option "${key}", ` +
+      'so both nodes could become primary';
     report('HA_CONF_DRBD_ROLES', place, message);
   }
 }

@@ -45,7 +45,11 @@ export function setKey(text: string, path: KeyPath, value: string): Result<strin
   const others = rest(edited, path) === rest(text, path);
   if (others && back !== null && unquote(back.raw) === value) return ok(edited);
   const name = `${path.section}.${nameOf(path)}`;
-  return refusal('HA_CONF_SYNTAX', `${quote(value)} can not be written as the value of ${name}`);
+  return refusal(
+    'HA_CONF_SYNTAX',
+    `${quote(value)} can not be written as the value of ${name}: ` +
+      'the file would be read back with a different value, or with other keys changed',
+  );
 }
 
 /** Returns the text without the key and its continuation lines. */
@@ -107,7 +111,7 @@ function faultOf(path: KeyPath, value: string): Result<never> | null {
   if (!/^[^[\]\s#;](?:[^[\]\p{Cc};]*[^[\]\s;])?$/u.test(path.section)) {
     return refusal(
       'HA_CONF_BAD_NAME',
-      `expected the name of a section, found ${quote(path.section)}`,
+      `${quote(path.section)} is not a valid section name; use a name such as DEFAULT or app#1`,
     );
   }
   if (!/^[a-z_][a-z0-9_.+-]*$/.test(path.key) || !/^[\w.-]+$/.test(path.scope ?? 'x')) {

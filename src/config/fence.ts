@@ -37,7 +37,8 @@ export const fenceKeys = {
     type: 'duration',
     minMs: 0,
     maxMs: 10 * minuteMs,
-    fallback: '`timeout` of the other nodes + beat + delay + stall',
+    fallback:
+      '`beat` + `delay` + `stall` from `[cluster]`, plus the longest `timeout` of the other nodes',
   },
 } as const satisfies KeyTable;
 
@@ -158,7 +159,7 @@ export function tellShort(
 ): void {
   const {agent, timeoutMs, neededMs, place} = found;
   const needed = formatDuration(neededMs);
-  const message = `${formatDuration(timeoutMs)} is too short: ${agent} may need ${needed}`;
+  const message = `${formatDuration(timeoutMs)} is too short: ${agent} might need ${needed}`;
   report('HA_CONF_FENCE_TIMEOUT', place, `timeout ${message}`, `Write timeout = ${needed}.`);
 }
 
@@ -258,7 +259,7 @@ function readParameters(entries: readonly IniEntry[], report: Report): ReadonlyM
       report(
         'HA_CONF_FENCE_METHOD',
         entry,
-        `ha sets the parameter "${key}" itself`,
+        `"${key}" is not allowed here: ha itself tells the fence agent which action to run`,
         `Remove ${key}.`,
       );
     } else parameters.set(key, unquote(entry.raw));

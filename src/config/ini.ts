@@ -29,7 +29,7 @@ export interface IniEntry extends Place {
    * `cmd1 ; cmd2`, whose author probably did not mean `cmd2` as a comment.
    */
   readonly cut?: string;
-  /** True if the value is written in several lines. `raw` has a blank for each line end. */
+  /** True if the value spans several lines. In `raw`, the lines are joined with spaces. */
   readonly isContinued?: true;
 }
 

@@ -53,9 +53,9 @@ ${nodes.map(fenceOf).join('\n')}
 }
 
 function nodeLines({nodes, openha = []}: InitialChoice): string {
-  if (openha.includes('nodes')) return `# The nodes are those of OpenHA's file "nodes".`;
-  const order = 'a service prefers the first one that can run it.';
-  return `# As "uname -n" prints them; ${order}\nnodes = ${nodes.join(' ')}`;
+  if (openha.includes('nodes')) return `# The nodes are read from OpenHA's file "nodes".`;
+  const order = 'A service prefers the first node that can run it.';
+  return `# Names as "uname -n" prints them. ${order}\nnodes = ${nodes.join(' ')}`;
 }
 
 const proofs = `\
@@ -71,9 +71,9 @@ const proofs = `\
 function heartbeats(choice: InitialChoice): string {
   const {nodes, interfaces = [], disk = null, openha = []} = choice;
   const links = openha.includes('monitor')
-    ? [`# The heartbeats are those of OpenHA's file "monitor". Others can be added here.\n`]
+    ? [`# The heartbeats are read from OpenHA's file "monitor". Others can be added here.\n`]
     : [
-        '# Heartbeats. Two at least, which must not share a cable, a switch or a power supply.\n',
+        '# Heartbeats. Use at least two. They must not share a cable, switch or power supply.\n',
         ...networks(interfaces),
       ];
   const second = `# A second network. Use unicast if the switches drop multicast.

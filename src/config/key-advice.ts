@@ -96,7 +96,5 @@ const typeOfKey = new Map([
  */
 export function typeHint(key: string, section: string): string | null {
   const type = typeOfKey.get(`${section.split('#')[0]} ${key}`);
-  return type === undefined
-    ? null
-    : `This key is valid only for another type of resource. Write type = ${type}.`;
+  return type === undefined ? null : `This key is valid only in a section that has type = ${type}.`;
 }

@@ -36,7 +36,7 @@ export function parseKeyPath(text: string, sections: readonly string[]): Result<
   return err({
     code: 'HA_CONF_BAD_NAME',
     message,
-    hint: 'Write it as DEFAULT.nodes or fs#1.dev@node1.',
+    hint: 'For example, write DEFAULT.nodes or fs#1.dev@node1.',
   });
 }
 
@@ -44,13 +44,13 @@ export function parseAssignment(text: string, sections: readonly string[]): Resu
   const match = /^([^=]*?)(?:\[(-?\d{1,4})\])?([+|-]?)=(.*)$/s.exec(text);
   if (match === null) {
     const message = `expected section.key=value, found ${quote(text)}`;
-    return err({code: 'HA_CONF_SYNTAX', message, hint: 'Write it as app#1.start=yes.'});
+    return err({code: 'HA_CONF_SYNTAX', message, hint: 'For example, write app#1.start=yes.'});
   }
   const path = parseKeyPath(match[1]!.trim(), sections);
   if (!path.ok) return path;
   const index = match[2];
   if (index !== undefined && match[3] !== '') {
-    const message = `an index such as [0] can not be combined with ${match[3]!}= in ${quote(text)}`;
+    const message = `${quote(text)}: an index such as [0] can not be combined with ${match[3]!}=`;
     return err({code: 'HA_CONF_SYNTAX', message});
   }
   return ok({
@@ -78,5 +78,6 @@ export function assignedValue(change: Assignment, old: string | null): Result<st
   const at = index < 0 ? words.length + index : index;
   if (at >= 0 && at < words.length) return ok(words.with(at, value).join(' '));
   const message = `index [${index}] is out of range: the length of the list is ${words.length}`;
-  return err({code: 'HA_CONF_BAD_VALUE', message, hint: 'Count from 0, or from the end with -1.'});
+  const hint = 'The first item is [0], and the last item is [-1].';
+  return err({code: 'HA_CONF_BAD_VALUE', message, hint});
 }

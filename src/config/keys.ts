@@ -107,7 +107,7 @@ export const defaultKeys = {
   orchestrate: {
     type: 'choice',
     choices: ['ha', 'start', 'no'],
-    fallback: '`ha`; `no` if the service has only copies',
+    fallback: '`ha`; `no` if the service has only sync resources',
   },
   monitor: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '10s'},
   monitor_schedule: {type: 'period', fallback: '-'},
@@ -130,9 +130,8 @@ export const defaultKeys = {
     choices: ['failover'],
     instead: {
       flex:
-        'A service runs on one node at a time. To run it on several nodes, write a file for ' +
-        'each of them, such as web1.conf with ' +
-        'nodes = node1.',
+        'A service runs on one node at a time. To run it on several nodes, define a separate ' +
+        'service for each node, such as web1.conf with nodes = node1.',
     },
     fallback: '`failover`',
   },

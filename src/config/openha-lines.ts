@@ -104,7 +104,7 @@ export function monitorLine(fields: readonly string[], place: Place): MonitorLin
     case 'disk':
       return diskLine(fields, kind, place);
     default:
-      return 'net, unicast, dio or disk after the node';
+      return 'the heartbeat type (net, unicast, dio or disk) after the node name';
   }
 }
 
@@ -130,7 +130,7 @@ function diskLine(
   const [node = '', , device = '', block = '', timeout = ''] = fields;
   if (fields.length !== 5) return `NODE ${kind} DEVICE BLOCK TIMEOUT`;
   if (!isPath(device)) return 'the absolute path of a device';
-  if (!isNumber(block, 0, slotBlockMax)) return 'a BLOCK, counted in blocks of 512 bytes';
+  if (!isNumber(block, 0, slotBlockMax)) return 'a block number (the offset in 512-byte blocks)';
   if (!isNumber(timeout, 1, timeoutSecondsMax)) {
     return `a TIMEOUT from 1 to ${timeoutSecondsMax} seconds`;
   }

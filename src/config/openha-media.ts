@@ -141,7 +141,8 @@ function unicastGroups(
     const count = options.nodes.length;
     const message = `unicast lines work only with two nodes, but the cluster has ${count}`;
     const hint =
-      'Instead, add an [hb#N] section to cluster.conf, with type = unicast and address@NODE.';
+      'Replace these lines with an [hb#N] section in cluster.conf. In it, write type = unicast, ' +
+      'and address@NODE = ADDRESS for each node.';
     options.report('HA_CONF_MONITOR_LINE', line, message, hint);
   }
   return [];
@@ -226,7 +227,7 @@ function warnShared(group: Group<NetLine>, report: Report): void {
     const earlier = first.get(name);
     if (earlier === undefined) first.set(name, line);
     else {
-      const found = `the same group and port as in line ${earlier.line}`;
+      const found = `the same multicast group and port as the node in line ${earlier.line}`;
       const message = `${line.node} sends to ${found}`;
       report('HA_CONF_SHARED_ENDPOINT', line, message);
     }

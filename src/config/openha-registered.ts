@@ -31,7 +31,8 @@ export function registeredService(
   if (listed !== own) {
     const place = {file: line.file, line: line.line};
     const message = `this line lists the nodes ${listed}, but ${service.place.file} lists ${own}`;
-    report('HA_CONF_DUPLICATE_SERVICE', place, message, 'Write the same nodes in the same order.');
+    const hint = 'List the same nodes, in the same order, in both files.';
+    report('HA_CONF_DUPLICATE_SERVICE', place, message, hint);
   }
   const check = {action: 'start', moment: 'blocking_pre', command: [line.check, 'start']} as const;
   const triggers = [...(service.triggers ?? []), ...(line.check === '' ? [] : [check])];

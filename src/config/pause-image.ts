@@ -21,7 +21,9 @@ export function withPauseImages(document: IniDocument, report: Report): IniDocum
   const sections = document.sections.map((section) => {
     if (!isEmptyContainer(section)) return section;
     const {file, line, name, entries} = section;
-    const message = `[${name}] names no image, so it runs ${pauseImage}, which does nothing`;
+    const message =
+      `[${name}] does not set "image", so it runs the default image ${pauseImage}, ` +
+      'which does nothing';
     const hint = `Set the key "image". To keep the default, write image = ${pauseImage}`;
     report('HA_CONF_VALUE_REPLACED', section, message, hint);
     const image = {file, line, key: 'image', scope: null, raw: pauseImage};

@@ -120,7 +120,7 @@ function reportCircles(services: readonly ServiceConfig[], report: Report): void
     const chain = circleFrom(service, byName);
     if (chain === null || chain.toSorted(compareNames)[0] !== service.name) continue;
     const message =
-      'the parents form a cycle, so none of these services can start: ' +
+      'these services wait for each other through the key "parents", so none of them can start: ' +
       [...chain, service.name].join(' -> ');
     report('HA_CONF_CIRCULAR', service.place, message, 'Remove one of these parents.');
   }

@@ -131,6 +131,7 @@ export function stopRows(config: TimedConfig): readonly Row[] {
     leftMs: leaseMs - stopMs,
     rightMs: renewMs + 2 * ioMs,
     remedy:
+      'The lease is too short for the stop time of the service. ' +
       'If no peer is reachable, one slow lease renewal would make ha stop the service. Write ' +
       `lease = ${time(2 * (renewMs + 2 * ioMs))}.`,
     place: service.place,

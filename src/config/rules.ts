@@ -44,8 +44,8 @@ export interface SafetyRule {
 }
 
 /**
- * Used as `rows` for a rule that is never evaluated. Either the daemon satisfies such a rule by
- * design, or `ha` does not know the values in the rule's formula.
+ * A `rows` function that returns no rows, for rules that are never computed. Such a rule either
+ * holds by design, or its formula needs values that are not known.
  */
 const none = (): readonly Row[] => [];
 const because = (why: string) => (): string => why;
@@ -59,7 +59,7 @@ const fenced =
 export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I1: {
     formula: 'dead >= 3h + d + S',
-    protects: 'a node does not look dead after three lost heartbeats and a brief stall',
+    protects: 'a node does not look dead even after three lost heartbeats and a brief stall',
     duty: 'must',
     rows: deadRows,
     absent: noLink,
@@ -67,8 +67,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I2: {
     formula: 'dead >= 3R + 2D',
     protects:
-      'a node does not look dead if two of its heartbeat writes to the shared disk are slow and ' +
-      'the peer reads them late',
+      'a node does not look dead even if two of its disk heartbeats are written late and read late',
     duty: 'must',
     rows: diskDeadRows,
     absent: noDisk,
@@ -95,8 +94,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I5: {
     formula: 'W (1 - r) >= (L + 2T) (1 + r) + 1s',
     protects:
-      'a takeover waits until the failed node has stopped its services or its watchdog has reset ' +
-      'it (without a watchdog, T is 0)',
+      'a takeover waits until the failed node has stopped its services or has been reset by its ' +
+      'watchdog (without a watchdog, T is 0)',
     duty: 'must',
     rows: waitRows,
     absent: noDisk,
@@ -144,7 +143,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     duty: 'must',
     rows: none,
     absent: fenced(
-      'only a majority fences a peer that has been silent since boot (3+ nodes, startup_fencing)',
+      'fencing a peer that was not heard yet needs 3+ nodes and a majority (see startup_fencing)',
     ),
   },
   I11: {
@@ -156,7 +155,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I12: {
     formula: 'TTL >= R + 2 x timeout',
-    protects: 'a lease in etcd stays valid if two requests in a row time out',
+    protects: 'a lease in etcd stays valid even if two requests in a row time out',
     duty: 'must',
     rows: arbiterRows,
     absent: because('no etcd is configured'),
@@ -164,7 +163,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I13: {
     formula: 'dead >= 3h + 2d + S',
     protects:
-      'between healthy nodes, each heartbeat acknowledgement arrives before the last one expires',
+      'between healthy nodes, each heartbeat acknowledgement arrives before the previous one ' +
+      'expires',
     duty: 'must',
     rows: promiseRows,
     absent: noLink,
@@ -186,7 +186,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     protects: 'a clock adjustment does not make a healthy node look silent',
     duty: 'must',
     rows: none,
-    absent: because('heartbeats are ordered by incarnation and number, not by wall clock'),
+    absent: because('heartbeats are ordered by counters, not by the wall clock'),
   },
   I16: {
     formula: 'D > T_path',
@@ -197,7 +197,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       disks.length === 0
         ? 'no shared disk is configured'
         : `disk I/O times out after ${time(longestAccessMs(disks))}; ` +
-          `ha can not check that a multipath failover is faster`,
+          `ha can not check that multipath fails over before then`,
   },
 };
 

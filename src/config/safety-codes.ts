@@ -4,18 +4,18 @@ import {error, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
   HA_CONF_I1_DEAD: error(
-    'The dead time is too short to tolerate three lost heartbeats, so a healthy node may look ' +
+    'The dead time is too short to tolerate three lost heartbeats, so a healthy node might look ' +
       'dead (timing rule I1).',
     'Increase "dead" or reduce "beat".',
   ),
   HA_CONF_I2_DISK_DEAD: error(
     'The dead time of a disk heartbeat is too short to tolerate two slow writes, so a healthy ' +
-      'node may look dead (timing rule I2).',
+      'node might look dead (timing rule I2).',
     'Increase "dead" or reduce "io".',
   ),
   HA_CONF_I3_LEASE: error(
     'A disk lease can expire if three renewals in a row time out, ' +
-      'so a healthy node may stop its services (timing rule I3).',
+      'so a healthy node might stop its services (timing rule I3).',
     'Increase "lease", or reduce "io" and "renew".',
   ),
   HA_CONF_I7_GRACE: error(
@@ -25,22 +25,23 @@ export const safetyCodes = {
   ),
   HA_CONF_I6_WATCHDOG: error(
     'A watchdog timeout is too short, so a brief stall of ' +
-      'the daemon may reset a healthy node (timing rule I6).',
+      'the daemon might reset a healthy node (timing rule I6).',
     'Increase "timeout" in [watchdog], or reduce "stall".',
   ),
   HA_CONF_I13_PROMISE: error(
-    'The dead time is too short. Even between healthy nodes, one heartbeat acknowledgement may ' +
+    'The dead time is too short. Even between healthy nodes, one heartbeat acknowledgement might ' +
       'expire before the next one arrives (timing rule I13).',
     'Increase "dead" or reduce "beat".',
   ),
   HA_CONF_I12_ARBITER: error(
     'The lease in etcd can expire if two requests in a row time out, ' +
-      'so a healthy node may stop its services (timing rule I12).',
+      'so a healthy node might stop its services (timing rule I12).',
     'Increase "ttl" or reduce "timeout" in [arbitrator#1].',
   ),
   HA_CONF_ARBITER_PLAIN: warning(
     'The connection to the arbiter is not encrypted. An attacker could end the lease of a node.',
-    'Write https:// endpoints with ca_file, cert_file and key_file, or use a separate network.',
+    'Use https:// endpoints with ca_file, cert_file and key_file, or reach the arbiter over a ' +
+      'separate network.',
   ),
   HA_CONF_ARBITER_FEW: warning(
     'The etcd cluster has only two members, so it loses its quorum if either one fails.',
@@ -49,14 +50,15 @@ export const safetyCodes = {
   HA_CONF_QUORUM: error(
     'no_quorum needs at least three nodes. The values "stop" and "self-fence" can not ' +
       'be used with a disk heartbeat or an arbiter.',
-    'Remove no_quorum, or use at least three nodes without a disk heartbeat or arbitrator.',
+    'Remove no_quorum, or use at least three nodes. With a disk heartbeat or an arbiter, ' +
+      'write no_quorum = freeze.',
   ),
   HA_CONF_ARBITER_FILE: error(
     'This host can not read a certificate, key or password file of the arbiter.',
     'Install the file so that the user of the daemon can read it.',
   ),
   HA_CONF_ARBITER_WRITABLE: warning(
-    'Another user can change a key, password or certificate for the arbiter.',
+    'Another user can change a key, password or certificate file of the arbiter.',
     'Copy the file to the configuration directory, and configure the path of the copy.',
   ),
   HA_CONF_ARBITER_SECRET: error(
@@ -70,15 +72,15 @@ export const safetyCodes = {
       'class data also needs watchdogs.',
   ),
   HA_CONF_PING_TARGETS: error(
-    '[ping] has no targets, has too many targets, or has fewer than "needed" requires.',
+    'The list "targets" in [ping] is empty, too long, or shorter than the number in "needed".',
     'Correct the keys "targets" and "needed" in [ping].',
   ),
   HA_CONF_PING_SLOW: error(
-    'The ping interval is too long. A node may notice too late that it is cut off.',
-    'Reduce "interval" in [ping], or remove this key. ha then computes the interval.',
+    'The ping interval is too long. A node might notice too late that it is cut off.',
+    'Reduce "interval" in [ping], or remove the key so that ha computes the interval.',
   ),
   HA_CONF_WEB_PLAIN: warning(
-    'The HTTP port accepts tokens over a network without encryption.',
+    'The HTTP port accepts unencrypted tokens over the network.',
     'Write tls = yes into [web], or listen only on 127.0.0.1 behind a proxy with TLS.',
   ),
   HA_CONF_WATCHDOG_MISSING: warning(
@@ -95,9 +97,9 @@ export const safetyCodes = {
     'If you do not want this, remove "class = none". Then the resources determine the class.',
   ),
   HA_CONF_CLASS_WEAK: warning(
-    'A service has disks, but its class is weaker than data. ' +
-      'Two nodes could run it at once and destroy the data.',
-    'Remove the key "class", so that the class becomes data. Add fencing, or a lease and a ' +
-      'watchdog on each node.',
+    'A service has disks, but its class allows a takeover with weaker proof than class "data" ' +
+      'requires. Two nodes could run the service at once and destroy the data.',
+    'Remove the key "class", so that the service gets class "data". That class needs fencing, ' +
+      'or a lease plus a watchdog on each node.',
   ),
 } as const satisfies Record<string, CodeEntry>;

@@ -258,7 +258,9 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   if (entry.scope === null) return true;
   const written = `${entry.key}@${entry.scope}`;
   if (spec.scoped !== true && entry.scope.toLowerCase() === 'encapnodes') {
-    const message = `${quote(written)} is ignored: only OpenSVC running inside a container uses it`;
+    const message =
+      `${quote(written)} is ignored: it is meant for an OpenSVC agent inside a container, ` +
+      'and ha does not use such an agent';
     context.report('HA_CONF_NOT_USED', entry, message);
     return false;
   }
@@ -272,7 +274,9 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
   const {language} = context;
   if (language !== undefined && scopeWords.includes(scope)) {
     if (isEmptyScope(scope, language.members)) {
-      const message = `${quote(written)} has no effect: [DEFAULT] lists no node for @${scope}`;
+      const message =
+        `${quote(written)} has no effect: no node matches @${scope}, ` +
+        `because the key "${scope}" in [DEFAULT] is missing or empty`;
       context.report('HA_CONF_NOT_USED', entry, message);
     }
     return true;

@@ -109,7 +109,9 @@ export function readServiceFile(
   if (!hasOther && sections.unsupported === 0) {
     const rids = own.map(({rid}) => rid).join(' ');
     const found =
-      own.length === 0 ? 'neither' : `only resources without an up or down state (${rids})`;
+      own.length === 0
+        ? 'neither'
+        : `neither. Its resources (${rids}) do not count, because they have no up or down state`;
     const expected = `a section [app#N] or launchers in ${source.folderPath}`;
     const message = `the service has nothing to start: it needs ${expected}, but has ${found}`;
     // If a resource section could not be read, its error already explains why there is nothing to
@@ -191,7 +193,9 @@ function trackOf(
 function reportLeftHalfUp(defaults: Defaults, report: Report): void {
   if (defaults.get('rollback') !== false) return;
   const message = 'rollback = no has no effect: a start that fails is always undone';
-  const hint = 'To find the cause, end the start at the failed resource: ha start SVC --upto RID.';
+  const hint =
+    'To investigate a failed start, start only the resources up to the one that fails: ' +
+    'ha start SVC --upto RID.';
   report('HA_CONF_NOT_USED', defaults.placeOf('rollback'), message, hint);
 }
 
@@ -312,8 +316,8 @@ function readDrpNodes(
       if (nodes.some((one) => one === name)) continue;
       if (clusterNodes.includes(name)) found.add(nodeName(name));
       else {
-        const effect = 'so nothing is replicated to it';
-        const message = `${key} names ${name}, which is not a cluster node, ${effect}`;
+        const effect = 'so no data is replicated to that node';
+        const message = `"${key}" lists ${name}, which is not a cluster node, ${effect}`;
         const hint =
           `Add ${name} to "nodes" in [cluster], so that an operator can start the service ` +
           'there.';

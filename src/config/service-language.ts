@@ -172,8 +172,8 @@ function reportSvcmgr({sections}: IniDocument, report: Report): void {
     // Skip provisioning commands, because ha never runs them.
     if (!entry.raw.includes('{svcmgr}') || entry.key.endsWith('provision')) continue;
     const message =
-      `${entry.key}: {svcmgr} runs ha, which supports actions such as start, stop and run, ` +
-      'but not the OpenSVC actions docker, oci and compliance';
+      `"${entry.key}" contains {svcmgr}, which now calls ha instead of OpenSVC's svcmgr. ` +
+      'Actions such as start, stop and run work, but the actions docker, oci and compliance do not';
     report('HA_CONF_VALUE_REPLACED', entry, message, hint);
   }
 }

@@ -148,7 +148,9 @@ function reportMisplaced(
   const own = keyIn(section);
   const counts = keyIn(base) ?? keyIn(document.sections.find(({name}) => name === 'DEFAULT'));
   if (own === undefined || isOff(own.raw) || !isOff(counts?.raw ?? '')) return;
-  const message = `scsireserv has no effect in [${section.name}], so ${base.name} is not reserved`;
+  const message =
+    `scsireserv has no effect in [${section.name}], ` +
+    `so ${base.name} is not protected by a SCSI reservation`;
   report('HA_CONF_UNKNOWN_KEY', own, message, `Move this line to [${base.name}].`);
 }
 

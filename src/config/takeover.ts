@@ -206,7 +206,7 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
         durationMs: config.quorum!.waitMs,
       },
       {
-        what: 'wait until the other nodes report the node as silent too',
+        what: 'wait until the other nodes also report the node as silent',
         durationMs: 3 * beatMs + 4 * delayMs,
       },
     ],
@@ -236,8 +236,8 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
     );
   return nodes.map((node) => [
     {what: `silence of ${node} on every link`, durationMs: silenceMs},
-    {what: 'wait, so that the node with more services fences first', durationMs: turnMs(node)},
-    {what: `every attempt to fence ${node}`, durationMs: fenceMsMax(config, node)},
+    {what: 'delay to let the node with more services fence first', durationMs: turnMs(node)},
+    {what: `fence ${node}, including all retries`, durationMs: fenceMsMax(config, node)},
   ]);
 }
 
@@ -268,7 +268,7 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   const onDisks = config.disks.map((disk) => {
     const lookMs = disk.renewMs + disk.ioMs;
     return [
-      {what: `time to notice the last write to ${disk.id}`, durationMs: lookMs},
+      {what: `see the last heartbeat on ${disk.id}`, durationMs: lookMs},
       {what: 'wait until the lease of the silent node expires', durationMs: waitOf(config, disk)},
       {what: `read ${disk.id} once more`, durationMs: rereadMs(disk)},
     ];

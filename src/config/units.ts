@@ -97,7 +97,9 @@ function checkUnit(resource: SystemdResource, fact: UnitFact, report: Report): v
   }
   if (fact.type === 'oneshot' && !fact.remains) {
     const setting = 'Type=oneshot without RemainAfterExit';
-    const message = `${rid}: ${unit} has ${setting}, so it never stays active`;
+    const message =
+      `${rid}: ${unit} has ${setting}, ` +
+      'so systemd reports it as inactive as soon as its start command has finished';
     report('HA_CONF_UNIT_ONESHOT', place, message);
   }
   checkTimeout(resource, ['start', fact.startMs, resource.startMs], report);

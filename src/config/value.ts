@@ -175,7 +175,7 @@ function checkPeriod(entry: IniEntry, report: Report): number | null {
   const text = entry.raw.startsWith('@') ? entry.raw.slice(1) : entry.raw;
   const valueMs = parseDuration(text, entry.raw.startsWith('@') ? 'm' : 's');
   const hint =
-    'Write only an interval, such as "@1" for one minute. This key takes no time windows.';
+    'Write only an interval, such as "@1" for one minute. Time windows are not allowed here.';
   return valueMs ?? bad(entry, 'an interval such as "@10"', report, hint);
 }
 
@@ -414,7 +414,8 @@ function checkCommand(
 ): readonly string[] | null {
   const verb = checkVerb(entry, pathOnly, report);
   if (verb === null || verb.kind === 'command') return verb?.words ?? null;
-  return bad(entry, 'a command', report, 'Write the absolute path of a program and its arguments.');
+  const hint = 'Write the absolute path of a program, followed by any arguments.';
+  return bad(entry, 'a command', report, hint);
 }
 
 function badCommand(entry: IniEntry, failure: WordsFailure, report: Report): null {

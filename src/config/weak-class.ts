@@ -20,6 +20,8 @@ export interface WrittenClass {
 export function reportWeakClass(written: WrittenClass, report: Report): void {
   const {serviceClass, place, hasData, nodeCount} = written;
   if (serviceClass === null || serviceClass === 'data' || !hasData || nodeCount < 2) return;
-  const message = `with class ${serviceClass}, two nodes could write to the service's data at once`;
+  const message =
+    `class ${serviceClass} allows a takeover without proof that the failed node is off, ` +
+    "so two nodes could write to the service's data at the same time";
   report('HA_CONF_CLASS_WEAK', place, message);
 }

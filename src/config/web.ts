@@ -79,7 +79,8 @@ export function readWeb(
     const tls = tlsOf(values, node, report);
     const needsToken = values.get('orders', node) === true || values.get('look', node) === 'token';
     if (needsToken && tls === null && listen.some(({host}) => !isLoopback(host))) {
-      const message = 'tokens cross the network unencrypted, so others can read and use them';
+      const message =
+        '[web] listens on the network without TLS, so others can read and use the access tokens';
       report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
     }
     return {

@@ -58,7 +58,7 @@ export class FieldReader {
     const isText = (one: unknown): one is string =>
       typeof one === 'string' && one.length <= charsMax && isPlain(one);
     if (Array.isArray(value) && value.length <= max && value.every(isText)) return value;
-    const what = `at most ${max} texts of at most ${charsMax} characters`;
+    const what = `a list of at most ${max} texts, each with at most ${charsMax} characters`;
     this.#expected(key, what, value);
     return [];
   }

@@ -186,9 +186,9 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
-   * Asks a peer for the checksums of its service files, one per service. `seen` is a digest of the
-   * sender's own checksums and alarms. If it differs from what the peer last got from the sender,
-   * the peer soon compares its files with the sender's again.
+   * Node A asks node B for the checksums of B's service files, one per service. `seen` is a digest
+   * of A's own checksums and alarms. If it has changed since A's last request, B schedules a new
+   * comparison of their files.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */

@@ -98,7 +98,9 @@ async function callOnce(
     if (action === 'start') {
       return {kind: 'failed', detail: stored.fault, durationMs: 0, untouched: true};
     }
-    order.context.log(`running the stop command despite this error: ${stored.fault}`);
+    order.context.log(
+      `running the stop command, although some of its variables can not be read: ${stored.fault}`,
+    );
   }
   const context = withRest(order.context, sinceMs);
   const result = await call({

@@ -106,7 +106,7 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
     if (state === 'unknown')
       return {
         off: false,
-        detail: `${asked.text}: the power state is unknown, so the node may still be on`,
+        detail: `${asked.text}: the power state is unknown, so the node might still be on`,
       };
     if (ports.signal.aborted || performance.now() + 2 * powerPollMs >= untilMs) {
       return {off: false, detail: `${asked.text}: the node is still on`};
@@ -132,7 +132,10 @@ async function whyDoubted(
   seenOn.note(fence, state);
   if (seenOn.knows(fence)) return null;
   if (state === 'unknown')
-    return `${text}: the fence device reports no power state, so it might not control ${node}`;
+    return (
+      `${text}: the fence device does not report whether ${node} is on or off, ` +
+      `so it might not control ${node}`
+    );
   const doubt =
     `the fence device has never reported ${node} as on, ` +
     'so the device might control a different machine';

@@ -102,7 +102,7 @@ class OcfAgents {
   async #refuseRoles(order: Order): Promise<StepOutcome | null> {
     if (order.resource.unpromoted || !(await this.#hasRoles(order))) return null;
     const detail =
-      `${this.pathOf(order.resource)}: this agent has a promoted role, but ha can not ` +
+      `${this.pathOf(order.resource)}: this agent is promotable (master/slave), but ha can not ` +
       'promote resources. If the resource works without a promotion, set unpromoted = yes';
     return {kind: 'failed', detail, durationMs: 0, untouched: true};
   }

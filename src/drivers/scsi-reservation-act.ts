@@ -81,10 +81,15 @@ export async function registerLun(
   if (missed.length > 0) {
     const some = `${lun.targets.length - missed.length} of ${lun.targets.length}`;
     notes.push(
-      `${lun.device}: this node's key is registered on only ${some} paths: ${missed[0]!.says}`,
+      `${lun.device}: this node's key is registered on only ${some} paths. ` +
+        `The first error was: ${missed[0]!.says}`,
     );
   }
-  if (fleeting) notes.push(`${lun.device}: this disk loses its reservations when its power fails`);
+  if (fleeting)
+    notes.push(
+      `${lun.device}: this disk does not support APTPL, so it loses its reservations when its ` +
+        'power fails',
+    );
   return notes;
 }
 
@@ -157,8 +162,8 @@ async function giveStep(
   const gave = await give(lun, {...order, abort}, path);
   if (gave.kind !== 'unsupported') return {gave, note: ''};
   path.log(
-    `${path.target}: the disk does not support PREEMPT AND ABORT, so a plain PREEMPT is ` +
-      `tried: ${gave.says}`,
+    `${path.target}: the disk does not support PREEMPT AND ABORT (${gave.says}), ` +
+      'so ha tries a plain PREEMPT',
   );
   return {gave: await give(lun, {...order, abort: false}, path), note};
 }

@@ -39,7 +39,7 @@ export function nextStep(seen: LunSeen, self: Self): LunStep {
   if (why !== null) return {kind: 'refuse', why};
   const own = keyOf(self.scheme, self.node, self.epoch);
   if (!seen.keys.includes(own))
-    return {kind: 'refuse', why: `this node's key ${own} is not registered`};
+    return {kind: 'refuse', why: `this node's key ${own} is not registered on the disk`};
   const {holder} = seen;
   // If another node holds the reservation, preempt its key first. This one command removes the key
   // and transfers the reservation to this node.
@@ -67,7 +67,7 @@ export function obstacle({keys, holder}: LunSeen, self: Self): string | null {
     if (owner === null) {
       return (
         `the registered key ${key} does not belong to any node of this service. Another cluster ` +
-        'may be using the disk'
+        'might be using the disk'
       );
     }
     if (owner.epoch !== null && self.epoch > 0 && isLater(owner.epoch, self.epoch & 0xffff)) {
@@ -107,14 +107,14 @@ export function judgeLun({keys, holder}: LunSeen, self: Self, paths: number): Lu
     return {state: 'up', lost: false, says: coverage(keys, self, {ours, paths})};
   if (keys.some(anyOurs) || (holder !== null && anyOurs(holder.key))) {
     const says =
-      `this node is registered on ${ours} of ${paths} paths, ` +
-      `but the reservation is held by ${by}`;
+      `this node has an old or current key on the disk, but the reservation is held by ${by}; ` +
+      `this node's current key is registered on ${ours} of ${paths} paths`;
     return {state: 'unknown', lost: true, says};
   }
   return {
     state: 'down',
     lost: true,
-    says: `this node is not registered; the reservation is held by ${by}`,
+    says: `this node's key is not registered on the disk; the reservation is held by ${by}`,
   };
 }
 

@@ -149,7 +149,7 @@ export type Seen =
  * Reads the keys and the reservation over the first path that works. `silent` lists the paths that
  * did not work.
  *
- * These are two separate commands, so another node may change the keys or the reservation in
+ * One command reads the keys and another the reservation, so another node might change either in
  * between. That is harmless, because callers read both again after every change that they make.
  */
 export async function readLun(lun: Lun, budget: Budget): Promise<Seen> {

@@ -86,7 +86,7 @@ export function loadFault(unit: Unit): string | null {
     case 'not-found':
       return `${unit.name}: no such unit`;
     case 'masked':
-      return `${unit.name}: it is masked. To unmask it, type: systemctl unmask ${unit.name}`;
+      return `${unit.name}: the unit is masked. To unmask it, type: systemctl unmask ${unit.name}`;
     case 'error':
     case 'bad-setting':
       return (
@@ -152,5 +152,5 @@ function restingVerdict(unit: Unit, text: string): ProbeOutcome {
 
 function activatingText({sub}: Unit): string {
   if (!sub.startsWith('auto-restart')) return ': it is still being started';
-  return ': it ended, and systemd will restart it (Restart=)';
+  return ': it ended, and systemd will restart it because the unit sets Restart=';
 }

@@ -94,8 +94,9 @@ async function hold(order: Order): Promise<void> {
   if (fault === null) await reloadUnits(order, 'start');
   else
     order.context.log(
-      'the drop-in file can not be written, so during a shutdown, systemd might stop the unit ' +
-        `while the service still needs it: ${fault}`,
+      `the systemd drop-in file for ${order.resource.unit} can not be written: ${fault}. ` +
+        'Without that file, systemd might stop the unit during a shutdown of this node, ' +
+        'while the service still needs it',
     );
 }
 

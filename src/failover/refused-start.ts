@@ -12,9 +12,9 @@ interface End {
 }
 
 /**
- * Adds `refusedBy` to the result if the start was refused rather than failed. That is so if the
- * failed steps changed nothing, and the earlier steps were rolled back cleanly. `ends` holds the
- * step results of the stage in which the start ended.
+ * Adds `refusedBy` to the result of an unsuccessful start if it counts as a refusal: the required
+ * steps that did not succeed changed nothing, and the earlier steps were rolled back cleanly.
+ * `ends` holds the step results of the last stage that ran.
  */
 export function withRefusal<Ended extends Omit<PlanOutcome, 'durationMs'>>(
   ended: Ended,

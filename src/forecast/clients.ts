@@ -14,7 +14,7 @@ export function forecastClients(ground: Ground): FaultForecast {
   const {name, track} = service;
   const base = {
     fault: 'clients',
-    title: `${owner} loses the network to its clients`,
+    title: `${owner} loses the connection to its clients`,
     condition: null,
     proof: null,
   };

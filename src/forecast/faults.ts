@@ -48,7 +48,7 @@ export const faultSpecs: readonly FaultSpec[] = [
   },
   {
     id: 'network-cut',
-    title: () => 'every link is cut, but both nodes run',
+    title: () => 'every link is cut, but both nodes stay up',
     signs: {links: false, disk: true, arbiter: true},
     owner: 'alive',
     absent: ({links}) => (links.length > 0 ? null : 'no network link is configured'),

@@ -108,7 +108,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
   const rights = rightsOf(ground, signs);
   if (!isBound || rights === null) {
     const why = !isBound
-      ? `keeps running, because ${service.name} needs no lease`
+      ? `keeps running: ${service.name} does not need a lease`
       : signs.links
         ? 'keeps running: the other node confirms that it will not take over'
         : 'keeps running: it renews its lease';
@@ -125,7 +125,7 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     moment(ground, endMs, `its lease for ${service.name} expires`),
   ];
   if (timeoutMs !== null) {
-    const text = 'is reset by its daemon or its watchdog if the stop hangs';
+    const text = 'is reset by its daemon or its watchdog, but only if the stop hangs';
     moments.push(moment(ground, [endMs[0], endMs[1] + 2 * timeoutMs], text));
   }
   const stop = {fromMs: moments[0]!.fromMs, untilMs: moments[0]!.untilMs!};

@@ -54,7 +54,7 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
   const {start} = contender;
   const moments = [...owner.moments, ...contender.moments];
   if (start !== null) {
-    const text = `starts ${ground.service.name}, after it has recorded the decision`;
+    const text = `records the decision, then starts ${ground.service.name}`;
     moments.push({...start, node: ground.contender, text, reason: null});
   }
   moments.sort((left, right) => left.fromMs - right.fromMs);
@@ -94,7 +94,9 @@ function contenderIsOff(
   const firstMs = Math.min(...config.links.map(({deadMs}) => deadMs)) - config.timing.beatMs;
   const lastMs = Math.max(...config.links.map(({deadMs}) => deadMs)) + config.timing.delayMs;
   const span = {fromMs: firstMs, untilMs: lastMs + fenceMsMax(config, contender)};
-  const text = `is switched off by ${owner}, which fences first because it runs more services`;
+  const text =
+    `is switched off by ${owner}, which fences first because it runs more services ` +
+    `than ${contender}`;
   return {
     ...named,
     outcome: 'stays',
@@ -163,8 +165,7 @@ function isLax({serviceClass}: ServiceConfig): boolean {
 
 function staysText({owner}: Ground, {spec}: Played): string {
   if (spec.owner === 'unattended') return `It stays on ${owner}, where no daemon supervises it.`;
-  if (spec.owner === 'asleep')
-    return `It hangs together with ${owner}, and resumes when ${owner} does.`;
+  if (spec.owner === 'asleep') return `It stays on ${owner}, and hangs until ${owner} resumes.`;
   return `It stays on ${owner}.`;
 }
 

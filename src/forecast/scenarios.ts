@@ -117,7 +117,7 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
   const isFenced = nodes.every((node) => config.fences.some((fence) => fence.node === node));
   const failing = isFenced
     ? 'both fencing and its watchdog fail'
-    : 'its watchdog fails (it is broken, or a virtual machine is paused)';
+    : 'its watchdog fails (because it is broken, or the node is a paused VM)';
   const title = `a node loses its links and ${mainstay(config)}; at the same time, ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
   return [{kind: 'split', title, condition: null, remedy}];

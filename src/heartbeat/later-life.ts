@@ -21,8 +21,8 @@ export class LaterLife {
    */
   readonly #silenceMs: number;
   /**
-   * For each other node: the number of the last heartbeat that it has received from the daemon with
-   * the higher incarnation.
+   * Other nodes report a daemon with our node name and a higher incarnation than ours. For each of
+   * these nodes: the sequence number of the last heartbeat that it received from that daemon.
    */
   readonly #heard = new Map<number, number>();
   #incarnation = 0;

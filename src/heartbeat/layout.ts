@@ -152,7 +152,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 6,
     meaning: 'frame number, from 1 in each incarnation; all links and disks share one counter',
   },
-  {name: 'decisionAge', bytes: 2, meaning: 'how late the engine is, ms, at most 65,535'},
+  {name: 'decisionAge', bytes: 2, meaning: 'delay of the engine in ms, at most 65,535'},
   {name: 'peerPort', bytes: 2, meaning: 'TCP port of the peer channel; 0: none'},
   {
     name: 'configDigest',

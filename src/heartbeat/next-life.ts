@@ -22,6 +22,6 @@ export function nextIncarnation(stored: number, wallMs: number): number {
   const date = Math.floor(wallMs / 1_000);
   const step = date < stored ? 1 + (Math.floor(wallMs) % stepMax) : 1;
   const next = Math.max(stored + step, date);
-  assert(next < 2 ** 48, `incarnation ${next} does not fit into a heartbeat`);
+  assert(next < 2 ** 48, `incarnation ${next} is too large to be sent in a heartbeat`);
   return next;
 }

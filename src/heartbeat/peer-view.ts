@@ -133,7 +133,10 @@ export class PeerView {
     const track = peer.tracks[this.#indexOf(medium)]!;
     const health = track.health(nowMs, peer.isFresh(nowMs));
     if (health.fault !== null || !this.hasStranger(node, nowMs)) return health;
-    return {...health, fault: `another machine, or an older daemon, uses the name ${node}`};
+    return {
+      ...health,
+      fault: `a second machine, or an earlier daemon that has not exited, uses the name ${node}`,
+    };
   }
 
   /**
@@ -243,7 +246,7 @@ export class PeerView {
 
   #peerOf(node: NodeName): PeerTrack {
     const peer = this.#peerByName.get(node);
-    assert(peer !== undefined, 'the node is not a peer of this node');
+    assert(peer !== undefined, 'the given node is not a peer of the local node');
     return peer;
   }
 }

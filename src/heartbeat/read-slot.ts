@@ -27,8 +27,8 @@ export interface SlotOwner {
 }
 
 /**
- * Reads the header of the first record, and checks the cluster, the node and the disk. The
- * signature is NOT verified yet.
+ * Reads the header of the first record, and checks that it names our cluster, the node that owns
+ * the slot, and this disk. The signature is NOT verified yet.
  */
 export function peekLiveness(
   record: Uint8Array,

@@ -30,10 +30,8 @@ interface Accepted {
    */
   readonly firstOfLife: boolean;
   /**
-   * True if the heartbeat shows that its sender is alive now. False in two cases, in which the
-   * heartbeat may be old:
-   * - It was queued during a stall of this daemon.
-   * - It was found in our first read of a slot, and acknowledges no recent heartbeat of ours.
+   * It was already on the heartbeat disk when we first read the sender's slot, and nothing shows
+   * that it is new: it does not acknowledge a recent heartbeat of ours.
    */
   readonly fresh: boolean;
 }

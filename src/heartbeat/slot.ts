@@ -45,7 +45,7 @@ export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
 }
 
 const goneBack =
-  'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+  'went back to an older heartbeat: an old disk image was restored, or two machines ' +
   'write to this slot';
 
 /** The messages about a slot that can not be trusted. */

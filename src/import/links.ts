@@ -31,7 +31,7 @@ export function firstLinks(
     const named = keys.filter(([name]) => name !== 'type').map((key) => key.join(' = '));
     notes.changed(
       `Only the first ${linksMax} networks became heartbeat links. ` +
-        `This one was left out: ${named.join(', ')}`,
+        `This network was left out: ${named.join(', ')}`,
     );
   }
   return links.slice(0, linksMax);

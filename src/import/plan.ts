@@ -51,7 +51,7 @@ const commentColumns = 98;
 
 export function filesOf(plan: Plan): Imported {
   const {source, cluster, services, notes} = plan;
-  const head = `# Made by "ha import" from ${source}. The same file on every node.`;
+  const head = `# Made by "ha import" from ${source}. Use the same file on every node.`;
   const shown = [{name: 'cluster', sections: cluster}, ...services].map(({name, sections}) => ({
     name: `${name}.conf`,
     text: textOf(head, sections.map(forTerminal), name !== 'cluster'),

@@ -95,7 +95,9 @@ function take(
   } else if (state.point !== null && state.anchored) {
     const link = {previousHash: state.point.hash, hash: record.hash, hashText};
     if (!hashFits(line, link)) {
-      const text = `record ${record.seq} was changed: its checksum ${record.hash} is wrong`;
+      const text =
+        `record ${record.seq} was changed after it was written: its checksum ${record.hash} ` +
+        'does not match';
       state.faults.push({kind: 'altered', line: number, expectedSeq, text});
     }
   }

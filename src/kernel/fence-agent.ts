@@ -106,7 +106,7 @@ const unfit: Readonly<Record<string, string>> = {
   fence_brocade: fabric,
   fence_cisco_mds: fabric,
   fence_compute: elsewhere,
-  fence_crosslink: 'it assumes that a node that does not answer ping is off',
+  fence_crosslink: 'it reports a node as off merely because the node does not answer ping',
   fence_dummy: 'it is only for tests, and switches nothing off',
   fence_evacuate: elsewhere,
   fence_heuristics_ping: 'it only runs a ping test, and switches nothing off',
@@ -124,9 +124,10 @@ const unfit: Readonly<Record<string, string>> = {
  */
 const unfitParameters: Readonly<Record<string, string>> = {
   missing_as_off:
-    'if the agent can not find a virtual machine, it reports "off", although the machine ' +
-    'might be running on another host',
-  network_fencing: 'it only disconnects the node from the network, and then reports it as off',
+    'the agent reports "off" for a virtual machine that it can not find, even if that machine ' +
+    'is running on another host',
+  network_fencing:
+    'the agent only disconnects the node from the network, and then reports the node as off',
 };
 
 /**
@@ -140,7 +141,7 @@ export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>)
   for (const [key, value] of parameters) {
     const meaning = unfitParameters[key.replaceAll('-', '_')];
     if (meaning === undefined || !isTrue(value)) continue;
-    return `${name} can not prove that a node is off with ${key} = ${value}: ${meaning}`;
+    return `with ${key} = ${value}, ${name} can not prove that a node is off: ${meaning}`;
   }
   return null;
 }

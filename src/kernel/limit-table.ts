@@ -43,7 +43,11 @@ const cluster = table({
     of: "blocks in one node's slot on a heartbeat disk (`slot_blocks`)",
     beyond: outOfRange,
   },
-  slot: {most: 2 ** 40, of: 'start block of a slot (`slot`)', beyond: outOfRange},
+  slot: {
+    most: 2 ** 40,
+    of: "block number where a node's slot on a heartbeat disk begins (`slot`)",
+    beyond: outOfRange,
+  },
   fenceLevels: {most: 9, of: 'levels of `[fence#NODE.LEVEL]`', beyond: outOfRange},
   pingTargets: {most: 8, of: '`targets` of `[ping]`', beyond: 'HA_CONF_PING_TARGETS'},
   endpoints: {most: 9, of: '`endpoints` of `[arbitrator#1]`', beyond: tooMany},
@@ -73,7 +77,7 @@ const files = table({
   brackets: {most: 20, of: 'nested parentheses in an expression', beyond: 'HA_CONF_EXPRESSION'},
   findings: {
     most: 200,
-    of: 'errors that `ha check` prints; the same limit applies to warnings and to notes',
+    of: 'messages of each severity (error, warning, note) that `ha check` prints',
     beyond: 'HA_CONF_MORE_FINDINGS',
   },
   clusterKeys: {most: 2, of: 'keys in `secret.key`', beyond: 'HA_KEY_FORMAT'},
@@ -98,7 +102,7 @@ const files = table({
 const service = table({
   resources: {most: 64, of: 'resources of a service', beyond: tooMany},
   launchers: {most: 128, of: 'launchers in `NAME.d`', beyond: tooMany},
-  conditions: {most: 64, of: 'conditions of an action (`start_requires`)', beyond: badValue},
+  conditions: {most: 64, of: 'conditions in a key such as `start_requires`', beyond: badValue},
   scheduleChars: {most: 2_048, of: 'characters of a schedule', beyond: badValue},
   scheduleEntries: {most: 32, of: 'entries of a schedule', beyond: badValue},
   interfaceChars: {most: 15, of: 'characters in the name of an interface', beyond: badValue},
@@ -157,7 +161,7 @@ const running = table({
   },
   plans: {
     most: 32,
-    of: 'parallel service starts and stops on a node; at most 28 of them can be starts',
+    of: 'services that a node starts or stops at the same time (at most 28 may be starting)',
     beyond: 'The others wait.',
   },
   tasks: {most: 4, of: 'tasks that run at once on a node', beyond: 'The others wait.'},
@@ -165,12 +169,12 @@ const running = table({
     most: 500,
     of: 'faults that a node tracks for alerts',
     beyond:
-      'Resolved faults are forgotten to make room. If none is resolved, new faults cause no alert.',
+      'Resolved faults are forgotten. If all faults are unresolved, a new fault causes no alert.',
   },
   alertNotes: {
     most: 200,
     of: 'records of sent alerts, which the nodes share so that no alert is sent twice',
-    beyond: 'The oldest alerts may be sent twice.',
+    beyond: 'The oldest alerts might be sent twice.',
   },
   webTokens: {most: 100, of: 'tokens in `web-tokens`', beyond: 'No token is accepted.'},
   webConnections: {

@@ -45,22 +45,23 @@ export const reasons = {
   'peer-not-proven-dead': 'the other node is silent, but is not proven to be off',
   'peer-disk-alive': 'the other node still writes heartbeats to the shared disk',
   'copy-behind': "this node's copy of the data lacks the last writes of the failed node",
-  'copy-unheard': "this node's copy of the data may lack writes of the failed node",
+  'copy-unheard':
+    'another node has been silent since this daemon started, and might have newer data',
   'disk-wait': "the other node's disk lease has not expired yet",
   'disk-unreadable':
     'this node can not read or write the shared disk, so it can not check the disk lease',
-  'ping-unanswered': 'the ping targets do not answer, so this node may be cut off from the network',
+  'ping-unanswered':
+    'the ping targets do not answer, so this node might be cut off from the network',
   'quorum-granted':
-    'the other node has been out of contact with a majority for long enough to allow a takeover',
+    'the other node has been without quorum for so long that it must have stopped the service',
   'quorum-wait':
     'the other node might have lost quorum only moments ago, so its services might still run',
   'no-quorum': 'this node has no majority: it is in contact with too few nodes',
-  'arbiter-wait': 'the other node may still hold its lease in the arbiter',
+  'arbiter-wait': 'the other node might still hold its lease in the arbiter',
   'arbiter-unreachable': 'the arbiter does not answer, so no lease can be checked or renewed',
   'arbiter-no-member':
-    'the other node never had a lease in this arbiter, so the arbiter can not prove that it ' +
-    'has stopped',
-  'arbiter-back': 'the arbiter is reachable again, and this node holds a lease in it',
+    'the other node never had a lease in this arbiter, so its missing lease proves nothing',
+  'arbiter-back': 'this node can reach the arbiter again, and holds a lease there',
   'arbiter-lost': 'this node has no lease in the arbiter',
   'no-right':
     'to run the service, this node needs either a valid lease or contact with all other nodes',
@@ -68,13 +69,13 @@ export const reasons = {
     "the other node is silent, but the service's class needs stronger proof that it has " +
     'stopped there',
   'peer-stop-failed':
-    'the other node failed to stop the service, so the service may still run there',
+    'the other node failed to stop the service, so the service might still run there',
   'peer-state-unknown': 'the state of the service on the other node is not known yet',
   'peer-frozen': 'the service is frozen on the other node',
   'peer-maintenance':
     'the daemon of the other node was stopped for maintenance, and its services keep running',
   'auth-failing':
-    'the other node may be alive: its heartbeats still arrive, but with a wrong signature',
+    'the other node might be alive: its heartbeats still arrive, but with a wrong signature',
   'links-degraded': 'a heartbeat link to the other node does not work correctly',
   'one-way': 'heartbeats from the other node arrive, but that node receives none from this node',
   'frozen': 'the service is frozen here',
@@ -115,7 +116,7 @@ export const reasons = {
   'self-fenced': 'this node lost its lease and could not stop the service, so it resets itself',
   'watchdog-armed': 'the watchdog is armed: it resets this node if the lease is lost',
   'watchdog-released': 'the watchdog was disarmed, because no service on this node needs it',
-  'watchdog-failed': 'the watchdog can not be armed or fed',
+  'watchdog-failed': 'this node can not arm its watchdog, or can not send keepalives to it',
   'reservation-lost':
     "another machine has reserved the service's disks, or removed this node's reservation",
   'clients-elsewhere': 'the service moves because clients can reach another node, but not this one',
@@ -167,7 +168,7 @@ export const reasons = {
   'outcome-unknown': 'an action ended without a clear result',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's probes have not given a clear result yet",
-  'left-running': 'a start or stop from before the daemon restarted might still be in progress',
+  'left-running': 'a start or stop begun by the previous daemon might still be running',
   'cleared': 'an operator cleared the failure',
   'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',
   'declared':

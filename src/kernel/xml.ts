@@ -47,7 +47,7 @@ const attribute = /\s+([\w.:-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g;
 /** Returns the root element of a document. The error says what is wrong and in which line. */
 export function readXml(source: string): Result<XmlElement, string> {
   if (source.length > charsMax) {
-    return err(`expected at most ${charsMax} characters, found ${source.length}`);
+    return err(`the XML document has ${source.length} characters, but the limit is ${charsMax}`);
   }
   const reader = new Reader(source);
   const fault = reader.read();
@@ -105,8 +105,8 @@ class Reader {
   #begin(name: string, text: string, isEmpty: boolean): string | null {
     if (this.root !== null) return `the document has a second root element, <${name}>`;
     this.#elements += 1;
-    if (this.#elements > elementsMax) return `expected at most ${elementsMax} elements`;
-    if (this.#open.length >= depthMax) return `expected at most ${depthMax} nested elements`;
+    if (this.#elements > elementsMax) return `the XML has more than ${elementsMax} elements`;
+    if (this.#open.length >= depthMax) return `the XML is more than ${depthMax} levels deep`;
     const attributes = attributesOf(text);
     if (typeof attributes === 'string') return `<${name}> ${attributes}`;
     this.#open.push({name, attributes, children: [], text: ''});

@@ -94,8 +94,8 @@ export class SimFencer {
         return {
           off: false,
           detail:
-            `status: ${before}; the device has never reported this node as "on", so it is not ` +
-            'trusted',
+            `status: ${before}; the device has never reported the node as "on", ` +
+            'so the device is not trusted',
         };
     }
     const ordered = yield* this.#ask(fence, 'off', untilMs);

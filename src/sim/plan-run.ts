@@ -72,7 +72,7 @@ export class PlanRun {
     const failures: string[] = [];
     for (const [index, step] of plan.steps.entries()) {
       if (signal.aborted) {
-        failures.push(`cancelled before the stop of ${step.rid} and the resources after it`);
+        failures.push(`${step.rid} and all remaining resources (the stop was cancelled)`);
         break;
       }
       this.#report(step, index, {action: 'stop', phase: 'begin', detail: ''});
@@ -202,8 +202,8 @@ export class PlanRun {
     const isDown = seen.verifiable && seen.state === 'down';
     return isDown
       ? null
-      : 'the result of its start is unknown, and no probe confirms that it is ' +
-          `down; ${lookText(seen)}`;
+      : 'the result of its start is unknown, and after the rollback no probe confirmed that the ' +
+          `resource is down; ${lookText(seen)}`;
   }
 
   *#lookUntil(

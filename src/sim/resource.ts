@@ -169,8 +169,8 @@ export class Resource {
   }
 
   /**
-   * True if a script that the daemon recorded as started, but not as finished, is really still
-   * running.
+   * The daemon records each script when it starts, and removes the record when it exits. True if
+   * one of the recorded scripts is still running.
    */
   get mayBeLeft(): boolean {
     return this.#entered.some((one) => this.#processes.has(one.process));

@@ -58,7 +58,7 @@ export function parseScenario(text: string): Result<Scenario, string> {
     }
   });
   if (shape.services.length === 0)
-    faults.push('expected a line that begins with "service", found none');
+    faults.push('the scenario does not define a service: add a line such as "service web"');
   return faults.length > 0 ? err(faults.join('\n')) : ok({shape, noise, lines});
 }
 

@@ -107,8 +107,8 @@ function unheardSentence({services}: DaemonView, {state}: NodeView): readonly st
   if (state === 'dead' || waits.length === 0) return [];
   const which = waits.length === services.length ? '' : ' of class exclusive or data';
   return [
-    `This daemon starts no services${which} until it receives a heartbeat from that node, or has ` +
-      'proof that the node is off.',
+    `This daemon does not start any services${which} until it receives a heartbeat from that ` +
+      'node, or has proof that the node is off.',
   ];
 }
 

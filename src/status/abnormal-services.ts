@@ -77,7 +77,7 @@ function droppedItem({name, dropped, instances}: ServiceView): readonly Item[] {
       title: `${name} is no longer configured, but is still ${own.state} on ${own.node}`,
       ageMs: null,
       sentences: [
-        'The daemon monitors the service until it stops, but no other node would take it over.',
+        'The daemon still monitors the running service, but no other node would take it over.',
         'Stop the service, or restore its configuration file and reload the daemon:',
       ],
       commands: [`ha stop ${name}`, 'ha daemon reload'],
@@ -196,9 +196,9 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Finds the peer that keeps this node from starting a service, so that messages can name it.
- * `waiting` says why the start is blocked. If this node's verdict about a peer gives the same
- * reason as `waiting`, returns that peer. Otherwise returns the first silent or dead node, or null.
+ * Returns the peer that blocks the start of a service, so that messages can name it. For each peer,
+ * this node records why it may or may not take over from it. The result is the peer whose recorded
+ * reason is `waiting.reason`. If there is none, it is the first silent or dead node, or null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -268,8 +268,8 @@ function frozenItem(service: ServiceView): readonly Item[] {
     : isUp
       ? isDownThere
         ? 'it can not fail over to a node where it is frozen'
-        : 'no other node takes it over'
-      : 'it does not start while frozen, and no reachable node runs it';
+        : 'no other node takes it over, even after a failure'
+      : 'it will not start there, and it is not running on any reachable node';
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {

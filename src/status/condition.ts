@@ -18,14 +18,15 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha takeover (?<service>\S+) --yes/,
     ({service}) =>
-      `Run the next command only if ${service} runs on no other node. Check its processes and ` +
-      `mounts on the other nodes. If ${service} is still running anywhere, it will run twice.`,
+      `Run the next command only if ${service} runs on no other node. On the other nodes, look ` +
+      `for processes and mounts of ${service}. ` +
+      `If ${service} is still running anywhere, it will run twice.`,
   ],
   [
     /^ha clear (?<service>\S+) --confirm-stopped/,
     ({service}) =>
-      `Run the next command only if no part of ${service} runs on the node where its stop ` +
-      'failed. Check its processes, mounts and addresses there.',
+      `Run the next command only if no part of ${service} runs on the node where the stop ` +
+      `failed. On that node, look for processes, mounts and addresses of ${service}.`,
   ],
   [
     /^ha start (?<service>\S+) --force/,

@@ -43,12 +43,14 @@ export interface Explanation {
 
 /** What proof a takeover needs, for each service class. */
 const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
-  none: 'needs no proof (P0): missing heartbeats are enough for a takeover',
-  address: 'needs P1: working network links on the node that takes over',
-  exclusive: 'needs P2: an expired lease, a clean shutdown, fencing or confirm-dead',
+  none: 'needs no proof (P0): missing heartbeats are enough',
+  address: 'needs proof P1: working network links on the node that takes over',
+  exclusive:
+    'needs proof P2 that the other node has stopped the service: an expired lease, a majority, ' +
+    'a clean shutdown, fencing or confirm-dead',
   data:
-    'needs P3: an expired lease with an armed watchdog, a clean shutdown, fencing or ' +
-    'confirm-dead',
+    'needs proof P3 that the other node has stopped the service: an expired lease with an ' +
+    'armed watchdog, a clean shutdown, fencing or confirm-dead',
 };
 
 export function explain(explanation: Explanation): readonly Line[] {
@@ -58,7 +60,7 @@ export function explain(explanation: Explanation): readonly Line[] {
       strong(service.name),
       ` ${whereItRuns(explanation)}; class ${service.serviceClass}, epoch ${service.epoch}`,
     ],
-    [dim(`a takeover ${classNeeds[service.serviceClass]}`)],
+    ...paragraph(`a takeover ${classNeeds[service.serviceClass]}`, 0, 'dim'),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
   ];
   const body = service.nodes.flatMap((node) => [blank, ...nodeLines(explanation, node)]);
@@ -83,7 +85,7 @@ function whereItRuns(explanation: Explanation): string {
   const stuck = instances.filter((instance) => instance.state === 'STOP_FAILED');
   if (stuck.length > 0) return `may still run on ${nodes(stuck)}`;
   const unknown = instances.filter((instance) => instance.state === 'UNKNOWN');
-  return unknown.length > 0 ? `may run on ${nodes(unknown)} (UNKNOWN there)` : 'runs nowhere';
+  return unknown.length > 0 ? `might run on ${nodes(unknown)} (UNKNOWN there)` : 'runs nowhere';
 }
 
 /**
@@ -195,7 +197,10 @@ function probeText(local: LocalInstanceView): string {
   if (local.probe === null) return 'not probed yet';
   const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
   if (!local.verified)
-    return `not possible, so the state is assumed from the last completed start or stop${age}`;
+    return (
+      'the service can not be probed, so its state is assumed from its last completed start or ' +
+      `stop${local.probeAgeMs === null ? '' : `; last checked ${formatAge(local.probeAgeMs)} ago`}`
+    );
   const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
   const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;
   return `${local.probe.state}${age}${each}`;

@@ -116,7 +116,7 @@ function pingLines({ping, node}: DaemonView): readonly Line[] {
   ]);
   const meaning = ping.reachable
     ? `the network of ${node} works`
-    : `the network of ${node} may have failed, so ${node} does not take over services of ` +
+    : `the network of ${node} might have failed, so ${node} does not take over services of ` +
       'class address';
   const count = ping.targets.filter(({answers}) => answers).length;
   return [

@@ -43,7 +43,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_node_state',
     type: 'gauge',
-    help: '1 for the current state of each node, as this node sees it.',
+    help: 'Always 1. The labels give the state of each node, as this node sees it.',
     samples: ({nodes}) => nodes.map(({name, state}) => ({labels: {node: name, state}, value: 1})),
   },
   {
@@ -56,7 +56,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_state',
     type: 'gauge',
-    help: '1 for the current state of each service on each node.',
+    help: 'Always 1. The labels give the state of the service on the node.',
     samples: ({services}) =>
       services.flatMap(({name, instances}) =>
         instances.map(({node, state}) => ({labels: {service: name, node, state}, value: 1})),
@@ -120,7 +120,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_takeover_possible',
     type: 'gauge',
-    help: '1 if automatic takeover is currently possible after the failure of another node.',
+    help: 'If another node failed now, would an automatic takeover be possible? 1 means yes.',
     samples: ({takeover}) => one(flag(takeover.possible), {source: takeover.source}),
   },
   {
@@ -145,7 +145,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_dataset_age_seconds',
     type: 'gauge',
-    help: 'Age of one dataset of a replica; lists only the 15 oldest datasets and the newest one.',
+    help: 'Data age of each dataset of a replica. Lists only the 15 oldest and the newest one.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, datasets = []}) =>
@@ -235,8 +235,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_fence_state',
     type: 'gauge',
     help:
-      'Always 1. The labels give a peer and its fencing state. Absent for peers that can not ' +
-      'be fenced.',
+      'Always 1. The labels give the name and fencing state of a peer. Absent for peers that ' +
+      'can not be fenced.',
     samples: ({nodes}) =>
       nodes.flatMap(({name, fence}) =>
         fence == null ? [] : [{labels: {node: name, state: fence.state}, value: 1}],

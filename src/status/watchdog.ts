@@ -8,6 +8,8 @@ export function watchdogText({watchdog}: DaemonView): string | null {
   const {state, timeoutMs, proof, detail, mode} = watchdog;
   const time = timeoutMs === null ? '' : `, timeout ${formatSpan(timeoutMs)}`;
   const worth =
-    state === 'armed' && proof !== null ? `, an expired lease gives proof of level ${proof}` : '';
+    state === 'armed' && proof !== null
+      ? `, so if this node's lease expires, a takeover has proof of level ${proof}`
+      : '';
   return `${state}${time}${worth} (mode = ${mode})${detail === '' ? '' : `: ${detail}`}`;
 }

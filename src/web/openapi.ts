@@ -67,7 +67,7 @@ const reading: Json = {
     query(
       'standby',
       'string',
-      'If set, checks instead that the service is stopped on this node and could start there',
+      'If set, the check passes only if the service is stopped on this node but could start here',
     ),
   ]),
   '/node': check('Whether this node can run services', []),

@@ -119,7 +119,7 @@ export function lineOf({scope, name, verb: word, body}: Order): OrderLine | stri
       return `${word} does not accept the field "${field}"`;
   }
   if (name !== null && manyServices.test(name))
-    return `${name} is not allowed over HTTP: name a single service`;
+    return `${name} selects several services, which is not allowed over HTTP: name just one`;
   const isConfirmed = body.confirm === true;
   if (isConfirmed && verb.confirm === undefined)
     return `${word} does not accept the field "confirm"`;

@@ -45,11 +45,11 @@ export function readCode(typed: string): Result<Grant, string> {
   const text = typed.replaceAll(/\s/g, '');
   const [first, ...parts] = text.split('.');
   if (first !== head) {
-    return err(`expected the code that "ha witness add" prints; it begins with ${head}`);
+    return err(`this is not a code from "ha witness add": such a code begins with ${head}`);
   }
   const sum = parts.pop() ?? '';
   if (parts.length !== 6 || sumOf([first, ...parts].join('.')) !== sum) {
-    return err('the code is not complete: copy the whole line again');
+    return err('the code is incomplete or damaged: copy the whole line again');
   }
   const [name = '', address = '', password = ''] = parts
     .slice(0, 3)

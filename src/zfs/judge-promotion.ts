@@ -57,7 +57,7 @@ export function judgePromotion(facts: PromotionFacts): Promotion {
   const isYoung = nowMs - asOfMs <= maxDelayMs;
   if (facts.allowed && isYoung) return {ok: true, text: `${loss}; auto_takeover allows this loss`};
   const late = facts.allowed
-    ? ` (the copy is too old for auto_takeover, whose limit is ${formatAge(maxDelayMs)})`
+    ? ` (the copy is too old for auto_takeover: sync_max_delay is ${formatAge(maxDelayMs)})`
     : '';
   const whole =
     `To keep all data, start ${service} on the node where it last ran, ` +
@@ -75,14 +75,14 @@ export function lossText(
 ): string {
   if (isUnused) {
     return (
-      `${dataset} on this node was never used by the service and never received a replica: ` +
-      'another node may have the data'
+      `${dataset} on this node was never used by the service, and nothing was replicated to it: ` +
+      "the service's data might be on another node"
     );
   }
   if (wasOriginal)
     return (
-      `${dataset} may lack data: since the service last ran on this node, it may have run on ` +
-      'another node'
+      `${dataset} might be out of date: the service might have run on another node more ` +
+      'recently than on this node'
     );
   const time = new Date(asOfMs).toISOString();
   const age = formatAge(Math.max(0, nowMs - asOfMs));

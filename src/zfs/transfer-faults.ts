@@ -65,8 +65,8 @@ const rules: readonly Rule[] = [
     pattern: /clones of previous snapshots exist|has dependent clones/,
     kind: 'busy',
     remedy:
-      'a clone uses the snapshot; on NODE, find the clone with "zfs list -o name,origin", and ' +
-      'remove it with "zfs destroy"',
+      'a clone uses the snapshot and blocks the transfer; on NODE, find the clone with ' +
+      '"zfs list -o name,origin", and remove the clone with "zfs destroy"',
   },
   {
     pattern: /inherited key must be loaded|encryption key does not match/,
@@ -78,7 +78,9 @@ const rules: readonly Rule[] = [
   {
     pattern: /IV set guid mismatch|raw .*(?:non-raw|unencrypted)/i,
     kind: 'form',
-    remedy: 'raw (encrypted) and plain transfers can not be mixed: a new full copy is needed',
+    remedy:
+      'raw (encrypted) and plain transfers can not be mixed in the replica DST on NODE: ' +
+      'a new full copy is needed',
   },
   {
     pattern: /pool must be upgraded|unsupported feature|feature .*not (?:enabled|supported)/i,

@@ -35,12 +35,12 @@ describe('a watchdog', () => {
     [
       'of software',
       {identity: 'Software Watchdog'},
-      'P2: Software Watchdog is a software timer, which also stops if the kernel hangs',
+      'P2: Software Watchdog is a software timer: it can not reset the node if the kernel hangs',
     ],
     [
       'of software, whatever is assumed',
       {identity: 'softdog', assume: 'no-vm-pause'},
-      'P2: softdog is a software timer, which also stops if the kernel hangs',
+      'P2: softdog is a software timer: it can not reset the node if the kernel hangs',
     ],
     [
       'that the end of a killed daemon disarms',
@@ -71,14 +71,18 @@ describe('a watchdog', () => {
       'that does not tell what it does',
       {options: null},
       'P2: iTCO_wdt: if the daemon is killed, ' +
-        'the watchdog might be disarmed and not reset the node',
+        'the watchdog might be disarmed and fail to reset the node',
     ],
     [
       'that does not tell, and is known',
       {options: null, identity: 'iamt_wdt'},
       'P2: iamt_wdt: the watchdog only raises an alarm, and does not reset the node',
     ],
-    ['without a name', {identity: ''}, 'P2: unidentified watchdog: it may be a software watchdog'],
+    [
+      'without a name',
+      {identity: ''},
+      'P2: unidentified watchdog: it might be a software watchdog',
+    ],
     ['behind a FIFO', {isDriver: false}, 'P2: iTCO_wdt: this is not a kernel watchdog device'],
     [
       'that the operator runs',

@@ -85,7 +85,7 @@ describe('the status of a group', () => {
     const text = samples.asyncSecondary.replaceAll('CET', 'IST');
     expect(judged(text)).toEqual([
       'warn',
-      'vv LXC.SVC1.DATA01 last sync can not be read (2014-03-05 10:19:42 IST)',
+      'vv LXC.SVC1.DATA01 last sync time can not be read (2014-03-05 10:19:42 IST)',
     ]);
   });
 });

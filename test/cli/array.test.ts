@@ -128,7 +128,7 @@ links   array2 2 of 2 up
     const place = configured(proxy.way('array1', uuid));
     const ask = (): Promise<Outcome> => place.ha(['array', 'check', 'array1']);
     expect((await ask()).stderr).toMatch(
-      /^ha: array1 can not be checked from this node: .*, and no service here/,
+      /^ha: array1 can not be checked from this node, because no service here/,
     );
     const other = '[array#array2]\ntype = hp3par\nmethod = cli\npwf = /etc/ha/pwf\n';
     appendFileSync(join(place.directory, 'conf', 'cluster.conf'), other);

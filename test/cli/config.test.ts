@@ -296,7 +296,7 @@ describe('ha config edit', () => {
     expect(failed.stderr).toContain('exit code 1');
     rmSync(dirname(/saved in (\S+)/.exec(failed.stderr)![1]!), {recursive: true});
     const {exit, stderr} = await place.ha(['config', 'edit', 'web']);
-    expect([exit, stderr.includes('"ha config edit" needs a terminal')]).toEqual([
+    expect([exit, stderr.includes('opens an editor, so it needs a terminal')]).toEqual([
       exitCodes.usage,
       true,
     ]);

@@ -447,7 +447,7 @@ View Entry: 0
     [
       printed.slice(printed.indexOf('Host Group')),
       11,
-      'this file lists no target: add the output of "itadm list-target -v"',
+      'this file does not list any target: add the output of "itadm list-target -v"',
     ],
   ])('says in which line of a file it expected something else (%#)', async (text, line, says) => {
     const {exit, stdout, stderr} = await adopt(text);

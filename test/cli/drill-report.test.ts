@@ -34,7 +34,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const text = reportText(report);
   expect(text).toContain('NOT PASSED');
   expect(text).toContain(
-    '1 of 3 faults were tested and went as forecast.\nThe drill ended early: "the',
+    'The drill confirmed the forecast for 1 of 3 faults.\nThe drill ended early: "the',
   );
   expect(text).toContain('otherwise: the daemon of node2 dies\n  forecast  web: stays on node1\n');
   expect(text).toContain('not made: node2 hangs');
@@ -43,7 +43,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   expect(reportText(whole)).toMatch(/result +passed\n/);
   const skipped = {...report.entries[2]!, result: 'left out'} as const;
   const partly = reportText({...whole, entries: [...whole.entries, skipped]});
-  expect(partly).toMatch(/result +passed, but some faults were left out\n/);
+  expect(partly).toMatch(/result +passed, but some faults were not tested\n/);
   expect(partly).toContain(
     'The drill left out 1 fault that would make a service stay down or run twice.',
   );

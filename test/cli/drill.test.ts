@@ -120,7 +120,7 @@ test('a drill says that a killed daemon may start too late', async () => {
   const {exit, stderr} = await operator.ha(['drill', '--kill', 'node2', '--dry-run']);
   expect(stderr).toMatch(/^forecast: web: stays on node2$/m);
   expect(stderr).toMatch(
-    /^forecast if the lease expires before the restart: web: .* on two nodes /m,
+    /^forecast, if the killed daemon restarts only after its lease expires: web: .* on two nodes /m,
   );
   expect(exit).toBe(0);
 });
@@ -134,7 +134,7 @@ test('a series says so if a fault could not be caused', {timeout: 120_000}, asyn
   );
   const report = join(operator.directory, 'report');
   const {exit, stdout} = await operator.ha(['drill', '--all', '--yes', '--save', report]);
-  expect(stdout).toMatch(/^The drill ended early: The fault "link .*" could not be caused\.$/m);
+  expect(stdout).toMatch(/^The drill ended early: The fault "link .*" could not be injected\.$/m);
   expect(stdout).toMatch(/^ +seen +ha: node1: another drill is running$/m);
   expect(exit).toBe(1);
 });

@@ -369,7 +369,7 @@ describe('under the name of a service', () => {
         stdout: '',
         stderr:
           `${programName}: p26.opensvc.com is ${state} on node2, ` +
-          `so it may still be running there. ` +
+          `so it might still run there. ` +
           'Look at: ha explain p26.opensvc.com\n',
       });
       expect(orders(daemon)).toEqual([]);
@@ -430,7 +430,8 @@ describe('under the name of a service', () => {
       const {exit, stderr} = await place.ha(['start'], {programName, env});
       expect(exit).toBe(78);
       expect(stderr).toContain(
-        ', define the service in p26.opensvc.com.conf or p26.opensvc.com.env\n',
+        'Instead, define the service in p26.opensvc.com.conf or p26.opensvc.com.env ' +
+          'in the directory /tmp/ha/conf\n',
       );
       expect(orders(daemon)).toEqual([]);
     });

@@ -63,7 +63,10 @@ describe('ha replay', () => {
     const changed = await place.ha(['replay']);
     expect(changed.exit).toBe(1);
     expect(changed.stdout.split('\n')[0]).toMatch(
-      /^hash chain broken journal-000000000001\.jsonl:2: record 2 was changed: its checksum/,
+      new RegExp(
+        String.raw`^hash chain broken journal-000000000001\.jsonl:2: record 2 was changed ` +
+          'after it was written: its checksum',
+      ),
     );
     writeFileSync(file, text.split('\n').toSpliced(1, 1).join('\n'));
     expect((await place.ha(['replay'])).stdout.split('\n')[0]).toBe(

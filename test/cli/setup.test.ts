@@ -137,8 +137,8 @@ describe('ha check', () => {
       I11   n/a: no fencing is configured
       I12   n/a: no etcd is configured
       I14   n/a: no lease with a watchdog is configured
-      I15   n/a: heartbeats are ordered by incarnation and number, not by wall clock
-      I16   n/a: disk I/O times out after 1s; ha can not check that a multipath failover is faster
+      I15   n/a: heartbeats are ordered by counters, not by the wall clock
+      I16   n/a: disk I/O times out after 1s; ha can not check that multipath fails over before then
 
       each fault in detail:  ha timeline web
       "
@@ -153,7 +153,7 @@ describe('ha check', () => {
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
     expect(stdout).toContain(
-      'REFUSED  I1 hb#1: needs 3s >= 3 x 1s + 50ms + 1s, but is 1050 ms short',
+      'REFUSED  I1 hb#1: the timing rule 3s >= 3 x 1s + 50ms + 1s fails by 1050 ms',
     );
     expect(stdout).not.toContain('grade');
     const json = JSON.parse((await place.ha(['check', '--json'])).stdout) as {

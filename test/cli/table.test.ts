@@ -24,7 +24,7 @@ describe('help', () => {
   test('of everything is one calm page', () => {
     expect(overviewHelp(commands)).toMatchInlineSnapshot(`
       "  ha status               is everything in order?
-        ha explain web          why is web on its node, or down?
+        ha explain web          why does web run where it does, or why is it down?
         ha switch web           move web to the other node
         ha freeze web --for 2h  no automatic actions for two hours
 
@@ -32,7 +32,7 @@ describe('help', () => {
         status [SVC]            show the state of the cluster or of one service
         monitor                 show the live status; press q to quit
         hb                      show the heartbeat links, in both directions
-        explain SVC             explain why a service runs on its node, or is down
+        explain SVC             say why a service runs on its node, or why it is down
         events                  show the journal, newest event last
         history SVC             show the journal of one service
         schedule [SVC]          show the last and next run of tasks and sync jobs
@@ -78,10 +78,10 @@ describe('help', () => {
         demo                    demonstrate a two-node failover on this machine
         carp ACTION INTERFACE   show which host is master of each CARP address
         hook SOURCE [EVENT] [WORD] [WORD] [WORD]
-                                notify the daemon of devd, udev, hastd or DRBD events
+                                pass a devd, udev, hastd or DRBD event to the daemon
         report                  collect status, journal and configuration for support
         completion SHELL        print a completion script for bash, zsh or fish
-        help [COMMAND]          list the commands, or show the help for one
+        help [COMMAND]          list the commands, or explain one command
         simulate [FILE]         simulate faults in memory
         drill                   cause a real fault, and check how the cluster reacts
         replay [FILE]           re-check the takeover decisions in the journal
@@ -102,7 +102,7 @@ describe('help', () => {
         ha freeze web --for 2h --why "new disk"  freeze web on all nodes
         ha freeze web --settled                  let starts and takeovers finish, then
                                                  freeze web
-        ha freeze --node node2                   freeze a node with its services
+        ha freeze --node node2                   freeze node2 and the services on it
         ha freeze --all                          freeze the whole cluster
 
       Usage: ha freeze [SVC] [options]
@@ -114,8 +114,8 @@ describe('help', () => {
         --dry-run             show what would be done, and do nothing
         --for TIME            end automatically after this time, such as 2h
         --why TEXT            your reason for the action; ha status shows it
-        --all                 show everything (ha freeze: freeze the whole cluster; ha
-                              drill: test every fault)
+        --all                 show everything. With freeze: the whole cluster. With
+                              drill: every fault
         -y, --yes             do not ask for confirmation; needed in scripts
         --settled             let starts and takeovers finish before freezing
 
@@ -162,7 +162,7 @@ describe('help', () => {
     ],
     [['stop'], 'ha stop: missing operand: SVC\nExample: ha stop web\nMore: ha help stop\n'],
     [['status', '--frobnicate'], "ha status: Unknown option '--frobnicate'\n"],
-    [['status', 'a', 'b'], 'ha status: extra operand "b"; this command takes SVC\n'],
+    [['status', 'a', 'b'], 'ha status: extra operand "b"; this command takes only SVC\n'],
     [['\u001b[2J'], 'ha: no command is called "\\x1b[2J"\n'],
   ])('%j says what to type', async (line, expected) => {
     expect((await new Place().ha(line)).stderr).toContain(expected);

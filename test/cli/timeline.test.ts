@@ -18,7 +18,7 @@ describe('ha timeline', () => {
       none       decide, and save the decision to disk            1s
       address    silence on hb#3                                  11s
       address    decide, and save the decision to disk            1s
-      exclusive  time to notice the last write to hb#3            3s
+      exclusive  see the last heartbeat on hb#3                   3s
       exclusive  wait until the lease of the silent node expires  9.009s
       exclusive  read hb#3 once more                              2s
       exclusive  decide, and save the decision to disk            1s
@@ -48,12 +48,12 @@ describe('ha timeline', () => {
              what happens                                       start on node2
       moves  node1 loses power, or its kernel dies              7.946s to 15.017s
       SPLIT  the daemon of node1 dies and does not start again  7.946s to 15.017s
-      stays  every link is cut, but both nodes run
+      stays  every link is cut, but both nodes stay up
       stays  node1 loses the shared disk
       moves  every link is cut and node1 loses the disk         7.946s to 15.017s
       n/a    no node can reach the arbiter
       SPLIT  node1 hangs for a long time, then continues        7.946s to 15.017s
-      n/a    node1 loses the network to its clients
+      n/a    node1 loses the connection to its clients
 
       moves: node1 loses power, or its kernel dies
         0ms                node1  is off, so all its services are down
@@ -64,7 +64,7 @@ describe('ha timeline', () => {
                                   yet
         7.946s to 14.017s  node2  take: the disk lease of the other node has expired,
                                   so that node must have stopped the service
-        7.946s to 15.017s  node2  starts web, after it has recorded the decision
+        7.946s to 15.017s  node2  records the decision, then starts web
         It starts on node2 after 7.946s to 15.017s.
 
       SPLIT: the daemon of node1 dies and does not start again
@@ -76,7 +76,7 @@ describe('ha timeline', () => {
                                   yet
         7.946s to 14.017s  node2  take: the disk lease of the other node has expired,
                                   so that node must have stopped the service
-        7.946s to 15.017s  node2  starts web, after it has recorded the decision
+        7.946s to 15.017s  node2  records the decision, then starts web
         It starts on node2 after 7.946s to 15.017s and still runs on node1, until the
         daemon there is back and stops it. Only class data, with a watchdog or
         fencing, prevents this.

@@ -93,7 +93,9 @@ describe('ha fence', () => {
       const refused = await pair.ha('node2', 'fence', 'node1', '--yes');
       expect(refused.code).toBe(1);
       expect(refused.stderr).toContain('node1 could not be fenced');
-      expect(await untilAlarm(pair, 'node2', 'FENCE_FAILED')).toContain('reports no power state');
+      expect(await untilAlarm(pair, 'node2', 'FENCE_FAILED')).toContain(
+        'does not report whether node1 is on or off',
+      );
       expect(await traces(pair, 'node2')).not.toContain('incorrect-horse');
       await pair.powerOff('node1');
       await delay(quietMs); // a takeover that must not happen can only be waited for

@@ -157,10 +157,11 @@ async function saysWhyNot(place: Place): Promise<void> {
   );
   await node.must(['mount', '-t', 'tmpfs', 'other', '/srv/ext41']);
   expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toBe(
-    `failed, untouched: /srv/ext41 is in use by other, so ${file} can not be mounted there`,
+    `failed, untouched: other is already mounted on /srv/ext41, ` +
+      `so ${file} can not be mounted there`,
   );
   expect(await detail(fs(1, 'ext4', file), 'probe fs#1')).toBe(
-    `down: /srv/ext41 is in use by other, not by ${file}`,
+    `down: other, not ${file}, is mounted on /srv/ext41`,
   );
   await node.must(['umount', '/srv/ext41']);
   await node.must(['mount', '-o', 'loop', file, '/srv/other']);

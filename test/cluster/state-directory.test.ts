@@ -92,7 +92,7 @@ async function expectUnrecorded(pair: Pair, verb: string, inForce: string): Prom
   const {code, stdout, stderr} = await pair.ha('node1', verb, serviceName, '--node', 'node1');
   const said = stdout + stderr;
   expect([code, said]).toEqual([1, expect.stringContaining(inForce)]);
-  expect(said).toMatch(/could not be saved[^]*its effect is lost when the daemon restarts/);
+  expect(said).toMatch(/could not be saved[^]*The change is lost when the daemon restarts/);
 }
 
 describe('the state of a former life', () => {

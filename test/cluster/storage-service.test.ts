@@ -140,7 +140,9 @@ describe('a service with an address, a file system and a server', () => {
       await pair.node('node2').must(['ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0']);
       const unclear = await pair.ha('node1', 'start', service, '--node', 'node1');
       expect(unclear).toMatchObject({code: exitCodes.noProof});
-      expect(unclear.stderr).toContain('node2 has given no clear answer whether data runs there');
+      expect(unclear.stderr).toContain(
+        'node2 has given no clear answer about whether data runs there',
+      );
       await pair.node('node2').must(['ip', 'addr', 'del', `${address}/24`, 'dev', 'eth0']);
       await data.untilState('node2', 'STARTED');
       // The script ends before its server has written the line of this start.

@@ -45,7 +45,7 @@ describe('a volume group', () => {
       await driven(node1, conf, 'start vg#0');
       const [busy, still] = await drive(node1, conf, 'stop vg#0', 'probe vg#0');
       expect(busy?.kind).toBe('failed');
-      expect(busy?.detail).toContain('deactivation failed to release all logical volumes');
+      expect(busy?.detail).toContain('some logical volumes could not be deactivated');
       expect(busy?.detail).toContain(`Can't deactivate volume group "vg-svc1" with 1 open`);
       expect(still).toMatchObject({state: 'up', detail: 'vg-svc1: log active'});
       expect(lvm.tags).toEqual(['node1']);

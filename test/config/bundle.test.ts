@@ -42,9 +42,13 @@ describe('the files of another node', () => {
   });
 
   test.each<[string, unknown, string]>([
-    ['nothing', null, 'they are not for the requested service'],
-    ['another service', {service: 'db', entries: []}, 'they are not for the requested service'],
-    ['no file', bundle(), `expected 1 to ${bundleEntriesMax} files, found 0`],
+    ['nothing', null, 'the response does not list the files of the requested service'],
+    [
+      'another service',
+      {service: 'db', entries: []},
+      'the response does not list the files of the requested service',
+    ],
+    ['no file', bundle(), `there are 0 files, but there must be 1 to ${bundleEntriesMax}`],
     ['no defining file', bundle(folder), 'they must include exactly one of web.conf and web.env'],
     [
       'two of them',
@@ -53,9 +57,13 @@ describe('the files of another node', () => {
     ],
     ['a file of another service', bundle(file('db.conf')), 'db.conf does not belong to web'],
     ['the key', bundle(file('web.conf'), file('secret.key')), 'secret.key does not belong to web'],
-    ['a way out', bundle(file('web.conf'), folder, file('web.d/../x')), 'an invalid path'],
-    ['an absolute path', bundle(file('/web.conf')), 'an invalid path'],
-    ['a path twice', bundle(file('web.conf'), file('web.conf')), 'an invalid path'],
+    [
+      'a way out',
+      bundle(file('web.conf'), folder, file('web.d/../x')),
+      'they include an invalid path',
+    ],
+    ['an absolute path', bundle(file('/web.conf')), 'they include an invalid path'],
+    ['a path twice', bundle(file('web.conf'), file('web.conf')), 'they include an invalid path'],
     [
       'a file below a file',
       bundle(file('web.conf'), file('web.conf/x')),
@@ -72,14 +80,22 @@ describe('the files of another node', () => {
       'web.conf must not be a folder',
     ],
     ['a file as web.d', bundle(file('web.conf'), file('web.d')), 'web.d must not be a file'],
-    ['a mode that changes the user', bundle(file('web.conf', '', 0o4755)), 'an invalid entry'],
-    ['no base64', bundle(file('web.conf', '%%')), 'an invalid entry'],
-    ['an empty link', bundle(file('web.conf'), {...toLink, content: ''}), 'an invalid entry'],
-    ['a pipe', bundle({...file('web.conf'), kind: 'pipe'}), 'an invalid entry'],
+    [
+      'a mode that changes the user',
+      bundle(file('web.conf', '', 0o4755)),
+      'they include an invalid entry',
+    ],
+    ['no base64', bundle(file('web.conf', '%%')), 'they include an invalid entry'],
+    [
+      'an empty link',
+      bundle(file('web.conf'), {...toLink, content: ''}),
+      'they include an invalid entry',
+    ],
+    ['a pipe', bundle({...file('web.conf'), kind: 'pipe'}), 'they include an invalid entry'],
     [
       'too many bytes',
       bundle(file('web.conf', 'A'.repeat(1_500_000))),
-      `expected at most ${bundleBytesMax} bytes`,
+      `together they exceed the limit of ${bundleBytesMax} bytes`,
     ],
   ])('are refused with %s', (_name, value, text) => {
     expect(message(value)).toBe(text);

@@ -171,7 +171,7 @@ describe('a path and what becomes of it', () => {
     ['a.k[0]=c', 'a b', 'c b'],
     ['a.k[-1]=c', 'a b', 'a c'],
     ['a.k[2]=c', 'a b', 'index [2] is out of range: the length of the list is 2'],
-    ['a.k[0]+=c', 'a b', 'an index such as [0] can not be combined with += in "a.k[0]+=c"'],
+    ['a.k[0]+=c', 'a b', '"a.k[0]+=c": an index such as [0] can not be combined with +='],
     ['a.k', 'a b', 'expected section.key=value, found "a.k"'],
   ])('%s of %j gives %j', (text, old, expected) => {
     const change = parseAssignment(text, []);

@@ -30,7 +30,7 @@ certificate = /srv/proxy/server.crt
 key = /srv/proxy/server.key
 access_log = /srv/proxy/access.log
 error_log = /srv/proxy/error.log
-# The proxy changes to this user after its start. This user must be able to read the files named here.
+# After it starts, the proxy runs as the user below. That user must be able to read the files named in this configuration.
 #user = arrayproxy
 
 [array#box1.example]

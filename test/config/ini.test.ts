@@ -91,7 +91,7 @@ empty =
     expect(findings).toMatchInlineSnapshot(`
       "x.conf:2: error HA_CONF_BAD_CHARACTER
         the line contains the control character 0x00 in column 3
-        -> Remove the character; tabs and blanks are allowed.
+        -> Remove the character. You can keep tabs and spaces.
       x.conf:3: error HA_CONF_LINE_TOO_LONG
         the line is too long: 3002 characters (limit: 2048)
         -> Split the line, and indent its second part."

@@ -56,8 +56,8 @@ describe('the limits', () => {
     expect(render(findings)).toMatchInlineSnapshot(`
       "services:1: warning HA_CONF_PROOF_MISSING
         a takeover of s0, s1, s2 and 2 more (class exclusive) needs proof that the failed
-        node has stopped its services, but this configuration has no proof that is strong
-        enough (it reaches level P1, and P2 is required)
+        node has stopped its services. Proofs range from P0 (the node is silent) to P4 (it
+        is off). This class needs P2, but this configuration can give only P1
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs."
     `);
@@ -77,7 +77,8 @@ describe('what is known and not used', () => {
         logfacility is not used: the daemon logs to standard output
         -> No action is needed.
       web.conf:8: note HA_CONF_NOT_USED
-        "disable@drpnodes" has no effect: [DEFAULT] lists no node for @drpnodes
+        "disable@drpnodes" has no effect: no node matches @drpnodes, because the key
+        "drpnodes" in [DEFAULT] is missing or empty
         -> No action is needed."
     `);
   });

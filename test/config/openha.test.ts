@@ -240,8 +240,8 @@ describe("OpenHA's own files", () => {
         -> Write "NODE net IFACE GROUP PORT TIMEOUT", "NODE unicast IFACE ADDR PORT
            TIMEOUT", "NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".
       monitor:6: error HA_CONF_MONITOR_LINE
-        expected net, unicast, dio or disk after the node, found "node1 serial /dev/ttyS0
-        10"
+        expected the heartbeat type (net, unicast, dio or disk) after the node name, found
+        "node1 serial /dev/ttyS0 10"
         -> Write "NODE net IFACE GROUP PORT TIMEOUT", "NODE unicast IFACE ADDR PORT
            TIMEOUT", "NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".
       nodes:2: error HA_CONF_NODES_LINE
@@ -358,7 +358,7 @@ node2 unicast eth1 10.0.0.1 2000 10
       {
         "code": "HA_CONF_MONITOR_LINE",
         "file": "monitor",
-        "hint": "Instead, add an [hb#N] section to cluster.conf, with type = unicast and address@NODE.",
+        "hint": "Replace these lines with an [hb#N] section in cluster.conf. In it, write type = unicast, and address@NODE = ADDRESS for each node.",
         "line": 1,
         "message": "unicast lines work only with two nodes, but the cluster has 3",
         "severity": "error",

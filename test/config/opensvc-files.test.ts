@@ -68,8 +68,8 @@ describe('the failover pair of the getting started guide', () => {
     expect(own('p26.opensvc.com.env', pair)).toMatchInlineSnapshot(`
       "p26.opensvc.com.env:1: warning HA_CONF_PROOF_MISSING
         a takeover of p26.opensvc.com (class data) needs proof that the failed node has
-        stopped its services, but this configuration has no proof that is strong enough
-        (it reaches level P1, and P3 is required)
+        stopped its services. Proofs range from P0 (the node is silent) to P4 (it is off).
+        This class needs P3, but this configuration can give only P1
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       p26.opensvc.com.env:4: note HA_CONF_NOT_USED
@@ -183,12 +183,13 @@ schedule = ["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]
 
   it.each([
     ['symid = 000190300001\n', '', '[sync#0] lacks the key "symid"'],
-    ['000190300001', 'foo', 'symid must be the ID of a Symmetrix array, found "foo"'],
+    ['000190300001', 'foo', '"symid" must be the ID of a Symmetrix array, but is "foo"'],
     ['pairs = 00b60:00B61 00B62:00B63\n', '', '[sync#0] lacks the key "pairs"'],
     [
       '00B62:00B63',
       '00B62',
-      'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, found "00B62"',
+      'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, but one is ' +
+        '"00B62"',
     ],
     ['00B62:00B63', '00B62:00B61', 'the key "pairs" lists the clone 00B61 twice'],
   ])('is refused with %j as %j', (old, replacement, message) => {

@@ -334,8 +334,8 @@ type = OpenHA
     expect(complaints(text)).toMatchInlineSnapshot(`
       "web.conf:1: warning HA_CONF_PROOF_MISSING
         a takeover of web (class data) needs proof that the failed node has stopped its
-        services, but this configuration has no proof that is strong enough (it reaches
-        level P1, and P3 is required)
+        services. Proofs range from P0 (the node is silent) to P4 (it is off). This class
+        needs P3, but this configuration can give only P1
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       web.conf:4: note HA_CONF_NOT_USED

@@ -166,7 +166,9 @@ describe('the files of a service', {timeout: 120_000}, () => {
     put(conf2, 'old.conf', app().replace('/bin/true', 'bin/nowhere'), 100);
     const refused = await sync(node1);
     expect(refused.exit).toBe(78);
-    expect(refused.text).toContain('node2: refused, the old files are kept:');
+    expect(refused.text).toContain(
+      'node2: refused: the old files are kept, because the new files have errors:',
+    );
     expect(refused.text).toContain(
       'old.conf:7: error: "start" must name its program by an absolute path',
     );

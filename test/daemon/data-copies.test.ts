@@ -255,7 +255,7 @@ describe.skipIf(!hasRsync)('a copy of folders', () => {
   });
 
   test.each([
-    ['where the service runs', () => {}, 'web may be running on node2'],
+    ['where the service runs', () => {}, 'web might be running on node2'],
     ['that does not answer', () => (silent = ['node2']), 'node2 is not reachable'],
   ])('does not come to a node %s', async (_title, arrange, why) => {
     arrange();

@@ -97,7 +97,7 @@ describe('a directory that others may enter', () => {
   test('is left alone where it has what is not ours, as /run has', async () => {
     mkdirSync(join(directory, 'dbus'));
     chmodSync(directory, 0o755);
-    const message = expect.stringContaining('contains dbus, but') as string;
+    const message = expect.stringContaining('contains dbus, which does not belong') as string;
     expect(await claimDirectory(directory)).toMatchObject({
       ok: false,
       error: {code: 'HA_DIRECTORY', message, hint: `Use ${directory}/ha instead.`},

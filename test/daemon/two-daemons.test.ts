@@ -86,7 +86,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     const drain = {verb: 'drain', freeze: hour} as const;
     const drained = await node1.ask({op: 'plan', node: null, actor: 'test', command: drain});
     expect(drained.text).toContain(
-      'web would be stopped here, then node2 may start it\nstop web: ',
+      'web would be stopped here, then node2 could start it\nstop web: ',
     );
     expect(site.calls()).toEqual(['start by node1']);
     const moved = await node2.command(switchIt);

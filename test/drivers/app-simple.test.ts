@@ -132,7 +132,9 @@ describe('a program that hides its environment', () => {
     await folder.file(`run/apps/${serviceOf([one]).name}.app.1`, '{"pid": 1');
     const seen = await look(one);
     expect(seen.state).toBe('unknown');
-    expect(seen.detail).toMatch(/app\.1 is damaged\. Make sure that the program/);
+    expect(seen.detail).toMatch(
+      /app\.1 is damaged\. It records the process id .* started\. Make sure that the program/,
+    );
     await rm(places().HA_RUN, {recursive: true});
   });
 });

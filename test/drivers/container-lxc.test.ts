@@ -123,7 +123,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     const steps = ['probe ip#1', 'start ip#1', 'probe ip#1', 'stop ip#1', 'probe ip#1'];
     const answers = await host.drive(both, {}, 'start container#0', ...steps);
     const [, down, start, up, ...end] = answers;
-    expect(down?.detail).toBe('10.98.76.54 is not on any interface of the container');
+    expect(down?.detail).toBe('10.98.76.54 is not configured on any interface of the container');
     const detail = expect.stringMatching(/^10\.98\.76\.54\/32 is up on lo(?:, |$)/) as string;
     expect(start).toMatchObject({kind: 'done', detail});
     expect(start?.lines.join('\n')).toContain('output: ip addr add 10.98.76.54/32 dev lo');
@@ -241,7 +241,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
         (path, id) => `[fs#${id}]\ntype = ext4\ndev = ${path}\nmnt = /srv/a${id}\nencap = yes\n`,
       );
       const steps = ['start container#0', 'start fs#0', 'start fs#1'];
-      const why = 'not a block device in the container (links are not followed)';
+      const why = 'not a block device in the container (symbolic links are not followed)';
       expect(await host.driven(`${container}${disks.join('')}`, ...steps)).toEqual([
         'done',
         ...paths.map((path) => `failed: ${path}: ${why}`),

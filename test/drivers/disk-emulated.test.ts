@@ -122,7 +122,7 @@ describe.skipIf(!canEmulate)('an encrypted device', {timeout: 60_000}, () => {
     );
     expect(refusals.map((one) => one?.untouched)).toEqual([true, true, true]);
     expect(refusals.map((one) => one?.detail)).toEqual([
-      `${key}: others can read it: chmod 600 ${key}`,
+      `${key}: others can read it. To correct this, type: chmod 600 ${key}`,
       `${folder.path}/none: the key can not be read: ENOENT`,
       `${folder.path}/none: no such device or file`,
     ]);

@@ -88,7 +88,7 @@ describe('an agent', () => {
 
   test.each([
     ['refuses', 'echo "login failed" >&2; exit 1', /off: exit code 1 .*login failed/],
-    ['does not know', '[ "$action" = status ] && exit 1; exit 0', /the node may still be on/],
+    ['does not know', '[ "$action" = status ] && exit 1; exit 0', /the node might still be on/],
     ['is killed', 'kill -KILL $$', /killed by SIGKILL/],
     ['hangs', 'exec sleep 60', /off: not finished within \d+ms/, 1_000],
     [
@@ -193,7 +193,9 @@ esac`;
 
   test('that can not be asked proves nothing either', async () => {
     const {report} = await fenceFirst([level(await agent('mute', 'exit 1'))]);
-    expect(report.detail).toContain('reports no power state, so it might not control node2');
+    expect(report.detail).toContain(
+      'does not report whether node2 is on or off, so it might not control node2',
+    );
   });
 });
 

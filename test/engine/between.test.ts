@@ -113,7 +113,7 @@ describe('an order to start', () => {
     desk.take();
     desk.runUntil(600_000);
     expect(replies(desk)).toEqual([
-      'reply 75: the command on selected resources of web is still in progress',
+      'reply 75: the command for the selected resources of web is still in progress',
     ]);
   });
 });

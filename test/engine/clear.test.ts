@@ -23,7 +23,7 @@ test('a refused clear only probes, and a confirmed one resets the counters', () 
 
   desk.command({verb: 'clear', service: web, confirmStopped: false});
   const effects = desk.take().join('\n');
-  expect(effects).toMatch(/^reply 107: web may still run on node1/m);
+  expect(effects).toMatch(/^reply 107: web failed to stop on node1, and might still run there/m);
   expect(effects).toMatch(/^probe/m);
   expect(counters()).toEqual([6_000, 1, 0]);
 

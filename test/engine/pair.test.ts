@@ -229,7 +229,7 @@ describe('two nodes that hear each other', () => {
       {verb: 'switch', service: web, to: null},
       'no node can take web: node1 would refuse to start it',
     ],
-    [{verb: 'restart', service: web}, 'web was not restarted, because it would stay'],
+    [{verb: 'restart', service: web}, 'web was not restarted, because it would stay down after'],
   ] as const)('stop nothing that no configuration lets start again: %j', (command, what) => {
     const pair = new Pair('exclusive');
     pair.one.probe('down');

@@ -145,7 +145,7 @@ describe('a stop that failed', () => {
     desk.command({verb: 'clear', service: web, confirmStopped: true});
     expect(replies(desk)).toEqual([
       'reply 107: the last probe found web still running on node1; ' +
-        'it stays STOP_FAILED until a probe finds it down; ' +
+        'the service stays STOP_FAILED until a probe finds it down; ' +
         'to stop it: ha stop web --node node1',
     ]);
     expect(desk.state()).toBe('STOP_FAILED');

@@ -249,7 +249,7 @@ describe('the watchdog', () => {
       state: 'failed',
       detail:
         'the watchdog timeout of 1000 ms is too short: this daemon might stall for up to ' +
-        '1000 ms, and the node could then be reset by mistake (I6)',
+        '1000 ms, and the node could then be reset by mistake (timing rule I6)',
     });
   });
 

@@ -112,7 +112,7 @@ describe('the forecast of a fault', () => {
         "5000 to 8000 node1 its lease for web expires",
         "7946 to 14017 node2 take: the disk lease of the other node has expired, so that node
                           must have stopped the service",
-        "7946 to 15017 node2 starts web, after it has recorded the decision",
+        "7946 to 15017 node2 records the decision, then starts web",
         "It starts on node2 after 7.946s to 15.017s and also runs on node1 if a stop takes",
         "longer than 4s. A stop may take up to 5m. Set a lower stop_timeout, or a lease of at",
         "least twice the stop_timeout.",
@@ -123,9 +123,10 @@ describe('the forecast of a fault', () => {
   it('says why a service stays down, and what to type', () => {
     expect(wrap(faultOf(twoLinks, 'power-loss').summary, '')).toMatchInlineSnapshot(`
       [
-        "It stays down: node1 is silent; a takeover of class exclusive needs proof P2, but",
-        "there is only P1 (node1 is silent and our links have carrier). Once node1 is off,",
-        "type on node2: ha confirm-dead node1 --i-have-checked",
+        "It stays down: node1 is silent, and the proof that it has stopped the service is too",
+        "weak: class exclusive needs P2, but there is only P1 (node1 is silent and our links",
+        "have carrier). Once node1 is off, type on node2: ha confirm-dead node1",
+        "--i-have-checked",
       ]
     `);
     const manual = faultOf(withDisk.replace('name = blue', 'takeover = manual'), 'power-loss');

@@ -29,7 +29,7 @@ describe('the bad days of a configuration', () => {
         [
           "split: The daemon of a node dies and does not start again: address and none may run",
           "       twice.",
-          "split: Every link is cut, but both nodes run: address and none may run twice.",
+          "split: Every link is cut, but both nodes stay up: address and none may run twice.",
           "split: A node hangs for a long time, then continues: address and none may run twice.",
           "down: A node loses power, or its kernel dies: data and exclusive stay down until an",
           "      operator types "ha confirm-dead".",
@@ -77,8 +77,8 @@ describe('the bad days of a configuration', () => {
     expect(rows.map((text) => said(text, data))).toMatchInlineSnapshot(`
       [
         [
-          "split: A node loses its links and its disk; at the same time, its watchdog fails (it",
-          "       is broken, or a virtual machine is paused): data may run twice.",
+          "split: A node loses its links and its disk; at the same time, its watchdog fails",
+          "       (because it is broken, or the node is a paused VM): data may run twice.",
         ],
         [
           "down: A node becomes silent, and its fence device can not confirm that it is off:",

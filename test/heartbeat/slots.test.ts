@@ -200,28 +200,28 @@ describe('a slot that must not be believed is down, with the reason, and never a
       'an old image of its life',
       () => slotOf({sequence: 1}),
       'replayed',
-      'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
         'write to this slot',
     ],
     [
       'an old image of an older life',
       () => slotOf({incarnation: 6, sequence: 99}),
       'older-life',
-      'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
         'write to this slot',
     ],
     [
       'a second writer in the same life',
       () => slotOf({sequence: 3, nonce: 0x5555}),
       'older-life',
-      'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
         'write to this slot',
     ],
     [
       'the same sequence with other content',
       () => slotOf({sequence: 2, decisionAgeMs: 9}),
       'replayed',
-      'contains an older heartbeat than before: an old disk image was restored, or two machines ' +
+      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
         'write to this slot',
     ],
   ])('%s', (_, slot, reason, text) => {

@@ -86,7 +86,7 @@ mnt_opt = noatime
     expect(texts['tune.conf']).toMatch(/start = \/\S+\/resource\.d\/tune fast 2 start\n/);
     accepted(result);
     const said = notesOf(result, 'missing');
-    expect(said).toContain('ha.cf:11: serial: ha has no serial heartbeat: use a second');
+    expect(said).toContain('ha.cf:11: serial: ha does not support serial heartbeats: use a second');
     expect(said).toContain('haresources:3: MailTo: add an [alert#N] section instead');
   });
 
@@ -127,7 +127,9 @@ mnt_opt = noatime
 
   it.each(['300ms', 'soon'])('names deadtime %s', async (time) => {
     const result = await read(main.replace('30 ', `${time} `));
-    expect(notesOf(result, 'missing')).toContain(`ha.cf:3: deadtime ${time}: expected a time`);
+    expect(notesOf(result, 'missing')).toContain(
+      `ha.cf:3: deadtime ${time}: this value is not a time of 1s or more`,
+    );
   });
 
   it('says why there is no service if haresources is missing', async () => {

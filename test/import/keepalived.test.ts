@@ -42,10 +42,10 @@ iface = eth0
 `,
       'web.conf': `
 # class = address: as with VRRP, a node takes over the addresses without proof that the other node
-# is off. If the network is split, both nodes may have them. With class = exclusive, a takeover
-# needs a proof.
+# is off. If the network is split, both nodes might have the addresses. With class = exclusive, a
+# takeover needs proof that the other node has stopped the service.
 # The order of "nodes" was guessed from the VRRP state and priority of this node. Check it.
-# A running service does not move back when the preferred node returns. Use ha switch.
+# A running service does not move back by itself when the preferred node returns. Use ha switch.
 [DEFAULT]
 nodes = node1 node2
 class = address
@@ -139,7 +139,8 @@ describe('a sync group', () => {
     const scripts = text.replace('notify /opt/fw/any', 'notify /opt/fw/any nobody nogroup');
     expect(notesOf(await read(text), 'missing')).toBe('');
     expect(notesOf(await read(scripts), 'missing')).toBe(
-      'keepalived.conf:4: notify as nobody: ha runs this script as root. To run it as nobody, ' +
+      'keepalived.conf:4: keepalived runs the notify script as nobody, but ha runs it as root. ' +
+        'To run it as nobody, ' +
         'put "runuser -u nobody -g nogroup --" before the command',
     );
   });
@@ -235,7 +236,9 @@ iface@node2 = ens3
   it('asks for the names of the nodes if it has those of keepalived -i', async () => {
     const text = both.replaceAll('node1', 'main').replaceAll('node2', 'spare');
     const refusal = await refusedOr(readKeepalived, {'keepalived.conf': text});
-    expect(refusal).toContain('lines for main,spare, but ha knows no nodes with these names');
+    expect(refusal).toContain(
+      'lines (@NAME) for main,spare, but ha can not tell which nodes these names stand for',
+    );
     const {nodes} = accepted(await read(text));
     expect(nodes).toEqual(['node1', 'node2']);
   });
@@ -267,7 +270,8 @@ describe('what can not be kept', () => {
     ['advert_int 1,5', 'advert_int 1,5: expected a number'],
     [
       '@node2 notify_master /bin/tell',
-      'this line is for node2 and was not imported, so all nodes get the values of',
+      'this line applies to node2 but not to node1. It was not imported, so all nodes ' +
+        'get the values of',
     ],
     ['@node1 notify_master /bin/tell', 'keepalived skips this line on node2'],
   ])('is named with its line: %s', async (line, text) => {

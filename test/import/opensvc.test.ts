@@ -59,7 +59,7 @@ describe('the cluster', () => {
   it('keeps its name, nodes and heartbeats', async () => {
     const imported = await read(folderOf({'cluster.conf': cluster, 'web.conf': web}));
     expect(imported.cluster).toBe(`\
-# Made by "ha import opensvc". The same file on every node. After a change: ha check.
+# Made by "ha import opensvc". Use the same file on every node. After a change: ha check.
 [cluster]
 name = blue
 nodes = node1 node2
@@ -277,7 +277,7 @@ describe('values of the store', () => {
       .join('\n');
     expect(shown).toContain('om sec/db decode --key word > secrets/db/word');
     expect(shown).toContain('om test/sec/keycloak decode --key word > secrets/test-keycloak/word');
-    expect(textsOf(imported)).toContain('sec/db and test/sec/db would share secrets/db');
+    expect(textsOf(imported)).toContain('sec/db and test/sec/db would share the folder secrets/db');
   });
 
   it('are left to ha check if the import can not tell their names', async () => {

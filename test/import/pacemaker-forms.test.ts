@@ -65,7 +65,7 @@ it('keeps the level of the most frequent check, and names a deeper one', async (
   const result = await crm(`primitive way Route ${checks}`);
   expect(textsOf(result)['way.conf']).not.toContain('check_level');
   expect(notesOf(result, 'missing')).toContain(
-    'old:1: way monitor OCF_CHECK_LEVEL=20: ha has one monitor',
+    'old:1: way monitor OCF_CHECK_LEVEL=20: ha supports only one monitor',
   );
 });
 
@@ -73,7 +73,7 @@ describe('what is not converted', () => {
   const drbd = 'primitive r ocf:linbit:drbd params drbd_resource=r0';
 
   it.each([
-    ['order o Optional: a b', 'a before b: ha has no optional start order'],
+    ['order o Optional: a b', 'a before b: ha does not support optional ordering'],
     [
       `order o inf: a m:promote\n${drbd}\nms m r\ncolocation c inf: a m`,
       'a before m: ha always starts DRBD',
@@ -94,11 +94,14 @@ describe('what is not converted', () => {
         'The import converts only constraints on started or promoted resources',
     ],
     ['location l gone 5: node1', 'gone: no resource has this name'],
-    ['location l a 5: node9', 'node9: no node has this name'],
+    ['location l a 5: node9', 'a location constraint names node9, but no node has this name'],
     ['group g a gone', '<member id="gone">: no resource has this name'],
     ['group h i\ngroup i h\ngroup g h', '<member id="h">: no resource has this name', 5],
     ['monitor gone 5s', '<member id="gone">: no resource has this name'],
-    ['primitive f stonith:fence_apc params pcmk_host_list=node9', 'f fences no node'],
+    [
+      'primitive f stonith:fence_apc params pcmk_host_list=node9',
+      'f was not imported, because it does not fence any node',
+    ],
     ['fencing_topology pattern:no.* f', 'target-pattern="no.*" of <fencing-level>'],
     ['fencing_topology attr:room=2 f', 'target-attribute="room=2" of <fencing-level>'],
   ])('is named with its line: %j', async (text, note, line = 3) => {
@@ -110,7 +113,10 @@ describe('what is not converted', () => {
   it.each([
     ['Cluster Properties:\n wobble: 3', 'wobble=3'],
     ['Resources:\n Wobble: w', '<line id="Wobble: w">'],
-    ['Quorum:\n  Device:\n    Model: net', '<quorum-device>: set up a witness'],
+    [
+      'Quorum:\n  Device:\n    Model: net',
+      '<quorum-device>: not imported; instead, set up a witness',
+    ],
     ['Fencing Levels:\n Target (regexp): no.*\n  Level 1: f', 'target-pattern="no.*"'],
   ])('is named with its line in the output of pcs: %j', async (text, note) => {
     expect(notesOf(await pcs(text), 'missing')).toContain(`old:2: ${note}`);

@@ -61,7 +61,8 @@ describe('a cluster with a database on DRBD', () => {
     const expected = await read(sample('shop.xml'), {'corosync.conf': corosync});
     expect(sorted(result)).toEqual(sorted(expected));
     expect(notesOf(result, 'missing').replace(/^\S+ /, '')).toBe(
-      'shop before web: ha has no optional start order: use "parents" for a mandatory one',
+      'shop before web: ha does not support optional ordering; for a mandatory order, use the ' +
+        'key "parents"',
     );
   });
 });
@@ -96,7 +97,8 @@ describe('constraints', () => {
     expect(texts['b.conf']).toContain('nodes = node2\nhard_anti_affinity = a\n');
     expect(texts['c.conf']).toContain('parents = a\nsoft_affinity = a\n');
     expect(notesOf(result, 'missing')).toContain(
-      'cib.xml:13: <rsc_ticket id="7">: ha has no tickets: use "drpnodes" for a disaster site',
+      'cib.xml:13: <rsc_ticket id="7">: ha does not support tickets: list the nodes of a ' +
+        'disaster site in the key "drpnodes"',
     );
     accepted(result);
   });
@@ -218,7 +220,7 @@ ${dummy(
       'cib.xml:6: all: clones of OCF agents are not supported',
       'cib.xml:7: ms: promotable agents are not supported',
       'cib.xml:8: x allow-migrate=true',
-      'cib.xml:9: x monitor on-fail=fence: not imported; see the keys "monitor_action"',
+      'cib.xml:9: x monitor on-fail=fence: not imported; in ha, the keys "monitor_action"',
       'node-health-red=-5',
     ]) {
       expect(said).toContain(what);
@@ -260,7 +262,8 @@ describe('a level of fencing', () => {
     expect(result.cluster).toContain('# [fence#node1.3]\n# agent = fence_apc2\n');
     expect(notesOf(result, 'changed')).toContain(
       'cluster.conf [fence#node1.2], cluster.conf [fence#node1.3]: Pacemaker uses apc1 and apc2 ' +
-        'together: the node is off only if all of them are off. Replace them with one section ' +
+        'together: the node is off only if all of these devices have cut its power. ' +
+        'Replace their sections with one section ' +
         'whose "command" and "status" cover all power outlets.',
     );
     // No level applies to the other node, so each of its devices is enough.
@@ -381,8 +384,8 @@ describe('an agent that names things after its resource', () => {
   });
 
   it.each([
-    ['has no parameter for it', agent('azure-lb'), 'web: ocf:heartbeat:azure-lb may look for'],
-    ['is unknown', agent('x').replace('heartbeat', 'acme'), 'web: ocf:acme:x may look for'],
+    ['has no parameter for it', agent('azure-lb'), 'web: ocf:heartbeat:azure-lb might look for'],
+    ['is unknown', agent('x').replace('heartbeat', 'acme'), 'web: ocf:acme:x might look for'],
   ])('is named if it %s', async (_, resource, expected) => {
     expect(notesOf(await read(cibWith(resource)), 'missing')).toContain(expected);
   });
@@ -402,7 +405,7 @@ describe('a file that is not complete XML', () => {
     ['<!DOCTYPE x [<!ENTITY a "b">]><cib/>', 'expected an element, found "<!DOCTYPE'],
     ['<a>'.repeat(100), 'more than 64 levels of nesting'],
     ['<cib>', '<cib> has no end tag'],
-    ['hello', 'expected a cib.xml, or the output of pcs config'],
+    ['hello', 'the file is neither a cib.xml nor the output of "pcs config"'],
   ])('%j is refused with its line', async (text, why) => {
     expect(await refusedOr(readPacemaker, {'cib.xml': text})).toContain(why);
   });

@@ -49,6 +49,6 @@ test.each([
   const result = await imported(read, files, {nodes: ['node1', 'node2']});
   expect(result.cluster.match(/^\[hb#/gm)).toHaveLength(7);
   expect(notesOf(result, 'changed')).toContain(
-    `Only the first 7 networks became heartbeat links. This one was left out: ${keys}`,
+    `Only the first 7 networks became heartbeat links. This network was left out: ${keys}`,
   );
 });

@@ -162,7 +162,9 @@ describe('ha join', () => {
     );
     expect(questions[0]).toBe('Add node2 (127.0.0.1) to the cluster? Type yes: ');
     expect(guests.map(({exit}) => exit)).toEqual([1, 1, 0]);
-    expect(guests[0]!.stderr).toContain('the operator of node1 has refused node2');
+    expect(guests[0]!.stderr).toContain(
+      'the operator of node1 has refused to add node2 to the cluster',
+    );
     expect(host.exit).toBe(0);
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).not.toBe(before);
   });
@@ -256,7 +258,7 @@ describe('ha join', () => {
     const invited = place.ha(['invite', '--port', '0', '--yes'], {onStdout: shown.resolve});
     const text = await shown.promise;
     const [, port = '', code = '', minutes = ''] =
-      /--port (\d+)\nCode: (\S+)\nIt is valid for (\d+) minutes,/.exec(text) ?? [];
+      /--port (\d+)\nCode: (\S+)\nThe code is valid for (\d+) minutes,/.exec(text) ?? [];
     await vi.advanceTimersByTimeAsync(Number(minutes) * 60_000 - 1);
     const door = {host: here, port: Number(port)};
     expect(await knock({...door, code: wrongCode(code)})).toMatch(/has refused the code/);

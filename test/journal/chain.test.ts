@@ -104,7 +104,8 @@ describe('what happened to a journal is named with its number', () => {
   test('an altered record', () => {
     const text = textOf([lines[0]!, lines[1]!.replace('two', 'too'), lines[2]!]);
     expect(verify(text).faults).toEqual([
-      `2 altered: record 2 was changed: its checksum ${parseLine(lines[1]!)!.hash} is wrong`,
+      `2 altered: record 2 was changed after it was written: its checksum ` +
+        `${parseLine(lines[1]!)!.hash} does not match`,
     ]);
   });
 

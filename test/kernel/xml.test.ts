@@ -60,9 +60,13 @@ describe('the reader of XML', () => {
   });
 
   test('has limits on size, depth, elements and attributes', () => {
-    expect(fault(' '.repeat(262_145))).toBe('expected at most 262144 characters, found 262145');
-    expect(fault('<a>'.repeat(17))).toBe('line 1: expected at most 16 nested elements');
-    expect(fault(`<a>${'<b/>'.repeat(4_096)}</a>`)).toBe('line 1: expected at most 4096 elements');
+    expect(fault(' '.repeat(262_145))).toBe(
+      'the XML document has 262145 characters, but the limit is 262144',
+    );
+    expect(fault('<a>'.repeat(17))).toBe('line 1: the XML is more than 16 levels deep');
+    expect(fault(`<a>${'<b/>'.repeat(4_096)}</a>`)).toBe(
+      'line 1: the XML has more than 4096 elements',
+    );
     const attributes = Array.from({length: 33}, (_, index) => ` x${index}="1"`).join('');
     expect(fault(`<a${attributes}/>`)).toBe('line 1: <a> has more than 32 attributes');
   });

@@ -43,7 +43,9 @@ export const memory: readonly Defect[] = [
   {
     name: 'a failed stop elsewhere is no obstacle',
     file: 'engine/service/pass-peers.ts',
-    find: "return no('peer-stop-failed', `STOP_FAILED on ${name}: it may still run there`);",
+    find:
+      "return no('peer-stop-failed', " +
+      '`STOP_FAILED on ${name}: the service may still run there`);',
     replace: 'return {ok: true, judged: null};',
     by: {scenario: 'stop-failure'},
     fast: true,

@@ -14,11 +14,11 @@ describe('a node that was never heard', () => {
   const restOfSentence =
     'until it receives a heartbeat from that node, or has proof that the node is off.';
   test.each([
-    ['silent', [web], [`This daemon starts no services ${restOfSentence}`]],
+    ['silent', [web], [`This daemon does not start any services ${restOfSentence}`]],
     [
       'silent',
       [web, mail],
-      [`This daemon starts no services of class exclusive or data ${restOfSentence}`],
+      [`This daemon does not start any services of class exclusive or data ${restOfSentence}`],
     ],
     ['silent', [mail], []],
     ['dead', [web], []],
@@ -32,7 +32,7 @@ describe('a node that was never heard', () => {
 test('a service that is frozen where it runs is not taken over by others', () => {
   const web = service('web', {instances: [own('FROZEN_START'), other('STOPPED')]});
   expect(abnormal(healthy({services: [web]}))).toMatchObject([
-    {title: 'web is frozen on node1: no other node takes it over'},
+    {title: 'web is frozen on node1: no other node takes it over, even after a failure'},
   ]);
 });
 

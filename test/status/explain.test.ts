@@ -69,8 +69,9 @@ describe('explain', () => {
   test('says per node what it waits for, by which clauses, and when it looks again', () => {
     const silent = new Map([['node2', 'node2 did not answer within 2 s']]);
     expect(text(takeoverWaiting(), {silent})).toMatchInlineSnapshot(`
-      "web may run on node2 (UNKNOWN there); class exclusive, epoch 3
-      a takeover needs P2: an expired lease, a clean shutdown, fencing or confirm-dead
+      "web might run on node2 (UNKNOWN there); class exclusive, epoch 3
+      a takeover needs proof P2 that the other node has stopped the service: an
+      expired lease, a majority, a clean shutdown, fencing or confirm-dead
 
       node1 (here) STOPPED for 12 min
         why     found-stopped: a probe found the service stopped
@@ -95,7 +96,8 @@ describe('explain', () => {
     const others = new Map([['node2', fromNode2()]]);
     expect(text(healthy(), {others})).toMatchInlineSnapshot(`
       "web runs on node1; class exclusive, epoch 3
-      a takeover needs P2: an expired lease, a clean shutdown, fencing or confirm-dead
+      a takeover needs proof P2 that the other node has stopped the service: an
+      expired lease, a majority, a clean shutdown, fencing or confirm-dead
 
       node1 (here) STARTED for 12 min
         why     start-done: the service was started, and no probe has found it stopped
@@ -124,7 +126,7 @@ describe('explain', () => {
     ['STOP_FAILED', 'web may still run on node1'],
     ['STOPPED', 'web runs nowhere'],
     ['START_FAILED', 'web runs nowhere'],
-    ['UNKNOWN', 'web may run on node1 (UNKNOWN there)'],
+    ['UNKNOWN', 'web might run on node1 (UNKNOWN there)'],
   ] as const)('begins with what %s means for where it runs', (state, expected) => {
     const instances = [own(state), own('STOPPED', {node: node2, local: null})];
     const view = healthy({services: [service('web', {instances})]});
@@ -134,7 +136,8 @@ describe('explain', () => {
   test('says who froze it and how to lift that', () => {
     expect(text(frozen())).toMatchInlineSnapshot(`
       "web runs on node1; class exclusive, epoch 3
-      a takeover needs P2: an expired lease, a clean shutdown, fencing or confirm-dead
+      a takeover needs proof P2 that the other node has stopped the service: an
+      expired lease, a majority, a clean shutdown, fencing or confirm-dead
 
       node1 (here) FROZEN_START for 12 min
         why     frozen-by-operator: an operator froze the service

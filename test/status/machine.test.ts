@@ -177,7 +177,7 @@ describe('the metrics', () => {
       # HELP ha_build_info Always 1. The labels give the version, the cluster, the node and the configuration's safety grade (A to D).
       # TYPE ha_build_info gauge
       ha_build_info{version="0.1.0",cluster="blue",node="node1",grade="C"} 1
-      # HELP ha_node_state 1 for the current state of each node, as this node sees it.
+      # HELP ha_node_state Always 1. The labels give the state of each node, as this node sees it.
       # TYPE ha_node_state gauge
       ha_node_state{node="node1",state="alive"} 1
       ha_node_state{node="node2",state="alive"} 1
@@ -185,7 +185,7 @@ describe('the metrics', () => {
       # TYPE ha_node_frozen gauge
       ha_node_frozen{node="node1"} 0
       ha_node_frozen{node="node2"} 0
-      # HELP ha_service_state 1 for the current state of each service on each node.
+      # HELP ha_service_state Always 1. The labels give the state of the service on the node.
       # TYPE ha_service_state gauge
       ha_service_state{service="web",node="node1",state="STARTED"} 1
       ha_service_state{service="web",node="node2",state="STOPPED"} 1
@@ -214,7 +214,7 @@ describe('the metrics', () => {
       ha_link_age_seconds{link="hb#1",node="node2"} 0.4
       ha_link_age_seconds{link="hb#2",node="node2"} 0.4
       ha_link_age_seconds{link="hb#3",node="node2"} 0.9
-      # HELP ha_takeover_possible 1 if automatic takeover is currently possible after the failure of another node.
+      # HELP ha_takeover_possible If another node failed now, would an automatic takeover be possible? 1 means yes.
       # TYPE ha_takeover_possible gauge
       ha_takeover_possible{source="disk lease"} 1
       # HELP ha_takeover_worst_seconds Longest time from the death of a node to the start of its services elsewhere; absent if no automatic takeover is possible.
@@ -222,7 +222,7 @@ describe('the metrics', () => {
       ha_takeover_worst_seconds 18.6
       # HELP ha_copy_age_seconds Age of the replicated data on a node; absent if no replica is known.
       # TYPE ha_copy_age_seconds gauge
-      # HELP ha_copy_dataset_age_seconds Age of one dataset of a replica; lists only the 15 oldest datasets and the newest one.
+      # HELP ha_copy_dataset_age_seconds Data age of each dataset of a replica. Lists only the 15 oldest and the newest one.
       # TYPE ha_copy_dataset_age_seconds gauge
       # HELP ha_alarm 1 for each active alarm, by code and severity.
       # TYPE ha_alarm gauge
@@ -250,7 +250,7 @@ describe('the metrics', () => {
       # TYPE ha_watchdog_timeout_seconds gauge
       # HELP ha_ping_reachable 1 if enough ping targets answer this node; absent if none are configured.
       # TYPE ha_ping_reachable gauge
-      # HELP ha_fence_state Always 1. The labels give a peer and its fencing state. Absent for peers that can not be fenced.
+      # HELP ha_fence_state Always 1. The labels give the name and fencing state of a peer. Absent for peers that can not be fenced.
       # TYPE ha_fence_state gauge
       # HELP ha_fence_lied 1 if a node sent a heartbeat after its fence device had reported it as off.
       # TYPE ha_fence_lied gauge

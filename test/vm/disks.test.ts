@@ -51,7 +51,7 @@ describe('LVM', () => {
     await machine.sh('mkfs.ext4 -q /dev/vg-1/app-log && mount /dev/vg-1/app-log /mnt');
     const [busy] = await machine.drive(conf, {}, 'stop vg#1');
     expect(busy?.kind).toBe('failed');
-    expect(busy?.detail).toContain('deactivation failed to release all logical volumes');
+    expect(busy?.detail).toContain('some logical volumes could not be deactivated');
     expect(busy?.lines.join('\n')).toContain('contains a filesystem in use');
     await machine.sh('umount /mnt');
     expect(words(await machine.drive(conf, {}, 'stop vg#1', 'probe vg#1'))).toEqual([

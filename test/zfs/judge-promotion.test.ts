@@ -24,13 +24,14 @@ test.each<[string, Partial<PromotionFacts>, boolean, string]>([
     'it is too old',
     {allowed: true, nowMs: 31 * minuteMs},
     false,
-    '(the copy is too old for auto_takeover, whose limit is 30 min)',
+    '(the copy is too old for auto_takeover: sync_max_delay is 30 min)',
   ],
   [
     'another node went on',
     {wasOriginal: true},
     false,
-    'may lack data: since the service last ran on this node, it may have run on another node',
+    'might be out of date: the service might have run on another node more ' +
+      'recently than on this node',
   ],
 ])('where %s', (_title, changes, ok, text) => {
   const judged = judgePromotion({...facts, ...changes});

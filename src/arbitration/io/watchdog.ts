@@ -116,10 +116,10 @@ export class Watchdog {
   }
 
   /**
-   * Called at daemon shutdown. Waits until any open or release of the device has finished. Opening
-   * the device arms the watchdog, so an open that is still in progress is followed at once by a
-   * release. A watchdog that was armed before this call stays armed, unless the engine has called
-   * `release`.
+   * Called at daemon shutdown. Waits until the device is no longer being opened or released. If it
+   * is still being opened, it is released right afterwards, because opening arms the watchdog and
+   * nobody would feed it. A watchdog that was already armed stays armed, unless the engine has
+   * called `release`.
    */
   async close(): Promise<void> {
     this.#isEnding = true;
@@ -135,7 +135,7 @@ export class Watchdog {
     const mayRelease = device.nowayout !== true;
     // An unsuitable watchdog is disarmed and closed. The exception is a driver with `nowayout`,
     // which can not be disarmed and would reset the node after a close. We keep feeding such a
-    // watchdog, but peers can not count on it as proof of a reset.
+    // watchdog until the daemon shuts down, but peers can not count on it as proof of a reset.
     if (unfit !== null && (mayRelease || this.#isEnding)) {
       await within(device.release(), callMsMax);
       return {state: 'failed', detail: unfit};
@@ -178,7 +178,10 @@ class DeadlineError extends Error {}
  */
 function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null {
   if (device.timeoutMs > order.timeoutMs * roundingMax) {
-    return `the watchdog set a timeout of ${device.timeoutMs} ms instead of ${order.timeoutMs} ms`;
+    return (
+      `the watchdog set a timeout of ${device.timeoutMs} ms instead of the requested ` +
+      `${order.timeoutMs} ms, so it would reset this node too late`
+    );
   }
   if (device.isDriver || order.assume === 'external-watchdog') return null;
   return `${order.device} is a FIFO, not a kernel watchdog device`;

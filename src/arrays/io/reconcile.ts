@@ -183,7 +183,7 @@ async function send(
   const {order, arrays, signal, log} = task;
   const array = place === undefined ? null : arrays(place);
   const line = lineOf(command, place);
-  if (array === null) return {kind: 'unsent', text: `${line}: cluster.conf has no such array`};
+  if (array === null) return {kind: 'unsent', text: `${line}: the array is not in cluster.conf`};
   log(line);
   const reply = await array.accessor.ask(command.words, {deadlineMs, signal, table: false});
   // The command may have changed either side, so the cached answers of both arrays are discarded.

@@ -60,11 +60,12 @@ export function downWhileFrozen(view: DaemonView, reach: Reach, target: string):
     .filter(isDownNow)
     .map(({name}) => name);
   if (names.length === 0) return '';
-  const [runs, stays] = names.length === 1 ? ['runs', 'stays'] : ['run', 'stay'];
+  const [runs, stays] =
+    names.length === 1 ? ['is not running', 'stays'] : ['are not running', 'stay'];
   return (
-    `${names.join(', ')} currently ${runs} on no node, and ${stays} ` +
+    `${names.join(', ')} ${runs} on any node, and ${stays} ` +
     'down until the freeze ends. To let starts and takeovers finish ' +
-    `first: ha unfreeze ${target}; ha freeze ${target} --settled`
+    `first, type: ha unfreeze ${target}; ha freeze ${target} --settled`
   );
 }
 

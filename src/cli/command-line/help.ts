@@ -15,7 +15,7 @@ const pageWidth = 80;
 export function overviewHelp(commands: readonly CommandSpec[]): string {
   const examples = [
     ['ha status', 'is everything in order?'],
-    ['ha explain web', 'why is web on its node, or down?'],
+    ['ha explain web', 'why does web run where it does, or why is it down?'],
     ['ha switch web', 'move web to the other node'],
     ['ha freeze web --for 2h', 'no automatic actions for two hours'],
   ] as const;

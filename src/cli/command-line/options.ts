@@ -40,7 +40,7 @@ export const options = {
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
   'all': {
     takes: 'nothing',
-    help: 'show everything (ha freeze: freeze the whole cluster; ha drill: test every fault)',
+    help: 'show everything. With freeze: the whole cluster. With drill: every fault',
   },
   'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
@@ -123,7 +123,7 @@ export const options = {
     takes: 'value',
     value: 'TIME',
     help:
-      'how long to simulate, or how long to watch the cluster after a drill; ' +
+      'length of the simulation, or how long a drill keeps watching after its fault; ' +
       'default: until 3m after the fault',
   },
   'save': {
@@ -159,12 +159,12 @@ export const options = {
   'upto': {
     takes: 'value',
     value: 'RID',
-    help: 'start resources in order, ending with this one (fs#1, or fs for all fs#N)',
+    help: 'start only the resources up to and including this one (fs#1, or fs for all fs#N)',
   },
   'downto': {
     takes: 'value',
     value: 'RID',
-    help: 'stop resources in order, ending with this one (fs#1, or fs for all fs#N)',
+    help: 'stop only the resources down to and including this one (fs#1, or fs for all fs#N)',
   },
   'at': {
     takes: 'value',

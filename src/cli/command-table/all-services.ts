@@ -38,7 +38,7 @@ export async function runForAll(invocation: Invocation, verb: Verb): Promise<num
   const meant = seen.services.filter((service) => catchAll[name]!(service, seen.node));
   if (meant.length === 0) {
     invocation.world.stderr.write(
-      `ha: ${printable(name)}: no service on ${seen.node} is in this group\n`,
+      `ha: ${printable(name)}: this selector does not match any service on ${seen.node}\n`,
     );
     return exitCodes.noSuch;
   }

@@ -69,7 +69,7 @@ export const commands: readonly CommandSpec[] = [
     name: 'explain',
     aliases: ['why'],
     group: 'Look',
-    summary: 'explain why a service runs on its node, or is down',
+    summary: 'say why a service runs on its node, or why it is down',
     operands: ['SVC'],
     needed: 1,
     options: look,
@@ -134,7 +134,7 @@ export const commands: readonly CommandSpec[] = [
       ['ha start web --node node2', 'start web on node2'],
       [
         'ha start web --upto fs --dry-run',
-        'show the commands for a partial start of web that ends with its file systems',
+        'show the commands for a partial start of web that ends after the file systems',
       ],
       ['ha start web --force', "start web even if the node's replica lacks the latest writes"],
     ],
@@ -195,8 +195,8 @@ export const commands: readonly CommandSpec[] = [
     needed: 2,
     options: [...order, 'rid', 'force'],
     examples: [
-      ['ha sync nodes web', 'copy the service files of web to its other nodes'],
-      ['ha sync all web', 'also copy the files to the disaster recovery site'],
+      ['ha sync nodes web', 'copy the configuration files and data of web to its other nodes'],
+      ['ha sync all web', 'also copy them to the disaster recovery site'],
       ['ha sync nodes web --dry-run', 'show what would change'],
       [
         'ha sync nodes web --force',
@@ -218,11 +218,14 @@ export const commands: readonly CommandSpec[] = [
       ['ha dr test web', 'test the replica of web by mounting a clone of it'],
       ['ha dr test web --at 2h', 'mount a clone of the data as it was two hours ago'],
       ['ha dr test web --end', 'delete the clone'],
-      ['ha dr failover web --to dr1', 'move web to dr1; asks first if data would be lost'],
+      ['ha dr failover web --to dr1', 'move web to dr1; you must confirm any data loss'],
       ['ha dr failback web', "copy the active node's data to the other nodes, overwriting theirs"],
       ['ha dr setup-user | sh', 'create an account, so that ZFS replication needs no root login'],
       ['ha dr check-user', 'test the account created by "ha dr setup-user"'],
-      ['ha dr adopt saveconfig.json', 'print [share#N] sections for existing iSCSI disks'],
+      [
+        'ha dr adopt saveconfig.json',
+        'read an existing iSCSI target configuration, and print it as [share#N] sections',
+      ],
     ],
     load: async () => (await import('../verbs/dr.ts')).dr,
   },
@@ -236,7 +239,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha takeover web',
-        'start web here; without proof that its old node stopped web, exit with code 106',
+        'start web here; refused (exit code 106) unless it is proven that the old node stopped web',
       ],
     ],
     load: change('takeover'),
@@ -267,7 +270,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       ['ha freeze web --for 2h --why "new disk"', 'freeze web on all nodes'],
       ['ha freeze web --settled', 'let starts and takeovers finish, then freeze web'],
-      ['ha freeze --node node2', 'freeze a node with its services'],
+      ['ha freeze --node node2', 'freeze node2 and the services on it'],
       ['ha freeze --all', 'freeze the whole cluster'],
     ],
     load: maintain('freeze'),
@@ -348,7 +351,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha confirm-dead node1 --i-have-checked',
-        'after you have checked that node1 is off, tell the cluster',
+        'tell the cluster that node1 is off; check this yourself first',
       ],
     ],
     load: nodes('confirmDead'),
@@ -378,7 +381,7 @@ export const commands: readonly CommandSpec[] = [
       ['ha daemon stop', 'stop the services of this node, then the daemon'],
       [
         'ha daemon stop --keep',
-        'stop only the daemon and leave the services running, as for an upgrade',
+        'stop only the daemon, for example for an upgrade; the services keep running',
       ],
       ['ha daemon reload', 'read the configuration again'],
     ],

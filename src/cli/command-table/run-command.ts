@@ -67,6 +67,6 @@ function operandFault(command: CommandSpec, operands: readonly string[]): string
   }
   const surplus = operands[command.operands.length];
   if (surplus === undefined) return null;
-  const most = command.operands.length === 0 ? 'no operand' : command.operands.join(' ');
+  const most = command.operands.length === 0 ? 'no operand' : `only ${command.operands.join(' ')}`;
   return `extra operand "${surplus}"; this command takes ${most}`;
 }

@@ -54,13 +54,16 @@ export const setupCommands: readonly CommandSpec[] = [
     options: [...base, 'json', 'yes'],
     examples: [
       ['ha witness add blue', 'on the third machine: create an access code for the cluster "blue"'],
-      ['ha witness use', 'on each node of that cluster: enter the access code of the witness'],
+      [
+        'ha witness use',
+        'on each node of that cluster: enter the code that "ha witness add" printed',
+      ],
       [
         'ha witness',
         'test the connection to the witness; on the witness itself, list its clusters',
       ],
-      ['ha witness renew blue', 'replace the access code of the cluster blue'],
-      ['ha witness remove blue', 'revoke the access of the cluster blue'],
+      ['ha witness renew blue', 'replace the access code of the cluster "blue"'],
+      ['ha witness remove blue', 'revoke the access of the cluster "blue"'],
       [
         'ha witness restore witness.json',
         'restore the witness from a copy of /etc/ha/witness/witness.json',
@@ -231,12 +234,12 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'hook',
     group: 'Set up',
-    summary: 'notify the daemon of devd, udev, hastd or DRBD events',
+    summary: 'pass a devd, udev, hastd or DRBD event to the daemon',
     operands: ['SOURCE', 'EVENT', 'WORD', 'WORD', 'WORD'],
     needed: 1,
     options: [...base, 'dry-run'],
     examples: [
-      ['ha hook install --dry-run', 'show the files that would be installed'],
+      ['ha hook install --dry-run', 'show the hook files that "ha hook install" would write'],
       ['ha hook hast split-brain disk1', 'report a split brain of disk1; hastd runs this command'],
       ['ha hook carp 1@em0 MASTER', 'report a CARP state change; devd runs this command'],
     ],
@@ -265,7 +268,7 @@ export const setupCommands: readonly CommandSpec[] = [
   {
     name: 'help',
     group: 'Set up',
-    summary: 'list the commands, or show the help for one',
+    summary: 'list the commands, or explain one command',
     operands: ['COMMAND'],
     needed: 0,
     options: [...base],
@@ -295,9 +298,9 @@ export const setupCommands: readonly CommandSpec[] = [
         'cut all links; one minute later, pause the daemon of node2 for 30s',
       ],
       ['ha simulate --seeds 1000', 'simulate 1000 runs of ten minutes each, with random faults'],
-      ['ha simulate --dense --seeds 1000', 'simulate 1000 runs with three times as many faults'],
+      ['ha simulate --dense --seeds 1000', 'simulate 1000 runs at triple the normal fault rate'],
       ['ha simulate --from 7 --seeds 1', 'repeat only the run with seed 7'],
-      ['ha simulate --save seed.txt', 'if a run fails, save it to seed.txt'],
+      ['ha simulate --save seed.txt', 'if a random run breaks a rule, save its faults to seed.txt'],
       ['ha simulate night.txt', 'simulate your own scenario'],
     ],
     load: async () => (await import('../verbs/simulate.ts')).simulate,
@@ -316,7 +319,10 @@ export const setupCommands: readonly CommandSpec[] = [
     examples: [
       ['ha drill --cut hb#1=30s', 'cut a link for 30 seconds'],
       ['ha drill --power-off node1', 'test a power loss; you cut the power of node1 by hand'],
-      ['ha drill --pause node2=20s --dry-run', 'show only the forecast'],
+      [
+        'ha drill --pause node2=20s --dry-run',
+        'show what is expected to happen, without causing the fault',
+      ],
       ['ha drill --all', 'cause a series of faults, one at a time, and write a report'],
     ],
     load: async () => (await import('../verbs/drill.ts')).drill,
@@ -329,7 +335,10 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 0,
     options: [...base, 'json', 'all', 'limit', 'service'],
     examples: [
-      ['ha replay', 'replay the journal of this node'],
+      [
+        'ha replay',
+        'check that this version of ha agrees with the takeover decisions in the journal',
+      ],
       ['ha replay /root/incident/journal --all', 'replay a copied journal, and show the evidence'],
     ],
     load: async () => (await import('../verbs/replay.ts')).replay,

@@ -26,7 +26,12 @@ export async function createService(invocation: Invocation): Promise<number> {
   }
   const file = `${service}.conf`;
   if (serviceOfFile(file) === null)
-    return misuse(world, command, `"${service}" is not a valid service name`);
+    return misuse(
+      world,
+      command,
+      `"${service}" is not a valid service name. A name must not be empty, begin with "." or ` +
+        'contain "/", and the names cluster, node and auth are reserved',
+    );
   const path = `${paths.conf}/${file}`;
   const opened: ServiceFile = {service, file, path, text: '', loaded, isNew: true};
   const nodes = loaded.config?.nodes ?? [loaded.files.facts.nodeName];

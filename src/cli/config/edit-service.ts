@@ -33,9 +33,16 @@ export async function editService(
     return misuse(
       world,
       command,
-      '"ha config edit" needs a terminal; in a script, use "ha config set"',
+      'this command opens an editor, so it needs a terminal; ' +
+        'in a script, use "ha config set" or "ha config create --kw"',
     );
-  if (!editor.ok) return misuse(world, command, 'VISUAL or EDITOR is not a valid command');
+  if (!editor.ok)
+    return misuse(
+      world,
+      command,
+      'the editor command in $VISUAL or $EDITOR is not valid. It must be a program with optional ' +
+        'arguments, without unclosed quotes or shell syntax such as | or $NAME',
+    );
   const folder = await mkdtemp(join(tmpdir(), 'ha-config-'));
   const copy = join(folder, opened.file);
   await writeFile(copy, begun, {mode: 0o600});

@@ -89,7 +89,7 @@ export async function replaced(
   try {
     if (opened.isNew === true) {
       const isThere = await stat(opened.path).then(() => true, isNotMissing);
-      if (isThere) return 'another program created the file in the meantime';
+      if (isThere) return 'another program created the file while this command was running';
       await replaceFile(opened.path, text, newFileMode);
       return null;
     }
@@ -98,10 +98,11 @@ export async function replaced(
     if (!now.equals(Buffer.from(found))) {
       return (
         'the file is not UTF-8, so rewriting it would ' +
-        'damage lines that you did not change. Use an editor instead'
+        'damage lines that you did not change. Open the file directly in an editor instead'
       );
     }
-    if (found !== opened.text) return 'another program changed the file in the meantime; try again';
+    if (found !== opened.text)
+      return 'another program changed the file while this command was running; try again';
     const {mode} = await stat(opened.path);
     await replaceFile(opened.path, text, mode & 0o777);
     return null;

@@ -42,6 +42,7 @@ export function poolFaultLines(faults: readonly string[]): readonly Line[] {
     blank,
     [{text: 'host id', tone: 'warn'}, ' ZFS could import a pool here while another node uses it'],
     ...faults.flatMap((fault) => paragraph(fault, 2)),
+    ...paragraph('ZFS protects a pool only if each node has a unique host id. Create a new id.', 2),
     ...paragraph(`On a node that does not run the service, type: ${remedy}`, 2),
   ];
 }

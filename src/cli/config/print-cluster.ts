@@ -86,7 +86,7 @@ function quorumWords(quorum: QuorumConfig | null): object | null {
 }
 
 /**
- * Converts a service's settings for tracking the network to the fields that are printed as `track`,
+ * Returns a service's network tracking settings as the fields that are printed as `track`,
  * `track_interface` and `track_delay`. Empty if tracking is not configured.
  */
 function trackWords(track: TrackConfig | undefined): object {

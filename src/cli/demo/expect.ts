@@ -41,7 +41,7 @@ export function answersThroughout(node: DemoNodeName): Expectation {
     holds: ({http}) => http.silenceMs === 0 && http.answered.join(' ') === node,
     seen: ({http}) => {
       const who = http.answered.join(' and ') || 'nobody';
-      return `answers from ${who}, longest silence ${formatAge(http.silenceMs)}`;
+      return `answers came from ${who}, and the longest gap was ${formatAge(http.silenceMs)}`;
     },
   };
 }

@@ -12,16 +12,16 @@ export const reviveMs = 15_000;
 export function hints(paths: DemoPaths, url: string): readonly string[] {
   const [first, second] = demoNodes;
   return [
-    'Now try it yourself. In another terminal, choose a node:',
+    `Now try it yourself. In another terminal, type this to work on ${first}:`,
     `  . ${paths.of(first).environment}`,
     'Then try these commands (they also work on node2):',
     '  ha status                        is everything in order?',
-    '  ha explain web                   why is web on its node?',
+    '  ha explain web                   why does web run where it does?',
     `  ha switch web --to ${second}         move web to ${second}`,
-    '  ha freeze web --why "lunch"      no automatic actions; ha unfreeze web ends this',
+    '  ha freeze web --why "lunch"      pause automatic actions until ha unfreeze web',
     '  ha events -f                     follow the events',
     `  curl ${url}`,
-    'Crash the node, or restart only its daemon:',
+    'Crash the node (first command), or stop only its daemon (second command):',
     `  kill -9 $(head -n 1 $HA_RUN/daemon.pid) $(cat ${paths.of(first).webPid})`,
     '  ha daemon stop --keep',
     `The demo restarts a stopped daemon after ${reviveMs / 1_000} s.`,

@@ -59,7 +59,7 @@ export const story: readonly Step[] = [
     title: 'ha unfreeze web on node1: web starts there',
     why:
       'node1 may start the service, because node2 is alive and does not run it. ' +
-      'node1 first waits in START_READY, in case a preferred node claims the service.',
+      'node1 first waits in START_READY, in case a preferred node wants to start the service.',
     act: (world) => world.ha('node1', ['unfreeze', 'web', '--node', 'node1']),
     expected: [
       passedThrough('node1', 'START_READY'),
@@ -94,7 +94,7 @@ export const story: readonly Step[] = [
     title: 'silence: node2 no longer hears node1',
     why:
       'node2 gets no heartbeats over the two networks or the disk. ' +
-      'But node1 may only be cut off and still run the service, so node2 waits for proof.',
+      'But node1 might just be cut off and still run the service, so node2 waits for proof.',
     act: null,
     expected: [peerIs('node2', 'silent'), serverRuns(null)],
     withinMs: actionMs,

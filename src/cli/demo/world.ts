@@ -93,8 +93,8 @@ export class World {
 
   /** Starts both daemons so that the service starts on neither node. */
   async startFrozen(): Promise<void> {
-    // node1 can be frozen after its daemon has started. It will not start the service in between,
-    // because it has neither heard node2 nor any proof that node2 is down.
+    // It is early enough to freeze node1 after its daemon has started. node1 does not start the
+    // service until it hears node2, or has proof that node2 is down.
     await this.startDaemon('node1');
     await this.#nodes.node1.freezeStop('the demo begins');
     // node2 would start the service as soon as it hears that node1 does not run it. So node2 is

@@ -32,14 +32,17 @@ export async function accountFaults(
   if (platform === 'sunos') {
     const {stdout} = await ask(['profiles']);
     if (stdout.includes(solarisProfile)) return [];
-    return [`${user} lacks the profile "${solarisProfile}": add it with usermod -P`];
+    return [
+      `the account ${user} does not have the RBAC profile "${solarisProfile}", ` +
+        'which ZFS replication needs: add the profile with usermod -P',
+    ];
   }
   const faults = datasets.map(async (dataset): Promise<string | null> => {
     const exists = (await ask(['zfs', 'list', '-H', '-o', 'name', dataset])).code === 0;
     const seen = exists ? dataset : dataset.slice(0, dataset.lastIndexOf('/'));
     const {kind, code, stdout, stderr} = await ask(['zfs', 'allow', seen]);
     if (kind !== 'exited' || code !== 0) {
-      return `${dataset}: "zfs allow" can not list the rights: ${stderr.trim()}`;
+      return `${dataset}: can not check the permissions: "zfs allow" failed: ${stderr.trim()}`;
     }
     const fault = rightsFault(readGrants(stdout, user), {dataset, exists});
     return fault === null ? null : `${dataset}: ${fault}`;

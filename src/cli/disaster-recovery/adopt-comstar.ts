@@ -62,7 +62,7 @@ function blocksOf(text: string): Printed {
     const disk = printed['LU Name'].at(-1);
     if (disk === undefined) {
       const message =
-        'this view entry has no disk: add the output of "stmfadm list-lu -v" above it';
+        'no disk is listed before this view entry: add the output of "stmfadm list-lu -v" above it';
       throw new AdoptFault(block.line, message);
     }
     disk.views.push(block);
@@ -92,7 +92,7 @@ function targetsOf(view: Block, printed: Printed): readonly string[] {
   if (printed.target.length > 0) return printed.target.map(({name}) => name);
   throw new AdoptFault(
     view.line,
-    'this file lists no target: add the output of "itadm list-target -v"',
+    'this file does not list any target: add the output of "itadm list-target -v"',
   );
 }
 
@@ -108,7 +108,8 @@ function diskOf(
   if (target !== undefined && valueOf(target, 'auth').startsWith('chap')) {
     tell(
       target.line,
-      'the clients of this target log in with CHAP: add the keys "chap_user" and "chap_file"',
+      'the clients of this target log in with CHAP: ' +
+        'add the keys "chap_user" and "chap_file" to its [share#N] section',
     );
   }
   return {

@@ -81,7 +81,8 @@ function accessOf(target: Clause, all: readonly Clause[], tell: Tell): ServedDis
   if (clients.length === 0 && !isOpen) {
     tell(
       target.line,
-      'this target allows no clients. List the clients that may use the disk in the key "clients"',
+      'this target does not allow any client to log in. ' +
+        'In its [share#N] section, list the allowed clients in the key "clients"',
     );
     return {};
   }
@@ -116,7 +117,7 @@ function diskOf(clause: Clause, all: readonly Clause[], tell: Tell): ServedDisk 
   }
   const [dev] = allOf(disk, 'path');
   if (dev === undefined) {
-    tell(disk.line, 'this disk has no path, so it gets no [share#N] section');
+    tell(disk.line, 'this disk has no "path" setting, so no [share#N] section is made for it');
     return null;
   }
   const option = (key: string): string | undefined =>
@@ -132,7 +133,8 @@ function diskOf(clause: Clause, all: readonly Clause[], tell: Tell): ServedDisk 
   if (serial === undefined) {
     tell(
       disk.line,
-      'this file does not give the disk\'s serial number: look it up with "ctladm devlist"',
+      'this file does not give the disk\'s serial number: look it up with "ctladm devlist", ' +
+        'and add it to the [share#N] section as the key "serial"',
     );
   }
   return {

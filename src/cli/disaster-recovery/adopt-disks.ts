@@ -44,7 +44,8 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     names.add(iqn);
     if (isTaken) {
       const why =
-        'ha gives each disk its own target, so clients must also log in to this new target';
+        'ha gives each disk its own target. This disk shared a target with another disk, ' +
+        'so it gets this new one. Its clients must also log in to the new target';
       world.stderr.write(`share#${index + 1}: ${printable(iqn)}.${lun}: ${why}\n`);
     }
     const keys = Object.entries({...disk, iqn: isTaken ? `${iqn}.${lun}` : iqn}).filter(
@@ -54,7 +55,8 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     world.stdout.write(`[share#${index + 1}]\ntype = iscsi\n${lines.join('\n')}\n\n`);
   }
   world.stderr.write(
-    'If a node at another site needs other values, add dev@NODE, clients@NODE or portals@NODE.\n',
+    'If a node at another site needs a different device, clients or portals, ' +
+      'add dev@NODE, clients@NODE or portals@NODE to the section.\n',
   );
   if (disks.some((disk) => disk['chap_file'] !== undefined)) {
     world.stderr.write(

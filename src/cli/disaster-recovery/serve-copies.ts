@@ -1,7 +1,7 @@
 /**
- * `ha dr serve DATASET[,DATASET]` is the forced command for a sender's SSH key on this host. It
- * runs only the ZFS commands that replication needs. It also reports the account's missing rights
- * to `ha dr check-user` on the sender.
+ * `ha dr serve DATASET[,DATASET]` runs on a host that receives ZFS replicas. sshd starts it as the
+ * forced command of the sender's key. It runs only the ZFS commands that replication needs. When
+ * the sender runs `ha dr check-user`, it reports which rights the account lacks.
  */
 
 import {userInfo} from 'node:os';

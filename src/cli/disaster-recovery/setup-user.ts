@@ -46,11 +46,11 @@ export async function setupUser(
       partners.map(async (one) => ({...one, keys: (await keysOf(invocation, one.node))[kind]})),
     );
   const lines = [
-    `# This script sets up ${own} for ZFS replication without root logins. ` +
-      'As root, type on each node:',
+    `# This script sets up ${own} so that ZFS replication needs no root logins. ` +
+      'Run it as root on each node:',
     '#   ha dr setup-user | sh',
     '# Run it again after the first transfer, ' +
-      "to limit the account's rights to the replicas. Then test it on each sending node:",
+      "to limit the account's rights to the replicas. Then test the account on each sending node:",
     '#   ha dr check-user',
     'set -e',
     ...(receivers.length === 0 ? [] : senderScript(await keyed(receivers, 'host'))),

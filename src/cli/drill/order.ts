@@ -49,7 +49,9 @@ export function planDrill(
     return err(`--${option} needs a duration of at most ${longest}, such as ${id}=30s`);
   }
   if (option !== 'cut' && option !== 'deafen' && option !== 'disk-fail' && option !== 'pause') {
-    return err(`--${option} can only be simulated: ha simulate --${option} ${id}`);
+    return err(
+      `a drill can not cause this fault; it can only be simulated: ha simulate --${option} ${id}`,
+    );
   }
   const isMedium = option === 'cut' || option === 'disk-fail';
   const medium = isMedium && id !== 'all' ? id : null;

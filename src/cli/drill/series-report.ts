@@ -50,8 +50,8 @@ function verdictOf(report: DrillReport): string {
   const {entries, stopped, interrupted} = report;
   const left = countOf(report, 'left out');
   return [
-    `${countOf(report, 'as forecast')} of ${entries.length} ` +
-      'faults were tested and went as forecast.',
+    `The drill confirmed the forecast for ${countOf(report, 'as forecast')} ` +
+      `of ${entries.length} faults.`,
     ...(left === 0
       ? []
       : [
@@ -66,7 +66,7 @@ function verdictOf(report: DrillReport): string {
 function resultOf(report: DrillReport): string {
   if (report.interrupted) return 'not complete: an operator ended the drill';
   if (!isPassed(report)) return 'NOT PASSED';
-  return countOf(report, 'left out') === 0 ? 'passed' : 'passed, but some faults were left out';
+  return countOf(report, 'left out') === 0 ? 'passed' : 'passed, but some faults were not tested';
 }
 
 function factsOf(report: DrillReport): readonly (readonly [string, string])[] {

@@ -102,8 +102,8 @@ function preview(config: ClusterConfig, view: DaemonView, {title, plan}: Trial):
     .filter(({before}) => before.length > 0)
     .map((one) => `${one.service}: ${fateOf(one)}`);
   const result = mayBegin ? 'not made' : 'left out';
-  const late = isKill ? ' if the daemon does not start again in time' : '';
-  const seen = mayBegin ? [] : [`skipped, because a service would stay down or run twice${late}`];
+  const late = isKill ? ' if the killed daemon is not restarted in time' : '';
+  const seen = mayBegin ? [] : [`left out, because a service would stay down or run twice${late}`];
   return {standing: standingOf(view), forecast, entry: {title, expected, seen, result, log: []}};
 }
 
@@ -120,7 +120,7 @@ export async function drillAll(
     const fate =
       result === 'not made'
         ? expected.join('; ')
-        : 'left out, because a service would stay down or run twice';
+        : 'left out, because this fault would make a service stay down or run twice';
     world.stderr.write(`${printable(`${title}: ${fate}`)}\n`);
     return one;
   });
@@ -195,7 +195,7 @@ const interrupted = 'An operator ended the drill. Any fault still in progress en
 
 function whyStopped({title, result}: Entry): string {
   if (result === 'interrupted') return interrupted;
-  if (result === 'failed') return `The fault "${title}" could not be caused.`;
+  if (result === 'failed') return `The fault "${title}" could not be injected.`;
   return `"${title}" did not go as forecast.`;
 }
 

@@ -62,7 +62,8 @@ export async function admit(
     isKnown ? new Map() : withGuest(await loadConfiguration(paths), guest.node);
   const fault = await edit();
   if (typeof fault === 'string') return fault;
-  if (!isKnown && !(await agree())) return `the operator of ${own} has refused ${guest.node}`;
+  if (!isKnown && !(await agree()))
+    return `the operator of ${own} has refused to add ${guest.node} to the cluster`;
   // Read the files and add the new node again, because somebody may have edited them while we
   // waited for the operator's answer.
   const changed = await edit();
@@ -72,7 +73,7 @@ export async function admit(
   const tooMuch = whyTooMuch(files);
   if (tooMuch !== null) {
     return (
-      `${tooMuch}. Add ${guest.node} to the list of ` +
+      `${tooMuch}. Add the node by hand instead: on ${own}, add ${guest.node} to the list of ` +
       `nodes, and copy ${conf} to ${guest.node} with scp`
     );
   }

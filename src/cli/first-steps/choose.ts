@@ -122,7 +122,7 @@ function diskQuestion({disks}: Sight): Question {
   return {
     option: 'disk',
     about:
-      'With a shared disk, ha can prove that a silent node has stopped.\n' +
+      'With a shared disk, ha can prove that a silent node has stopped its services.\n' +
       `Heartbeats will overwrite the disk you choose. These disks are empty:\n${lines.join('')}`,
     text: 'Number of the shared disk [none]: ',
     fallback: '',

@@ -29,7 +29,7 @@ export async function whyNotEmpty(path: string): Promise<string | null> {
     // With O_EXCL the kernel refuses a disk that is mounted, or part of a volume.
     disk = await open(path, constants.O_RDONLY | constants.O_EXCL | constants.O_NONBLOCK);
     const {buffer, bytesRead} = await disk.read(Buffer.alloc(lookedAtBytes), 0, lookedAtBytes, 0);
-    if (bytesRead < lookedAtBytes) return `the disk has only ${bytesRead} bytes`;
+    if (bytesRead < lookedAtBytes) return `the disk is too small: only ${bytesRead} bytes`;
     return buffer.equals(Buffer.alloc(lookedAtBytes)) ? null : 'the disk is not empty';
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : '';

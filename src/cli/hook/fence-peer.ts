@@ -72,7 +72,10 @@ async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<
     if (answer.ok || signal.aborted || !(await isWritten(disk))) return answer;
     if (!isTold) {
       const why = answer.error.message;
-      await tellSyslog(`${disk}: DRBD blocks all writes until the ha daemon answers: ${why}`);
+      await tellSyslog(
+        `${disk}: DRBD blocks all writes until the ha daemon answers. ` +
+          `The request to the daemon failed and will be retried: ${why}`,
+      );
     }
     await sleep(againMs);
   }

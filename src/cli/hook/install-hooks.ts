@@ -15,7 +15,7 @@ export async function installHooks(
   const say = (line: string): void => world.stdout.write(`${printable(line)}\n`);
   const files = hookFiles[world.platform];
   if (files === undefined) {
-    world.stderr.write(`ha: there are no hooks for ${world.platform}\n`);
+    world.stderr.write(`ha: no hooks are available for the platform ${world.platform}\n`);
     return exitCodes.failed;
   }
   // Packagers set `DESTDIR` to the directory in which they build a package.
@@ -26,7 +26,7 @@ export async function installHooks(
       world.stderr.write(`ha: ${path} exists, but was not installed by ha\n`);
     }
     world.stderr.write(
-      'Such a file may act on resources that the daemon manages. ' +
+      'Such a file might act on resources that the daemon manages. ' +
         'Move the file away, then try again.\n',
     );
     return exitCodes.failed;

@@ -35,7 +35,7 @@ export async function stonith(world: World, name: string): Promise<number> {
   const silent = view.nodes.filter((node) => sharing.has(node.name) && isSilent(node));
   const holder = service.instances.find((one) => mayRun(one) && !isSettled(view, one.node));
   if (holder !== undefined) {
-    const place = `${name} is ${holder.state} on ${holder.node}, so it may still be running there`;
+    const place = `${name} is ${holder.state} on ${holder.node}, so it might still run there`;
     const text = `${place}. Look at: ha explain ${name}`;
     world.stderr.write(`${printable(`${world.programName}: ${text}`)}\n`);
     return exitCodes.unsafe;

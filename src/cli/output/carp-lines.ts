@@ -75,7 +75,7 @@ export class CarpReport {
     const {dropped, missigned} = this.#listener;
     const strange =
       `${missigned} packets had a wrong signature: ` +
-      'their sender uses another password or other addresses';
+      'their sender is configured with a different CARP password or different virtual addresses';
     return [
       ...[...dropped].map(
         ([fault, count]) => `dropped ${count} packets: each ${carpFaults[fault]}`,
@@ -91,7 +91,10 @@ function twoMasters(masters: readonly Advertiser[]): string {
 }
 
 function named({from, advbase, advskew, isSigned}: Advertiser): string {
-  const strange = isSigned === false ? ', wrong signature: its password or addresses differ' : '';
+  const strange =
+    isSigned === false
+      ? ', wrong signature: that host uses a different password or different virtual addresses'
+      : '';
   return `${from} (advbase ${advbase}, advskew ${advskew}${strange})`;
 }
 

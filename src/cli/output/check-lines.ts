@@ -114,7 +114,7 @@ export function ruleSummaryLines(
 
 function brokenLines(one: Inequality): readonly Line[] {
   const {id, subject, numbers, slackMs, remedy, status} = one;
-  const text = `${id} ${subject}: needs ${numbers}, but is ${-slackMs} ms short. ${remedy}`;
+  const text = `${id} ${subject}: the timing rule ${numbers} fails by ${-slackMs} ms. ${remedy}`;
   return labelled(status, statusTones[status], text);
 }
 

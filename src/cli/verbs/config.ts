@@ -28,7 +28,7 @@ export async function config(line: Invocation): Promise<number> {
   }
   const needsKeys = action === 'get' || action === 'set' || action === 'unset';
   if (key !== undefined && !needsKeys) {
-    return misuse(world, command, `extra operand "${key}"; ${action} takes no KEY`);
+    return misuse(world, command, `extra operand "${key}"; ${action} does not take a KEY`);
   }
   const invocation = key === undefined ? line : withKey(line, key);
   if (needsKeys && invocation.flags['kw'] === undefined) {

@@ -66,7 +66,8 @@ async function stop(invocation: Invocation): Promise<number> {
     keep === undefined
       ? `This stops all services on ${where}; other nodes may take them over.`
       : `The services of ${where} keep running. Nothing monitors them while the ` +
-        `daemon is stopped. Start the daemon again within ${formatDuration(keepMs)}.`;
+        `daemon is stopped. Start the daemon again within ${formatDuration(keepMs)}: ` +
+        'the other nodes expect it back by then.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const exit = await runSteps(invocation, [
@@ -111,7 +112,7 @@ async function reload(invocation: Invocation): Promise<number> {
     return misuse(
       world,
       command,
-      'a reload takes neither --wait nor --no-wait: it always waits until the files have been read',
+      '--wait and --no-wait do not apply to a reload: it always waits until the files are read',
     );
   }
   const answer = await ask(invocation, {op: 'reload', node: nodeFlag(invocation)});

@@ -61,7 +61,9 @@ export async function drill(invocation: Invocation): Promise<number> {
   for (const one of late?.services ?? []) {
     if (one.twiceMs === 0) continue;
     const fate = `${one.service}: ${fateOf(one)}`;
-    world.stderr.write(`forecast if the lease expires before the restart: ${printable(fate)}\n`);
+    world.stderr.write(
+      `forecast, if the killed daemon restarts only after its lease expires: ${printable(fate)}\n`,
+    );
   }
   if (flags['dry-run'] === true) return exitCodes.done;
   const refused = await refusal(invocation, {view, forecast});

@@ -24,8 +24,8 @@ const lifeMs = 600_000;
 const loggerMs = 2_000;
 const ends = {
   expired: 'the code has expired',
-  spent: 'three attempts to join have failed',
-  interrupted: 'the code is no longer valid',
+  spent: 'three attempts to join have failed, so the code is no longer valid',
+  interrupted: 'the invitation was cancelled, so its code is no longer valid',
 };
 
 interface Place {
@@ -77,7 +77,7 @@ async function withCode(invocation: Invocation, port: number): Promise<number> {
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const isPort = error instanceof Error && 'syscall' in error && error.syscall === 'listen';
-    const hint = isPort ? 'Choose another port on both machines: --port N\n' : '';
+    const hint = isPort ? 'Choose another port: add --port N to "ha invite" and "ha join".\n' : '';
     world.stderr.write(`ha: ${printable(why)}\n${hint}`);
     return exitCodes.failed;
   } finally {
@@ -90,7 +90,8 @@ function instructions({paths}: Invocation, code: string, port: number): string {
   const own = printable(paths.nodeName ?? hostname());
   return (
     `Type on the other machine: ha join ${own}${more}\nCode: ${code}\n` +
-    `It is valid for ${plural(lifeMs / 60_000, 'minute')}, for one machine. Ctrl-C cancels it.\n`
+    `The code is valid for ${plural(lifeMs / 60_000, 'minute')}, and only one machine can ` +
+    'use it. Ctrl-C cancels the invitation.\n'
   );
 }
 
@@ -178,7 +179,7 @@ async function tellDaemon(invocation: Invocation): Promise<void> {
   const {world} = invocation;
   const answer = await ask(invocation, {op: 'reload', node: null});
   const next = answer.ok
-    ? `Reload of the daemon on this machine: ${printable(answer.value.text)}`
+    ? `The daemon on this machine was asked to reload. Its answer: ${printable(answer.value.text)}`
     : `Start the daemon on both machines: ${enableDaemon(world.platform)}`;
   world.stderr.write(`${next}\n`);
 }

@@ -135,7 +135,8 @@ function warnings(own: Introduction, host: Introduction): string {
     offMs > clockMsMax ? `${clock} Type on both machines: timedatectl set-ntp true\n` : '',
     own.version === host.version
       ? ''
-      : `${other} has version ${printable(host.version)}, this machine ${own.version}.\n`,
+      : `${other} has version ${printable(host.version)} of ha, ` +
+        `but this machine has version ${own.version}.\n`,
   ].join('');
 }
 

@@ -87,7 +87,8 @@ export async function failback(invocation: Invocation, name: string): Promise<nu
   const {owner} = seen.service;
   if (owner === null) {
     invocation.world.stderr.write(
-      `ha: ${name} is not running anywhere: start it on the node with the newest data\n`,
+      `ha: ${name} is not running anywhere, so ha does not know which node to copy the data ` +
+        'from. First start the service on the node with the newest data.\n',
     );
     return exitCodes.unsafe;
   }

@@ -32,8 +32,8 @@ export async function checkProxied(
   const asked = groupsOn(services, name);
   if (asked.length === 0) {
     const text =
-      `${name} can not be checked from this node: the array's proxy accepts ` +
-      'requests only on behalf of a service, and no service here uses the array';
+      `${name} can not be checked from this node, because no service here uses this array. ` +
+      "The array's proxy accepts a request only if it is made for a service";
     world.stderr.write(`ha: ${text}\n`);
     return exitCodes.failed;
   }

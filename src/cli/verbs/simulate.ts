@@ -123,7 +123,7 @@ function printText(
   const took = `${(wallMs / 1_000).toFixed(1)} s, ${Math.round(speed)} x real time`;
   if (failure === null) {
     const what = density === 1 ? 'seeds' : 'dense seeds';
-    world.stdout.write(`${seeds} ${what} from ${from}: no rule was broken (${took})\n`);
+    world.stdout.write(`${seeds} ${what}, starting at ${from}: no rule was broken (${took})\n`);
     return;
   }
   const {seed, rule, atMs, text, schedule} = failure;

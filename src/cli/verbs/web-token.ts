@@ -65,7 +65,7 @@ async function add(
   if (!isName(name)) return misuse(world, command, `"${name}" is not a valid name for a token`);
   if (isKnown) {
     world.stderr.write(
-      `ha: ${name} has a token already. First type: ha web token remove ${name}\n`,
+      `ha: ${name} already has a token. To replace it, first type: ha web token remove ${name}\n`,
     );
     return exitCodes.failed;
   }

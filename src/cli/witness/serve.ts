@@ -42,7 +42,7 @@ async function known(invocation: Invocation): Promise<WitnessRecord | number> {
   if (record === null) {
     const why =
       'this machine is not a witness. To set one up, ' +
-      'type this on the machine that should become the witness: ha witness create';
+      'type "ha witness create" on the machine that should become the witness';
     return fail(invocation, why, exitCodes.configuration);
   }
   return record.ok ? record.value : fail(invocation, record.error, exitCodes.configuration);
@@ -54,8 +54,8 @@ function newRecord(typed: string | undefined): WitnessRecord | string {
   if (!isAddress(address) || others.length > 0) {
     const found = typed ?? (own.length === 0 ? 'no address' : own.join(', '));
     return (
-      'the witness needs exactly one address at which ' +
-      `the clusters can reach it (found: ${found})`
+      'ha needs exactly one valid address at which the clusters can reach this witness ' +
+      `(found: ${found})`
     );
   }
   const authority = newAuthority(Date.now());
@@ -198,8 +198,8 @@ export async function remove(invocation: Invocation): Promise<number> {
   if (typeof record === 'number') return record;
   if (!record.clusters.some((one) => one.name === name)) return noSuch(invocation, name);
   const question =
-    `Without this witness, the cluster ${name} may lose automatic takeover. ` +
-    'Remove its access? Type yes: ';
+    `Without this witness, the cluster ${name} might no longer fail over automatically. ` +
+    `Remove the access of ${name} to this witness? Type yes: `;
   if (flags['yes'] !== true) {
     const answer = world.canAsk ? await world.ask(question) : null;
     if (answer?.trim().toLowerCase() !== 'yes') {
@@ -234,9 +234,7 @@ export async function restore(invocation: Invocation): Promise<number> {
   if (!record.ok) return fail(invocation, `${file}: ${record.error}`, exitCodes.configuration);
   const exit = await settled(invocation, record.value, {changed: [], port: 'renew'});
   if (exit === exitCodes.done && record.value.clusters.length > 0) {
-    world.stderr.write(
-      'Type on each node of the clusters that use this witness: ha daemon reload\n',
-    );
+    world.stderr.write('On each node that uses this witness, type: ha daemon reload\n');
   }
   return exit;
 }

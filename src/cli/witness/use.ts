@@ -50,7 +50,9 @@ export async function use(invocation: Invocation): Promise<number> {
   const url = urlOf(grant.address);
   const former = findKey(text, {section, key: 'endpoints', scope: null})?.raw ?? url;
   if (former !== url) {
-    const why = `${clusterFile} already has another arbiter, ${former}. First remove [${section}].`;
+    const why =
+      `${clusterFile} already has another arbiter, ${former}. To use this witness instead, ` +
+      `remove the section [${section}], then repeat this command.`;
     world.stderr.write(`ha: ${printable(why)}\n`);
     return exitCodes.configuration;
   }
@@ -79,7 +81,9 @@ export async function use(invocation: Invocation): Promise<number> {
     : await install({...invocation, flags: {}}, opened, edited.value);
   if (exit !== exitCodes.done) return exit;
   if (others.length > 0) {
-    world.stdout.write(`Type the same command on ${others.join(' and ')}, if not yet done.\n`);
+    world.stdout.write(
+      `Type the same command on ${others.join(' and ')}, unless you already have.\n`,
+    );
   }
   return exit;
 }
@@ -148,7 +152,9 @@ export async function check(invocation: Invocation): Promise<number> {
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = answering > arbiter.endpoints.length / 2;
   const effect = 'Services keep running, but takeovers that rely on the arbiter are not possible.';
-  if (!isEnough) world.stdout.write(`Too few members of etcd answer. ${effect}\n`);
+  if (!isEnough) {
+    world.stdout.write(`Too few etcd members answer: the arbiter needs a majority. ${effect}\n`);
+  }
   return isEnough ? exitCodes.done : exitCodes.unreachable;
 }
 
@@ -157,7 +163,9 @@ async function answerOf(
   files: ArbiterFiles | null,
   {prefix}: ArbiterConfig,
 ): Promise<{readonly isOk: boolean; readonly text: string}> {
-  if (files === null) return {isOk: false, text: `${url}: this machine is not a cluster node`};
+  if (files === null) {
+    return {isOk: false, text: `${url}: not checked, because this machine is not a cluster node`};
+  }
   const startMs = nowMs();
   const asked = await read(url, files, prefix);
   const text = asked.ok ? `${url}: answers after ${Math.ceil(nowMs() - startMs)} ms` : asked.detail;

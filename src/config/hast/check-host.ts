@@ -40,7 +40,9 @@ function checkDisk(disk: HastDisk, facts: HostFacts, report: Report): void {
     if (found === null) continue;
     if ('message' in found) tell(found);
     else if (found.replication === 'async') {
-      const message = `${disk.rid}: ${name} replicates asynchronously, so a takeover may lose data`;
+      const message =
+        `${disk.rid}: HAST resource ${name} replicates asynchronously, ` +
+        'so a takeover might lose data';
       report('HA_CONF_HAST_ASYNC', {file: disk.conf, line: found.line}, message);
     }
   }

@@ -41,7 +41,11 @@ export function resourceOn(
     const message =
       `resource ${resource} has no "on" block for this host (${names.join(' or ')}); ` +
       `found "on" blocks for: ${found}`;
-    return {line: section.line, message, hint: 'hastd uses the host name up to its first dot.'};
+    return {
+      line: section.line,
+      message,
+      hint: 'Add an "on" block with the name of this host, in full or up to its first dot.',
+    };
   }
   return settled(conf, section, Object.assign({}, ...own, {line: end.line}) as HastEnd);
 }

@@ -125,7 +125,7 @@ class Reader {
     if (open.kind !== 'open') throw mistake(open, `expected "{", found ${said(open)}`);
     for (let token = this.#next(); token.kind !== 'close'; token = this.#next()) {
       if (token.kind === 'end') {
-        throw mistake(token, `expected "}" for the "{" of line ${open.line}, found ${token.text}`);
+        throw mistake(token, `the file ends before the "{" in line ${open.line} is closed`);
       }
       yield token;
     }
@@ -159,11 +159,11 @@ class Reader {
     if (typeof kind !== 'string') {
       if (kind.includes(token.text)) return token.text;
       const list = kind.join(', ');
-      throw mistake(token, `${key} expected one of ${list}, found ${said(token)}`);
+      throw mistake(token, `${key} must be one of ${list}, but is ${said(token)}`);
     }
     const isNone = key === 'remote' && token.text === 'none';
     if (token.kind === 'word' && (isNone || !reserved.has(token.text))) return token.text;
-    throw mistake(token, `${key} expected a word, found ${said(token)}`);
+    throw mistake(token, `expected a value for ${key}, found ${said(token)}`);
   }
 
   #next(): Token {
@@ -183,12 +183,13 @@ const places: Readonly<Record<Depth, string>> = {
 function unknown(token: Token, depth: Depth): Mistake {
   if (token.inComment === true) {
     const hint =
-      'End the last line with a newline. Without it, hastd does not recognize a comment there.';
+      'This text is in a comment on the last line, but hastd recognizes a comment only if a ' +
+      'newline follows it. Add a newline at the end of the file.';
     return mistake(token, `expected a key of hast.conf, found ${said(token)}`, hint);
   }
   if (token.text === 'friends') {
     const hint = 'No released version of hastd knows this key, so hastd refuses the file.';
-    return mistake(token, 'expected a key of hast.conf, found "friends"', hint);
+    return mistake(token, 'the key "friends" is not valid in hast.conf', hint);
   }
   const known = Object.keys(keywords).filter((key) => keywords[key]!.depths.includes(depth));
   const near = token.kind === 'word' ? nearest(token.text, known) : null;

@@ -114,7 +114,7 @@ async function readFile(
 
 function tooMuch(message: string): HaError {
   const hint =
-    'Keep only launchers in SERVICE.d. Store other files elsewhere, ' +
-    'and let the launchers refer to them by path.';
+    'Keep only the start, stop and check scripts in SERVICE.d. Store other files elsewhere, ' +
+    'and let the scripts refer to them by path.';
   return {code: 'HA_SYNC_UNREADABLE', message, hint};
 }

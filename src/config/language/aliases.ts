@@ -87,8 +87,9 @@ function withNewKeys(
   const stays = ({key, scope}: IniEntry): boolean => {
     const {unless = [], unlessInherited, here} = known?.get(key) ?? {};
     const own = section.entries.filter((other) => unless.includes(other.key));
-    // Of the entries in [DEFAULT], only the canonical key (`here`) can override this alias. Other
-    // aliases are not inherited: `name` means `ipname` in `[ip#N]`, but not in [DEFAULT].
+    // An entry in [DEFAULT] can override this alias only if it uses the canonical key name (the
+    // variable `here`). Aliases do not apply in [DEFAULT]: for example, `name` stands for `ipname`
+    // only inside `[ip#N]`.
     const inherited =
       unlessInherited === true ? defaults.filter((other) => other.key === here) : [];
     return (

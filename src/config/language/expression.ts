@@ -248,7 +248,9 @@ function membersOf(value: Value): readonly Value[] {
 
 function calculate(left: Value, operator: string, right: Value): Value {
   if (operator === '+' && typeof left === 'string' && typeof right === 'string') {
-    if (left.length + right.length > textCharsMax) throw new Stop('value', 'the text is too long');
+    if (left.length + right.length > textCharsMax) {
+      throw new Stop('value', `the joined text would be longer than ${textCharsMax} characters`);
+    }
     return left + right;
   }
   if (typeof left !== 'number' || typeof right !== 'number') {

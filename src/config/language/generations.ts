@@ -126,12 +126,12 @@ export const otherNames: readonly OtherName[] = [
 /** Sections of OpenSVC's cluster.conf that have no effect here, and what to write instead. */
 export const leftSections: Readonly<Record<string, string>> = {
   dns: 'No action is needed.',
-  hook: 'Set the command in a service trigger, such as post_start.',
+  hook: 'Move the command to a trigger key in the service file, such as post_start.',
   listener: 'No action is needed: the nodes connect to the port set by peer_port in [cluster].',
   network: 'Configure the address in an [ip#N] section of the service.',
   pool: 'Configure the file system in an [fs#N] section of the service.',
-  relay: 'Write [arbitrator#1] for a third vote.',
-  stonith: 'Write [fence#NODE].',
+  relay: 'To use a third machine as a tie-breaker, add an [arbitrator#1] section.',
+  stonith: 'To configure fencing, add a [fence#NODE] section for each node.',
   switch: 'No action is needed.',
   syslog: 'No action is needed: the log goes to the systemd journal.',
 };
@@ -219,7 +219,7 @@ const storage = {
   hint: 'Create the storage before you configure the service.',
 } as const;
 const records = {
-  why: 'ha does not change name servers',
+  why: 'ha does not update DNS records',
   hint: 'Create the DNS record for the address yourself.',
 } as const;
 const engine = {
@@ -233,12 +233,12 @@ const limits = {
 
 const installed = {
   generations: [2, 3],
-  why: "files from the store of OpenSVC's agent are not installed",
+  why: "ha does not install files from OpenSVC's configuration and secret objects",
   hint: 'Install these files and folders on each node yourself, before the service starts.',
 } as const;
 const backups = {
   generations: [3],
-  why: 'ha makes no backups of running programs',
+  why: 'this key pauses or resumes a program during a backup, but ha makes no backups',
   hint: 'No action is needed.',
 } as const;
 
@@ -248,7 +248,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['secret'],
     generations: all,
     why: 'ha reads the cluster key from secret.key',
-    hint: 'Run "ha init". Then remove this line, because other users might see the secret in it.',
+    hint: 'Run "ha init". Then remove this line: it holds a secret that other users might read.',
   },
   {
     family: 'cluster',
@@ -288,8 +288,8 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'DEFAULT',
     keys: ['pre_monitor_action'],
     generations: [2, 3],
-    why: 'no command can run before a monitor action',
-    hint: 'If the command should run before a stop, set it as pre_stop of the service.',
+    why: 'ha does not support running a command before the monitor_action',
+    hint: 'To run the command before each stop of the service, write pre_stop = COMMAND.',
   },
   {
     family: 'disk',
@@ -301,7 +301,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'disk',
     keys: ['swap_roles'],
     generations: [3],
-    why: 'each start queries both arrays and chooses the direction of replication',
+    why: 'at each start, ha queries both arrays and chooses the replication direction itself',
     hint: 'No action is needed.',
   },
   {family: 'fs', keys: ['provisioner'], generations: [1, 2], ...storage},
@@ -322,15 +322,15 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'volume',
     keys: ['perm'],
     generations: [2, 3],
-    why: "it only applies to files that OpenSVC's agent installs from its store",
+    why: 'this key applies only to files that OpenSVC installs into the volume',
     hint: 'To set the mode of the folders, write dirperm = 750.',
   },
   {
     family: 'volume',
     keys: ['volatile'],
     generations: [3],
-    why: 'the folder is on a disk, and keeps its files',
-    hint: 'To keep it in memory, write [fs#N] with type = tmpfs and the same folder in "mnt".',
+    why: 'the volume is a folder on disk, so its files persist',
+    hint: 'To keep the files in memory, mount a tmpfs on that folder: [fs#N] with type = tmpfs.',
   },
   {
     family: 'fs',
@@ -357,7 +357,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['network', 'provisioner'],
     generations: all,
     why: 'the address must be written in the file, because ha does not assign addresses',
-    hint: 'Set "ipname" to an address or host name, if it is not set yet.',
+    hint: 'Make sure that "ipname" is set to an address or a host name.',
   },
   {
     family: 'container',
@@ -400,7 +400,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'sync',
     keys: ['delay_snap', 'log'],
     generations: [3],
-    why: 'each transfer is logged, and starts on its own schedule',
+    why: 'ha logs every transfer, and each [sync#N] section runs on its own schedule',
     hint: 'No action is needed.',
   },
   {
@@ -413,7 +413,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'container',
     keys: ['log_outputs'],
     generations: [3],
-    why: 'the container engine keeps the output',
+    why: 'docker or podman already keeps the output of the container',
     hint: 'To see the output, type: podman logs NAME.',
   },
   {
@@ -455,8 +455,8 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     family: 'task',
     keys: ['on'],
     generations: [3],
-    why: 'a task runs on a schedule, or on command',
-    hint: 'Write schedule = @10m instead.',
+    why: 'a task runs only on its schedule, or when an operator starts it',
+    hint: 'Give the task a schedule instead, such as schedule = @10m.',
   },
   {
     family: 'task',
@@ -484,6 +484,6 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     keys: ['rootless_group', 'rootless_user'],
     generations: [3],
     why: 'ha always starts containers as root',
-    hint: 'Write [app#N] with the key "user", and with podman commands for start, stop and check.',
+    hint: 'Use an [app#N] instead: set "user", and give podman commands for start, stop and check.',
   },
 ];

@@ -193,7 +193,7 @@ export class Language {
       at.entry,
       'HA_CONF_REFERENCE',
       message,
-      `Count from 0, or from the end with -1.`,
+      `The first item is [0], and the last item is [-1].`,
     );
   }
 
@@ -208,7 +208,9 @@ export class Language {
     const named = namedValue(target, around, where);
     if (named !== null) return ok(named);
     if (differsByNode(target)) {
-      const message = `${entry.key} must be the same on all nodes, but {${target}} differs`;
+      const message =
+        `${entry.key} must be the same on all nodes, but it uses {${target}}, ` +
+        'which differs from node to node';
       return failure(
         entry,
         'HA_CONF_REFERENCE',
@@ -291,8 +293,8 @@ export class Language {
     const message = `${entry.key}: can not resolve the reference {${target}}`;
     if (target === 'nodemgr') {
       const hint =
-        'nodemgr is an OpenSVC program, and ha takes different arguments. Use an ha command, ' +
-        'such as /usr/bin/ha status.';
+        'nodemgr is an OpenSVC program, and its arguments do not work with ha. Replace the ' +
+        'whole command with an ha command, such as /usr/bin/ha status.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (target === 'dns') {
@@ -300,7 +302,7 @@ export class Language {
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     if (absentNames.includes(target) || /^(?:node\.|safe:)/.test(target)) {
-      const hint = 'This version does not support this name. Replace it with a fixed value.';
+      const hint = 'ha does not support this reference. Replace it with a fixed value.';
       return failure(entry, 'HA_CONF_REFERENCE', message, hint);
     }
     const disk = /^(.+)\.(?:exposed_devs|sub_devs|base_devs)$/.exec(target)?.[1];

@@ -1,4 +1,7 @@
-/** Recognises the application and task commands that both OpenSVC 2 and 3 run in a shell. */
+/**
+ * Decides whether the command of an application or task needs a shell. A command gets a shell only
+ * if OpenSVC 2 and OpenSVC 3 would both give it one.
+ */
 
 import {quote, type Report} from '../findings.ts';
 import type {IniEntry} from '../ini.ts';
@@ -44,14 +47,14 @@ export function checkSources(
   for (const source of faulty) {
     const start = `${command.key} in line ${command.line} uses ${source.key}`;
     if (source.cut === undefined) {
-      const message = `${start}, whose lines would be joined into one command`;
+      const message = `${start}, but the lines of that value would be joined into one command`;
       const hint = `Write ${source.key} in one line, with && between commands.`;
       report(code, source, message, hint);
     } else {
       const message = `${start}, but ${quote(source.cut)} counts as a comment and would not run`;
       const hint =
-        '";" starts a comment. To run the text after it, put both commands into a script. ' +
-        'If you meant a comment, use "#" instead of ";".';
+        '";" starts a comment. To run the text after it, put both commands into a script, ' +
+        'and call that script here. If you meant a comment, use "#" instead of ";".';
       report(code, source, message, hint);
     }
   }

@@ -41,7 +41,7 @@ function checkAgent(resource: OcfResource, fact: AgentFact, report: Report): voi
     tellParameter(resource, fault, report);
   }
   if (hasAction(metadata, 'promote') && !resource.unpromoted) {
-    const found = `the agent ${nameOf(resource)} has the action "promote"`;
+    const found = `the agent ${nameOf(resource)} is promotable (it has the action "promote")`;
     report('HA_CONF_OCF_PROMOTABLE', place, `${rid}: ${found}, but ha never promotes a resource`);
   }
   checkTimeouts(resource, metadata, report);
@@ -96,7 +96,7 @@ function checkTimeouts(resource: OcfResource, metadata: OcfMetadata, report: Rep
     if (advised === null || ms >= advised) continue;
     const least = formatDuration(advised);
     const message = `${rid}: ${key} is ${formatDuration(ms)}, but the agent recommends ${least}`;
-    const hint = `Slow actions may be aborted too early. Write ${key} = ${least}.`;
+    const hint = `A slow ${action} action might be aborted too early. Write ${key} = ${least}.`;
     report('HA_CONF_OCF_TIMEOUT', place, message, hint);
   }
 }

@@ -48,8 +48,8 @@ function topLines(values: Values, file: string, faults: string[]): readonly stri
   return [
     '[proxy]',
     ...lines,
-    '# The proxy changes to this user after its start. This user must be able to read the ' +
-      'files named here.',
+    '# After it starts, the proxy runs as the user below. That user must be able to read the ' +
+      'files named in this configuration.',
     '#user = arrayproxy',
     '',
   ];

@@ -99,7 +99,8 @@ function draft(sections: readonly IniSection[], report: Report): ProxyConfig | n
   const arrays = readArrays(named('array'), {report, nodes: [], node: ''});
   for (const array of arrays.filter(({access}) => access.method === 'proxy')) {
     const message = `[array#${array.name}] must use method = ssh or cli here, not method = proxy`;
-    report('HA_CONF_BAD_VALUE', array.place, message, 'A proxy must access the array directly.');
+    const hint = 'This file configures the proxy itself, which must access the array directly.';
+    report('HA_CONF_BAD_VALUE', array.place, message, hint);
   }
   const rules = named('allow').flatMap((section) => readRules(section, arrays, report));
   demand(['certificate', 'key', 'access_log', 'error_log'], values, report);
@@ -155,7 +156,7 @@ function readRules(
   }
   const commands = text.split('|').map((one) => one.trim().replaceAll(/\s+/g, ' '));
   if (commands.includes('')) {
-    const message = `expected one or more commands, separated by |, found ${quote(text)}`;
+    const message = `the list ${quote(text)} has an empty command; write | only between commands`;
     report('HA_CONF_BAD_VALUE', values.placeOf('commands'), message);
   }
   return uuid.split(/\s+/).map((one) => ({service, uuid: one, array, commands}));

@@ -71,8 +71,8 @@ const appParts: KindParts<AppResource, typeof appKeys> = {
   faultInside({launchers, runAs}) {
     if (launchers !== null)
       return (
-        'launchers can only run on the host. Use the keys "script", "start", "stop" and ' +
-        '"check" instead'
+        'the scripts in SERVICE.d can only run on the host. Use the keys "script", "start", ' +
+        '"stop" and "check" instead'
       );
     const isHalf = runAs.user !== null && runAs.group === null;
     return isHalf
@@ -101,8 +101,8 @@ function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): 
   const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
   if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
     const message =
-      `[${values.name}] only runs the scripts in SERVICE.d, and ` +
-      'those scripts do not receive secrets_environment or configs_environment';
+      `[${values.name}] needs commands of its own to use secrets_environment or ` +
+      'configs_environment: the scripts in SERVICE.d do not receive these variables';
     const hint = 'Write commands into the keys "start", "stop" and "check".';
     options.report('HA_CONF_NOT_SUPPORTED', values.place, message, hint);
     return null;
@@ -286,7 +286,9 @@ function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOp
   const what = `[${values.name}] has only "check"`;
   const add = 'Add start = COMMAND and stop = COMMAND';
   if (resource.monitor) {
-    const message = `${what}, so ha can not stop it. Therefore monitor = yes is not allowed`;
+    const message =
+      `${what}, so monitor = yes is not allowed: ` +
+      'ha would be unable to stop the program after a failed check';
     const hint = `${add}, or move the check to the resource that starts the program.`;
     report('HA_CONF_NO_START', values.place, message, hint);
     return false;

@@ -246,7 +246,7 @@ function wordsOf(
     'HA_CONF_BAD_VALUE',
     values.placeOf(key),
     message,
-    'Close each quote, and write single quotes around text with | & ; < > $ or `.',
+    'Close every open quote. Put single quotes around any text that contains | & ; < > $ or `.',
   );
   return null;
 }

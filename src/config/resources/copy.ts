@@ -120,7 +120,9 @@ export function rulesOf(
   if (text === null) return [];
   const rules = parseRetention(text);
   if (rules.ok) return rules.value;
-  const message = `"${key}" must list rules such as daily=30, but contains ${quote(rules.error)}`;
+  const message =
+    `"${key}" must be a list of snapshot retention rules such as daily=30, ` +
+    `but contains ${quote(rules.error)}`;
   report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = hourly=24 daily=30.`);
   return [];
 }

@@ -68,7 +68,7 @@ function readDrbd(
   // Refuse a name that drbdadm would take for an option. Also refuse `all`, which to drbdadm means
   // every resource.
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,126}$/.test(name) || name === 'all') {
-    const found = `found ${quote(name)}`;
+    const found = `but is ${quote(name)}`;
     const message = `the key "res" must be the name of a DRBD resource, ${found}`;
     options.report('HA_CONF_BAD_VALUE', values.placeOf('res'), message);
     return null;

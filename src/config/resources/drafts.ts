@@ -174,12 +174,14 @@ function reportTwins(drafts: readonly Draft[], report: Report): void {
     .filter((one): one is AppResource => one.type === 'app' && one.launchers !== null);
   const [first, ...others] = withLaunchers;
   for (const {rid, place} of others) {
-    const message = `${first!.rid} and ${rid} must not both run the scripts in SERVICE.d`;
+    const message =
+      `${first!.rid} and ${rid} would both run the scripts in the folder SERVICE.d, ` +
+      'but only one section is allowed to run them';
     report(
       'HA_CONF_LAUNCHERS_TWICE',
       place,
       message,
-      `Write the key "script" in ${rid}, or remove ${first!.rid}.`,
+      `Give ${rid} its own script with the key "script", or remove ${first!.rid}.`,
     );
   }
 }
@@ -208,8 +210,10 @@ function reportStopOrder(drafts: readonly Draft[], report: Report): void {
     const next = drafts[index + 1];
     if (next?.stopOrder == null || draft.stopOrder === null) continue;
     if (next.stopOrder <= draft.stopOrder) continue;
-    const found = `their "stop" numbers (${next.stopOrder}, ${draft.stopOrder}) say the opposite`;
-    const message = `${next.resource.rid} will stop before ${draft.resource.rid}, but ${found}`;
+    const found = `their "stop" numbers (${next.stopOrder} and ${draft.stopOrder})`;
+    const message =
+      `${next.resource.rid} will stop before ${draft.resource.rid}, ` +
+      `although ${found} ask for the opposite order`;
     report('HA_CONF_STOP_ORDER', next.resource.place, message);
   }
 }

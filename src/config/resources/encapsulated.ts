@@ -31,11 +31,10 @@ export function checkEncapsulated(
       tell(`has encap = ${inside}, but the service has no such LXC container`, listed(containers));
     } else if (inside === undefined && containers.length !== 1) {
       const what =
-        containers.length === 0 ? 'an LXC container' : 'the key "encap" to name an LXC container';
-      tell(
-        `needs ${what} to run in (LXC containers in this service: ${found})`,
-        listed(containers),
-      );
+        containers.length === 0
+          ? 'the service has no LXC container'
+          : `"encap" does not say which container (the service has ${found})`;
+      tell(`is configured to run inside an LXC container, but ${what}`, listed(containers));
     }
   }
 }

@@ -146,7 +146,9 @@ function bindType(
   {report}: ReadOptions,
 ): FsType | null {
   if (words.includes('bind')) return 'bind';
-  const message = `type = none needs mnt_opt = bind, found ${quote(words.join(','))}`;
+  const message =
+    'type = none is valid only for a bind mount, but "bind" is missing from the mount options ' +
+    quote(words.join(','));
   report('HA_CONF_BAD_VALUE', values.placeOf('type'), message, 'Write type = bind.');
   return null;
 }

@@ -105,7 +105,12 @@ function readAddress(
   }
   if (!/^container#[\w.-]+$/.test(container)) {
     const message = `the key "netns" must name a section [container#N], not ${quote(container)}`;
-    options.report('HA_CONF_BAD_VALUE', values.placeOf('netns'), message, 'Write container#0.');
+    options.report(
+      'HA_CONF_BAD_VALUE',
+      values.placeOf('netns'),
+      message,
+      'Write netns = container#0.',
+    );
     return null;
   }
   const own = {...base, type: 'ip.netns', container: resourceId(container)} as const;
@@ -133,7 +138,7 @@ function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null 
   if (odd === -1) {
     const inner = ports.find((port) => port![3] === undefined);
     if (inner != null) {
-      const message = `${inner[0]} in "expose" has no effect, because it has no host port`;
+      const message = `${inner[0]} in "expose" has no effect, because the host port is missing`;
       const hint = `To publish it on the host, write ${inner[0]}:${inner[1]}.`;
       report('HA_CONF_NOT_USED', values.placeOf('expose'), message, hint);
     }
@@ -172,7 +177,7 @@ function plugOf(values: Read, options: ReadOptions): Plug | null {
   const router = values.get('gateway');
   const gateway = router === null ? null : parseAddress(router);
   if (router !== null && gateway?.family !== (address ?? gateway)?.family) {
-    return bad('gateway', 'an address of the same family as ipname');
+    return bad('gateway', 'an address of the same family (IPv4 or IPv6) as ipname');
   }
   const mode = values.get('mode') ?? 'auto';
   return {name, address, prefix, gateway, device, mode, inside};

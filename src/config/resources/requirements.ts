@@ -50,7 +50,7 @@ function stopFaultOf(
 ): readonly [string, string] | null {
   if (rid === null)
     return [
-      'has a stop condition that can never be true, so "ha stop" will be refused',
+      'has the condition "impossible" in stop_requires, so "ha stop" will be refused',
       'Remove the condition from stop_requires.',
     ];
   return missingFault(rid, {order, when: 'in stop_requires'});
@@ -72,7 +72,7 @@ function missingFault(
 function faultOf({rid, states}: Condition, within: Within): readonly [string, string] | null {
   if (rid === null) {
     return [
-      'has a start condition that can never be true, so it never starts',
+      'has the start condition "impossible", which is never true, so it never starts',
       'Remove the condition. If the resource should never start, write disable = yes instead.',
     ];
   }
@@ -92,7 +92,7 @@ function faultOf({rid, states}: Condition, within: Within): readonly [string, st
   if (at < within.index) return null;
   const message =
     at === within.index
-      ? 'requires itself to be up before it starts'
+      ? 'can never start, because it requires itself to be up'
       : `requires ${rid} to be up, but ${rid} starts later`;
   return [message, `The resources start in this order: ${known}.`];
 }

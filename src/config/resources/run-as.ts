@@ -137,7 +137,7 @@ function environmentOf(
       'HA_CONF_BAD_VALUE',
       values.placeOf('environment'),
       message,
-      'Set the variable in the script.',
+      'Remove the variable from "environment", and set it inside the script instead.',
     );
     return null;
   }

@@ -107,7 +107,7 @@ function impliedReservation(
   if (values.get('scsireserv') !== true) return null;
   const below = sourcesOf(resource);
   if (below.length === 0) {
-    const message = `scsireserv has no effect, because [${values.name}] names no disk`;
+    const message = `scsireserv has no effect, because [${values.name}] does not name any disk`;
     options.report('HA_CONF_NOT_USED', values.placeOf('scsireserv'), message);
     return null;
   }
@@ -163,7 +163,9 @@ export function withSettings(
 ): readonly ScsiReservation[] {
   for (const {rid, place} of settings) {
     if (asked.some((one) => one.rid === rid)) continue;
-    const message = `[${rid}] has no effect, because [${rid.slice(0, -2)}] reserves no disk`;
+    const message =
+      `[${rid}] has no effect: it holds settings for the SCSI reservation of ` +
+      `[${rid.slice(0, -2)}], but that section does not reserve any disk`;
     report(
       'HA_CONF_NOT_USED',
       place,

@@ -179,13 +179,13 @@ function faultOf({
 }: Pick<IscsiShare, 'iqn' | 'clients' | 'portals' | 'identity'>): Fault | null {
   if (!iqnPattern.test(iqn)) {
     const hint = 'Write iqn = iqn.2026-01.net.example:lun0.';
-    return {key: 'iqn', message: `be the name of a target, but is ${quote(iqn)}`, hint};
+    return {key: 'iqn', message: `be the name of an iSCSI target, but is ${quote(iqn)}`, hint};
   }
   const odd = clients.find((word) => !clientPattern.test(word));
   if (odd !== undefined || clients.length === 0 || clients.length > clientsMax) {
     const found = odd === undefined ? `${clients.length} entries` : quote(odd);
-    const hint = 'Write clients = 192.0.2.5, or initiator names, or ALL.';
-    const message = `list up to ${clientsMax} addresses or names, but contains ${found}`;
+    const hint = 'Example: clients = 192.0.2.5. To allow every client, write clients = ALL.';
+    const message = `list 1 to ${clientsMax} addresses or initiator names, but contains ${found}`;
     return {key: 'clients', message, hint};
   }
   const oddPortal = portals.find((word) => !portalPattern.test(word));
@@ -207,7 +207,8 @@ function faultOf({
   for (const key of ['serial', 'vendor', 'product'] as const) {
     const value = identity[key];
     if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[key]) continue;
-    const message = `be at most ${charsMax[key]} letters and digits, but is ${quote(value)}`;
+    const most = charsMax[key];
+    const message = `consist of at most ${most} letters and digits, but is ${quote(value)}`;
     return {key, message, hint: `Write ${key} = ${value.slice(0, 8)}.`};
   }
   return null;

@@ -18,14 +18,18 @@ export function checkStandby(
     const {rid, type, place, standby} = resource;
     if (!standby || kindOf(resource).mayStandBy(resource)) continue;
     if (isBelowDrbd(resource, resources)) continue;
-    const kind = resource.type === 'fs' ? `fs with type = ${resource.fsType}` : type;
-    const message = `${rid} can not be a standby resource: ${kind} must not be up on two nodes`;
+    const kind = resource.type === 'fs' ? `fs (${resource.fsType})` : type;
+    const message =
+      `${rid} can not be a standby resource: it would run on all nodes, ` +
+      `but a resource of type ${kind} must not be up on two nodes at once`;
     report('HA_CONF_STANDBY', place, message, hintFor(resource, resources));
   }
   const telling = resources.filter(({standby, neutral}) => !standby && !neutral);
   const [first] = resources.filter(({standby}) => standby);
   if (first === undefined || telling.length > 0 || refused.length > 0) return;
-  const message = `${first.rid} has standby = yes, but the service needs a non-standby resource`;
+  const message =
+    `${first.rid} has standby = yes, but the service needs at least one resource ` +
+    'without this setting';
   const hint =
     'Standby resources run on all nodes, so they do not tell ha where the service is active. ' +
     'Remove "standby" from one resource.';
@@ -62,5 +66,5 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   );
   const local = 'mount the file system through /etc/fstab on each node, and remove this section';
   if (isReceiver) return `rsync replicates into this file system, so ${local}.`;
-  return `Remove "standby" from this section. If each node has a disk of its own, ${local}.`;
+  return `If each node has its own disk, ${local}. Otherwise, remove only "standby".`;
 }

@@ -81,7 +81,10 @@ function readReferences(
   if (typeof variables === 'number') {
     const form = 'NAME from ./sec/OBJECT key KEY (or ./cfg/OBJECT)';
     const hint = 'Example: "DB_PASSWORD from ./sec/web key db" reads the file secrets/web/db.';
-    return refuse(`has an invalid reference at word ${variables}: expected ${form}`, hint);
+    return refuse(
+      `has an invalid reference, starting at word ${variables}; write it as ${form}`,
+      hint,
+    );
   }
   const {plain, references} = variables;
   const twice = references.find(({name}) => plain.some((word) => word.split('=')[0] === name));
@@ -91,12 +94,14 @@ function readReferences(
   return references.map(({path, hasSource, ...word}) => {
     if (hasSource) {
       const file = `${word.store}/${word.object}/${word.key}`;
-      const message = `"source" has no effect: ha does not create or fetch the value of ${file}`;
+      const message =
+        `"source" has no effect: ha only reads the file ${file}, ` +
+        'and does not create it or download its value';
       report(
         'HA_CONF_NOT_USED',
         place,
         message,
-        'Write the same value into this file on each node.',
+        'Create this file yourself, with the same content on every node.',
       );
     }
     return {...inFolder(word, reader, folderPath), ...(path.startsWith('./') ? {} : {path})};
@@ -122,7 +127,7 @@ function hintFor(reader: Reader): string {
   return reader === 'engine'
     ? 'Write NAME=VALUE in the key "environment". Or put that line into a file, and pass the ' +
         'file to the container with run_args = --env-file=FILE.'
-    : 'Set the variable in the script.';
+    : 'Remove the variable from this key, and set it inside the script instead.';
 }
 
 function readStore(
@@ -145,7 +150,7 @@ function readStore(
     // Give only the word's position in the error message, because the word may be a secret.
     const which = split.ok ? `word ${words.indexOf(null) + 1}` : 'its value';
     const forms = storedForms.map(({form}) => form).join(' or ');
-    const message = `${key}: ${which} does not have the form ${forms}`;
+    const message = `the key "${key}" is invalid: ${which} does not have the form ${forms}`;
     return refuse(message, `Example: "${key} = NAME=web/name" reads ${store}/web/name.`);
   }
   const stored = words.map((word) => inFolder({...word, store}, reader, folderPath));

@@ -173,7 +173,7 @@ function symidOf(values: SymcloneValues, options: ReadOptions): string | null {
     return null;
   }
   if (symidPattern.test(symid)) return symid;
-  const message = `symid must be the ID of a Symmetrix array, found ${quote(symid)}`;
+  const message = `"symid" must be the ID of a Symmetrix array, but is ${quote(symid)}`;
   options.report(
     'HA_CONF_BAD_VALUE',
     values.placeOf('symid'),
@@ -200,7 +200,7 @@ function pairsOf(values: SymcloneValues, options: ReadOptions): readonly ClonePa
   const message =
     odd === undefined
       ? `the key "pairs" lists the clone ${twice!.target} twice`
-      : 'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, found ' +
+      : 'each entry of "pairs" must be two device numbers in the form SOURCE:CLONE, but one is ' +
         quote(odd);
   options.report('HA_CONF_BAD_VALUE', values.placeOf('pairs'), message, `Write ${example}.`);
   return null;

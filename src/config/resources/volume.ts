@@ -61,7 +61,7 @@ export const volumeKind = defineKind<VolumeResource, typeof volumeKeys>({
     const folders = (values.get('directories') ?? '').split(/\s+/).filter((one) => one !== '');
     const odd = folders.find((one) => one.split('/').includes('..'));
     if (odd !== undefined) {
-      const found = `found ${quote(odd)}`;
+      const found = `but one is ${quote(odd)}`;
       const message = `a path in the key "directories" must not contain "..", ${found}`;
       options.report('HA_CONF_BAD_VALUE', values.placeOf('directories'), message);
     }

@@ -67,7 +67,7 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       fail(codeOf(error), `the daemon is not reachable on ${socketPath}: ${error.message}`);
     });
     socket.on('close', () =>
-      fail('HA_DAEMON_GONE', 'the connection to the daemon ended before it answered'),
+      fail('HA_DAEMON_GONE', 'the connection ended before the daemon answered'),
     );
     socket.on('data', (bytes: Uint8Array) => {
       for (const text of splitter.push(bytes)) {

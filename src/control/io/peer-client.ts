@@ -286,7 +286,7 @@ export class PeerClient {
     this.#open.clear();
     for (const {listener, isConfirmed} of open) {
       const known = isConfirmed
-        ? 'the command may have been carried out'
+        ? 'it is not known whether the command was carried out'
         : 'the command was not carried out';
       const text = `the connection to ${this.node} was lost: ${known}`;
       const exit = isConfirmed ? exitCodes.failed : exitCodes.unreachable;

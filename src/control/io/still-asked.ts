@@ -49,8 +49,8 @@ export function whatIsStillAsked(wanted: RequestHandler): RequestHandler {
     const deadline = setTimeout(() => {
       forget();
       const text =
-        'nothing was done, because the sending node did not confirm the command in time. ' +
-        'Repeat the command';
+        'nothing was done: the node that forwarded the command did not confirm in time that the ' +
+        'command is still wanted. Repeat the command';
       exchange.reply({kind: 'end', exit: exitCodes.busy, text, data: null});
     }, withinMs);
     exchange.onGone(forget);

@@ -35,7 +35,7 @@ export function filesAlarm({refusal, formerAt, isKept}: FilesState): FilesAlarm 
   if (short === null) return null;
   const text = isKept
     ? 'the configuration files on disk have an error, so after a restart this daemon would ' +
-      `use the last accepted ones: ${short}`
+      `use the files that it last accepted. The error: ${short}`
     : `the next start of this daemon would fail: ${short}`;
   return warning('CONFIG_REFUSED', text, remedies);
 }

@@ -113,8 +113,8 @@ function whyNot(
   const unusedMs = start.wallMs - usedMs;
   if (unusedMs <= unusedMsMax) return null;
   const path = `${state}/accepted-files.json`;
-  const text = `they were last used ${formatDuration(unusedMs)} ago and may be outdated`;
-  return `${text}. If they are still correct, type: touch ${path}`;
+  const text = `they were last used ${formatDuration(unusedMs)} ago and might be outdated`;
+  return `${text}. If they are still correct, type "touch ${path}" and start the daemon again`;
 }
 
 /** False if other users can change the file, so that its content can not be trusted. */

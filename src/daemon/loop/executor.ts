@@ -93,8 +93,8 @@ export class Executor {
       this.#fail({
         code: 'HA_STORAGE_BEHIND',
         message:
-          `the disk of the state directory is too slow: ${this.#waiting.length} batches of ` +
-          'records are waiting to be written',
+          `the disk that holds the state directory is too slow: ${this.#waiting.length} batches ` +
+          'of records are waiting to be written',
       });
     }
     this.#pump();
@@ -307,7 +307,7 @@ export class Executor {
   #perform(effect: Effect): void {
     assert(
       !isDurable(effect),
-      'a record that must be written to disk was passed on as an action to carry out',
+      'internal error: a record for the state directory reached code that can not save it',
     );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
     // While writes to the state directory fail, the command that this reply answers might not have

@@ -64,7 +64,7 @@ export function parseOptions(
   const wanted = choose('--log-level', 'info');
   const logLevel = logLevels.find((level) => level === wanted);
   if (logLevel === undefined) {
-    return err(`--log-level: expected one of ${logLevels.join(', ')}, found "${wanted}"`);
+    return err(`--log-level must be one of ${logLevels.join(', ')}, but is "${wanted}"`);
   }
   return ok({
     conf: resolve(choose('--conf', defaults['--conf']!)),

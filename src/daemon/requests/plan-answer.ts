@@ -99,7 +99,7 @@ function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string 
   if (heir === undefined) return `${service} would be stopped here`;
   const next =
     typeof heir === 'string'
-      ? `then ${heir} may start it`
+      ? `then ${heir} could start it`
       : `and no other node would start it: ${heir.refusal}`;
   return `${service} would be stopped here, ${next}`;
 }
@@ -155,7 +155,7 @@ function wordsFor(command: Command, count: number): readonly string[] {
       return [`${command.node} would count as dead until it is heard again${what}`];
     }
     case 'drain':
-      return [`this node would accept no services${gives}${colon}`];
+      return [`this node would not accept any services${gives}${colon}`];
     case 'shutdown':
       if (command.keep) return ['the daemon would exit and leave its services running'];
       return [count === 0 ? 'the daemon would exit' : 'the daemon would exit after these actions:'];

@@ -88,7 +88,7 @@ export class DiskStorage implements Storage {
   }
 
   async recover(lostCount: number): Promise<HaError | null> {
-    const detail = `the journal can be written again; ${lostCount} records were lost`;
+    const detail = `the journal is writable again; ${lostCount} records were lost`;
     const entry: JournalEntry = {
       kind: 'alarm',
       service: null,

@@ -55,7 +55,9 @@ function kindFault(path: string): HaError {
 function sharedFault(path: string, names: readonly string[]): HaError | null {
   const foreign = names.find((name) => !noNames.includes(name));
   if (foreign === undefined || names.some((name) => ownNames.includes(name))) return null;
-  const message = `${path} contains ${foreign}, but the daemon needs a directory of its own`;
+  const message =
+    `the daemon needs a directory of its own, but ${path} contains ${foreign}, ` +
+    'which does not belong to the daemon';
   return refusal(message, `Use ${path}/ha instead.`);
 }
 

@@ -51,6 +51,6 @@ export async function shutdownFault(neededMs: number, ask = askHost): Promise<st
   const [given, wanted] = [least, needed].map((seconds) => formatDuration(seconds * 1_000));
   const fault =
     `when the machine shuts down, the system waits only ${given} for the services to stop, but ` +
-    `they may need ${wanted}. To raise the limit, type`;
+    `they might need ${wanted}. To raise the limit, type`;
   return `${fault}: ${short.join('; ')}`;
 }

@@ -182,10 +182,11 @@ export class CopyFence {
       const isPromotion = promoting.includes(this.#ports.stateOf(service));
       if (isPromotion || isGone || waitedMs >= frozenMsMax) {
         const resume = isPromotion ? '' : `. Once ${other} is off, type: drbdadm resume-io ${disk}`;
-        const within = isPromotion ? '' : ` (gave up after ${formatDuration(waitedMs)})`;
+        const within = isPromotion ? '' : ` (this node waited ${formatDuration(waitedMs)})`;
         const text =
           `writes to ${disk} are not allowed${within}. DRBD needs proof that ${other} is off ` +
-          `or that its replica is marked as outdated. There is no such proof: ${why}${resume}`;
+          `or that the replica on ${other} is marked as outdated. ` +
+          `There is no such proof: ${why}${resume}`;
         log.error(where, text);
         return end(exchange, null, text);
       }
@@ -193,8 +194,8 @@ export class CopyFence {
         const way = `If ${other} is off, type: ha confirm-dead ${other} --i-have-checked`;
         log.warn(
           where,
-          `${disk}: writes are blocked until ${other} is off or its replica is marked as ` +
-            `outdated: ${why}. ${way}`,
+          `${disk}: writes are blocked until ${other} is off or the replica on ${other} is ` +
+            `marked as outdated. Neither is proven yet: ${why}. ${way}`,
         );
         isTold = true;
       }

@@ -25,8 +25,8 @@ export async function sourceAway({service, resource}: DataCopy): Promise<string 
   const away = meant.find((point) => mountAt(mounts, point) === null);
   return away === undefined
     ? null
-    : `${away} is not mounted on this node, so a transfer would delete that folder's files on ` +
-        'the other nodes';
+    : `${away} is not mounted on this node, so its files are missing here. A transfer would ` +
+        'delete them on the other nodes';
 }
 
 /**

@@ -116,7 +116,9 @@ export class DataCopies {
     const {dryRun = false, force = false, tell} = how;
     if (verb === 'verify') return this.#verify(copy);
     if (verb === 'resync' && !force && !dryRun) {
-      const text = `${resource.rid}: resync deletes all data that only the receiving nodes have`;
+      const text =
+        `${resource.rid}: resync was not run, because it would delete all data that ` +
+        'exists only on the receiving nodes';
       return {
         exit: exitCodes.unsafe,
         text: `${text}. Add --dry-run to list that data, or --force to delete it`,
@@ -155,7 +157,7 @@ export class DataCopies {
     const {nodes, drpnodes} = service;
     if (![...nodes, ...drpnodes].includes(node))
       return `${node} is in neither "nodes" nor "drpnodes" of ${service.name}`;
-    if (mayRun(service.name)) return `${service.name} may be running on ${node}`;
+    if (mayRun(service.name)) return `${service.name} might be running on ${node}`;
     return notMounted(resource);
   }
 

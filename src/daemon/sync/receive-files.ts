@@ -151,7 +151,8 @@ async function judge(bundle: Bundle, {from, context}: Around): Promise<Result<Ju
   const {config, findings} = await reparseBundle(files, bundle);
   if (config === null) {
     const lines = errorsFirst(findings).slice(0, findingsShown).map(findingLine);
-    return err(['refused, the old files are kept:', ...lines].join('\n  '));
+    const heading = 'refused: the old files are kept, because the new files have errors:';
+    return err([heading, ...lines].join('\n  '));
   }
   const service = config.services.find((one) => one.name === bundle.service);
   if (service === undefined) return err('refused: the new files do not define the service');

@@ -109,8 +109,8 @@ function notFromHere({service}: FilesOrder, ports: SyncPorts): End | null {
   const {name, nodes} = service;
   if (!nodes.includes(ports.node)) {
     const what =
-      `${ports.node} is not listed in the key "nodes" of ${name}, so it normally receives the ` +
-      "service's files and does not send them";
+      `${ports.node} is not listed in the key "nodes" of ${name}. Such a node normally ` +
+      "receives the service's files and does not send them";
     const text = `${what}. To send them anyway, add --force`;
     return {exit: exitCodes.unsafe, text};
   }

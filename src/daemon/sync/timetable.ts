@@ -95,7 +95,7 @@ export class Timetable {
     this.#ports.log(
       service.name,
       rid,
-      `missed the run that was due at ${new Date(dueMs).toISOString()}`,
+      `missed the scheduled run that was due at ${new Date(dueMs).toISOString()}`,
     );
   }
 }

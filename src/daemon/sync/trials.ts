@@ -28,7 +28,10 @@ export async function runTrial(
 ): Promise<End> {
   const {name} = service;
   if (busy.has(name))
-    return {exit: exitCodes.busy, text: `another command is starting or ending a test of ${name}`};
+    return {
+      exit: exitCodes.busy,
+      text: `another "ha dr test" command is still running for ${name}`,
+    };
   busy.add(name);
   try {
     const copies = data.all().filter((copy) => copy.service.name === name);

@@ -311,7 +311,10 @@ export class Tasks {
 
   #missed({service, resource}: Task, dueMs: number): void {
     const where = {service: service.name, rid: resource.rid};
-    this.#ports.log(where, `missed the run that was due at ${new Date(dueMs).toISOString()}`);
+    this.#ports.log(
+      where,
+      `missed the scheduled run that was due at ${new Date(dueMs).toISOString()}`,
+    );
   }
 
   #othersOf(service: ServiceConfig): readonly NodeName[] {

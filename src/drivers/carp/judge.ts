@@ -54,7 +54,8 @@ export function judgeCarp(
     return answer(
       'down',
       line.state === 'MASTER'
-        ? `${seen}: the service is stopped here, but no other host answers for the address`
+        ? `${seen}: the service is stopped here, but CARP made this host the master, because ` +
+            'no other host answers for the address'
         : seen,
     );
   }

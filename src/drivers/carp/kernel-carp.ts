@@ -89,7 +89,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const demotion = state === 'up' ? await demotionOf(order) : 0;
   if (demotion <= 0) return told;
   const why = `the CARP priority of this host is lowered by ${demotion} (net.inet.carp.demotion)`;
-  const risk = 'a CARP host outside this cluster may take over the address';
+  const risk = 'a CARP host outside this cluster might take over the address';
   return {...told, impaired: true, detail: `${detail}; ${why}: ${risk}`};
 }
 

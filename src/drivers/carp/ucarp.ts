@@ -120,7 +120,7 @@ class Ucarp {
     }
     if (before.held.state !== 'down')
       return refused(
-        'ucarp was not started, because the address may already be on this host: ' +
+        'ucarp was not started, because the address might already be configured on this host: ' +
           before.held.detail,
       );
     const source = await sourceFor(resource);
@@ -142,7 +142,9 @@ class Ucarp {
         return {kind: 'unknown', detail: 'cancelled before ucarp became the master'};
       if (context.deadlineMs - (performance.now() - sinceMs) <= pauseMs) {
         const within = formatDuration(context.deadlineMs);
-        const why = `another host answers for ${resource.address.text}, or there is no carrier`;
+        const why =
+          `either another host answers for ${resource.address.text}, ` +
+          'or the interface has no carrier';
         return {kind: 'failed', detail: `ucarp did not become the master within ${within}: ${why}`};
       }
       await sleep(pauseMs);

@@ -196,7 +196,10 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
 }
 
 function remedy({resource: {engine, name}}: Order): string {
-  return `to apply the new options, stop the container and type "${engine} rm ${name}"`;
+  return (
+    `to apply the new options, stop the container and type "${engine} rm ${name}"; ` +
+    'the next start creates it again'
+  );
 }
 
 async function start(order: Order): Promise<Untimed> {

@@ -167,7 +167,7 @@ async function awaitOperational(order: Order): Promise<string | null> {
   if (!context.service.resources.some(isInside)) return null;
   context.log('wait for container operational');
   const argv = wordsInside(resource, ['pwd']);
-  return awaitCall(order, argv, 'no program can be run in the container');
+  return awaitCall(order, argv, 'the test command "pwd" did not succeed in the container');
 }
 
 async function awaitCall(

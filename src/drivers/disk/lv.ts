@@ -110,7 +110,7 @@ async function start(order: Order): Promise<Untimed> {
   if (typeof orders === 'string') return refused(`${path} ${orders}`);
   const groupOwners = [...group.foreign, ...group.strange];
   if (groupOwners.length > 0) {
-    const hint = 'only a resource of type vg can use a tagged volume group';
+    const hint = 'a tagged volume group can only be used by a resource of type vg, not lv';
     const tagged =
       `another host has reserved the whole volume group of ${path} with the LVM tag ` +
       groupOwners.join(' ');

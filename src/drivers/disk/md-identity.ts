@@ -82,9 +82,9 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // A member below /dev/md/ is itself a RAID array. If its device is missing, it is stopped, so
-    // our array on top of it can not be running. A missing ordinary disk proves nothing: a running
-    // array can keep using a disk whose device name has disappeared.
+    // A member below /dev/md/ is itself a RAID array. A missing device means that this lower array
+    // is not running, so ours can not be running either. A missing ordinary disk proves nothing: a
+    // running array can keep using a disk whose device name has disappeared.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

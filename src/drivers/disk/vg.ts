@@ -149,7 +149,7 @@ async function stop(order: Order): Promise<Untimed> {
   const {name} = order.resource;
   const outcome = await untilFree(order.context, () => change(order, 'stop', ['-a', 'n']));
   if (outcome.kind !== 'done') {
-    const why = 'deactivation failed to release all logical volumes';
+    const why = 'some logical volumes could not be deactivated';
     return {...outcome, detail: `${name}: ${why}: ${outcome.detail}`};
   }
   const group = await readGroup(order);

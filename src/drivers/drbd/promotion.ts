@@ -49,7 +49,9 @@ export function decidePromotion(reading: DrbdReading, facts: PromotionFacts): Pr
   if (volumes.length === 0) {
     return {
       kind: 'refuse',
-      why: `${name} has no volume. To apply its configuration, type: drbdadm adjust ${name}`,
+      why:
+        `DRBD does not report any volume for the resource ${name}. ` +
+        `To apply the DRBD configuration, type: drbdadm adjust ${name}`,
     };
   }
   const parts = [
@@ -82,10 +84,10 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     // another node has run the service since this node did (`isBehind`), the peer may have received
     // newer data from that node.
     if (!isBehind) return ready;
-    const why = `${node} is not connected, and its replica may be newer`;
+    const why = `${node} is not connected, and its replica might be newer than the local one`;
     return {
       kind: 'wait',
-      why: `${why}. Reconnect ${node}, or start without its data: ha start --force`,
+      why: `${why}. Reconnect ${node}, or start without its data: ha start SVC --force`,
     };
   }
   if (connection === 'StandAlone') {
@@ -94,16 +96,17 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const other = `Then type on the other node: drbdadm connect ${name}`;
     const choice = 'choose the node whose data you want to discard';
     const ways = `${choice}. Only there, type: ${orders}. ${other}`;
-    const plain = `If it was a command, type: drbdadm connect ${name}`;
+    const plain = `If somebody disconnected it by hand, type: drbdadm connect ${name}`;
     const split = `If it was a split brain, ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;
     return {kind: 'refuse', why};
   }
   if (isProved && (isGone(peer) || (!isBehind && isMarked(peer)))) return ready;
-  const why =
-    `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
-    'replica may have newer data';
-  const ways = 'Repair the connection, or start without that data: ha start --force';
+  const why = isProved
+    ? `${node} is not connected, and its replica might have newer data`
+    : `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
+      'replica might have newer data';
+  const ways = 'Repair the connection, or start without that data: ha start SVC --force';
   return {kind: 'wait', why: `${why}. ${ways}`};
 }
 
@@ -147,7 +150,9 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   if (disk === 'Outdated') {
     if (!isNews && isProved && forced) return forcedOn;
     const why = `${what} is Outdated: another node has newer data`;
-    const ways = 'start the service on that node, or discard the newer data: ha start --force';
+    const ways =
+      'start the service on that node. To start here and discard the newer data: ' +
+      'ha start SVC --force';
     const nodes = reading.peers.filter(({part}) => part === 'node');
     return {kind: nodes.every(isGone) ? 'refuse' : 'wait', why: `${why}; ${ways}`};
   }

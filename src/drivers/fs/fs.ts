@@ -57,7 +57,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     case 'absent':
       return answer('down', `${device} is not mounted on ${mountPoint}`);
     case 'in-use':
-      return answer('down', `${mountPoint} is in use by ${verdict.by.source}, not by ${device}`);
+      return answer('down', `${verdict.by.source}, not ${device}, is mounted on ${mountPoint}`);
     case 'unsure':
       return answer('unknown', unsureText(resource, verdict.by));
     case 'kept':
@@ -71,13 +71,13 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 
 function unsureText({device, mountPoint}: FsResource, by: Mount): string {
   return (
-    `${mountPoint} is in use by ${by.source}. The configured device ${device} does not exist ` +
-    'any more, so it is unknown whether the two are the same disk'
+    `${by.source} is mounted on ${mountPoint}. The configured device ${device} does not exist ` +
+    `any more, so ha can not tell whether ${by.source} is the same disk`
   );
 }
 
 function keptText({device, mountPoint}: FsResource, {how}: Kept): string {
-  return `${device} is unmounted from ${mountPoint}, but ${how}`;
+  return `${device} is no longer mounted on ${mountPoint}, but the file system is ${how}`;
 }
 
 /**
@@ -92,7 +92,7 @@ async function judgeHealth(
   const {device, mountPoint, options, statMs} = resource;
   const text = `${device} on ${mountPoint}`;
   if (isReadOnly && !options.includes('ro')) {
-    const why = 'is read-only: the kernel may have remounted it after a disk error';
+    const why = 'is read-only: the kernel might have remounted it after a disk error';
     return {...answer('unknown', `${text} ${why}`), unfit: true};
   }
   const disks = identity?.numbers ?? [];
@@ -100,7 +100,7 @@ async function judgeHealth(
     mountAnswers(`${place.root}${mountPoint}`, statMs),
     ...disks.map((numbers) => diskAnswers(numbers, statMs)),
   ]);
-  if (!answers) return answer('unknown', `${text} is mounted and not responding to stat`);
+  if (!answers) return answer('unknown', `${text} is mounted, but is not responding to stat`);
   if (ofDisks.every((one) => one)) return answer('up', text);
   const waited = formatDuration(statMs);
   return answer('unknown', `${text} is mounted, but its disk has not answered for ${waited}`);
@@ -186,7 +186,7 @@ function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | 
     case 'unsure':
     case 'in-use':
       return refused(
-        `${mountPoint} is in use by ${verdict.by.source}, ` +
+        `${verdict.by.source} is already mounted on ${mountPoint}, ` +
           `so ${device} can not be mounted there`,
       );
     case 'elsewhere':
@@ -205,11 +205,11 @@ function deviceFault(resource: FsResource, identity: Identity | null): string | 
     if (kind === 'block') return null;
     return kind === undefined
       ? `${device}: no such block device in the container`
-      : `${device}: not a block device in the container (links are not followed)`;
+      : `${device}: not a block device in the container (symbolic links are not followed)`;
   }
   if (kind === undefined) return `${device}: no such device or file`;
   if (fsType === 'bind') {
-    return kind === 'folder' ? null : `${device} is not a folder, but a bind mount needs one`;
+    return kind === 'folder' ? null : `${device} must be a folder for a bind mount`;
   }
   if (kind === 'block' || kind === 'file') return null;
   return `${device} is neither a block device nor an image file`;
@@ -236,7 +236,7 @@ async function makeMountPoint(order: Order): Promise<string | null> {
   let found = await identify(at, statMs);
   // If the mount point does not exist yet, check its nearest existing parent folder instead.
   while (found === 'missing' && at !== '/') found = await identify((at = dirname(at)), statMs);
-  if (found === 'hung') return `${mountPoint}: the file system of the mount point does not answer`;
+  if (found === 'hung') return `${mountPoint}: the file system at this path does not answer`;
   if (found === 'missing' || found.kind !== 'folder') {
     return `${at} is not a folder, so the mount point can not be used`;
   }
@@ -297,7 +297,9 @@ async function stop(order: Order): Promise<Untimed> {
     case 'elsewhere':
       return {
         kind: 'failed',
-        detail: `${device} is mounted on ${verdict.at}, but not by this service`,
+        detail:
+          `${device} is mounted on ${verdict.at}, which is not its configured mount point ` +
+          `(${mountPoint}), so ha does not unmount it`,
       };
     case 'unsure':
       return {

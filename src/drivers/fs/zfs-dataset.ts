@@ -67,7 +67,7 @@ export function judgeDataset(
   properties: ReadonlyMap<string, string>,
 ): Dataset | string {
   const own = properties.get('mountpoint');
-  if (own === undefined) return `${device}: zfs get printed no mountpoint`;
+  if (own === undefined) return `${device}: "zfs get" did not print the mountpoint property`;
   if (own === 'legacy') return {isLegacy: true};
   if (own !== mountPoint) {
     const command = commandLine(['zfs', 'set', `mountpoint=${mountPoint}`, device]);

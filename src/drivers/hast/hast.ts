@@ -162,8 +162,11 @@ async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
       return 'cancelled while waiting for the secondary processes of hastd to exit';
     if (waitedMs >= resource.workerMs || restMs(order) <= pauseMs) {
       const which = workers.join(' ');
-      const why = 'another node may still be primary and writing';
-      return `${which} is still secondary after ${formatDuration(waitedMs)}: ${why}`;
+      const why = 'another node might still be primary and writing';
+      return (
+        `the secondary process of hastd for ${which} is still running after ` +
+        `${formatDuration(waitedMs)}, so this node does not become primary: ${why}`
+      );
     }
     await sleep(pauseMs);
   }

@@ -92,7 +92,7 @@ export function describeSync({status, dirtyBytes, extentBytes}: HastReading): st
   if (status === 'degraded') {
     return dirtyBytes === null
       ? 'degraded'
-      : `degraded, ${megabytes(dirtyBytes)} not on the other node`;
+      : `degraded, ${megabytes(dirtyBytes)} not yet replicated`;
   }
   if (status === null) return 'not connected';
   if (dirtyBytes === null || extentBytes === null) return 'connected';
@@ -124,7 +124,7 @@ export const hastctlTexts: Readonly<Record<number, string>> = {
   1: 'hastd does not know the resource: add it to hast.conf, and reload hastd',
   69: 'hastd does not answer on its control socket',
   70: 'hastd refused the command',
-  71: 'hastd does not run. To start it, type: service hastd onestart',
+  71: 'hastd is not running. To start it, type: service hastd onestart',
   72: 'hast.conf can not be read',
   77: 'hastctl must be run as root',
   78: 'hast.conf has an error',

@@ -35,7 +35,8 @@ export function becomeUser(user: string, groups: readonly number[]): void {
   process.setgroups!([...groups]);
   process.setgid!(groups[0]!);
   process.setuid!(user);
-  if (process.getuid!() === 0) throw new Error(`${user} has the user id of root`);
+  if (process.getuid!() === 0)
+    throw new Error(`root privileges were not dropped: the user ${user} has user id 0`);
   try {
     process.setuid!(0);
   } catch {

@@ -86,7 +86,8 @@ export async function executionFault(path: string, stats: Stats): Promise<string
 function fileFault(path: string, stats: Stats): string | null {
   if (stats.isDirectory()) return `${path}: this is a directory, not a program`;
   if (!stats.isFile()) return `${path}: this is not a regular file, so it can not be run`;
-  if ((stats.mode & 0o111) === 0) return `${path}: it is not executable: chmod +x ${path}`;
+  if ((stats.mode & 0o111) === 0)
+    return `${path}: it is not executable. To correct this, type: chmod +x ${path}`;
   return null;
 }
 
@@ -114,7 +115,7 @@ export async function headFault(path: string, head: string): Promise<string | nu
   if (line.endsWith('\r'))
     return `${path}: the file has Windows line ends. To correct this: sed -i 's/\\r$//' ${path}`;
   const interpreter = line.trim().split(/[ \t]/, 1)[0]!;
-  if (interpreter === '') return `${path}: its first line names no interpreter after "#!"`;
+  if (interpreter === '') return `${path}: its first line does not name an interpreter after "#!"`;
   if (await isExecutable(interpreter)) return null;
   const isThere = await access(interpreter).then(
     () => true,

@@ -95,11 +95,13 @@ function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
     if (seen.mark !== null || !isLeader) return 'gone';
     return {
       why:
-        `process ${seen.pid} may belong to this action, but the daemon can not read the ` +
+        `process ${seen.pid} might belong to this action, but the daemon can not read the ` +
         "process's environment to verify that",
     };
   }
-  return isLeader ? {pid: seen.pid} : {why: `process ${seen.pid} has left its process group`};
+  return isLeader
+    ? {pid: seen.pid}
+    : {why: `process ${seen.pid} has left its process group, so the daemon does not terminate it`};
 }
 
 /**
@@ -120,7 +122,11 @@ function judgeMarked({id, facts}: FoundAction, table: readonly ProcessSeen[]): J
   const isOver = ({sid}: ProcessSeen): boolean =>
     sid !== null && !table.some((one) => one.pid === sid && one.state !== 'Z');
   if (leader === undefined && marked.every(isOver)) return 'gone';
-  return {why: `process ${first.pid} may belong to this action`};
+  return {
+    why:
+      `process ${first.pid} might belong to this action, but the daemon can not identify the ` +
+      "action's main process, so it does not terminate anything",
+  };
 }
 
 /**

@@ -111,7 +111,8 @@ async function readLeader(file: string): Promise<Leader | null> {
   const leader = parse(text);
   if (leader !== null) return leader;
   throw new Error(
-    `${file} is damaged. Make sure that the program is not running, then remove this file`,
+    `${file} is damaged. It records the process id of a program that ha started. ` +
+      'Make sure that the program is not running, then remove this file',
   );
 }
 

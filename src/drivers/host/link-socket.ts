@@ -31,7 +31,10 @@ const allNodes = [0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
 const packetBytesMax = 256;
 const ethernetBroadcast = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 
-/** Sends and receives ARP packets on one interface. Null if koffi is missing. */
+/**
+ * Opens a socket for ARP packets on one interface. Returns an error message if that fails, or null
+ * if koffi (the package that calls libc) is missing.
+ */
 export async function openArp(
   interfaceIndex: number,
   everybody: readonly number[] = ethernetBroadcast,

@@ -103,7 +103,10 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
   if (packet === null) return undefined;
   const socket = await openArp(index, everybody);
   if (socket === null || typeof socket === 'string') {
-    log(`arp probe skipped: ${socket ?? 'the Node.js package koffi is not installed'}`);
+    log(
+      'the ARP check for an address conflict was skipped: ' +
+        (socket ?? 'the Node.js package koffi is not installed'),
+    );
     return undefined;
   }
   try {

@@ -67,7 +67,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (typeof address === 'string') return answer('unknown', address);
   const found = await hasAddress(pid, address);
   if (typeof found === 'string') return answer('unknown', found);
-  const where = found ? `is in ${container}` : `is not on any interface of ${container}`;
+  const where = found ? `is in ${container}` : `is not configured on any interface of ${container}`;
   return answer(found ? 'up' : 'down', `${address.text} ${where}`);
 }
 

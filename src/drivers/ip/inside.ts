@@ -50,7 +50,9 @@ export async function probeInside(
   if (typeof pid === 'string') return answer('unknown', pid);
   const isThere = await hasAddress(pid, address);
   if (typeof isThere === 'string') return answer('unknown', isThere);
-  const where = isThere ? 'is in the container' : 'is not on any interface of the container';
+  const where = isThere
+    ? 'is in the container'
+    : 'is not configured on any interface of the container';
   return answer(isThere ? 'up' : 'down', `${address.text} ${where}`);
 }
 

@@ -125,7 +125,7 @@ class IpDriver {
     if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
     const ipv6 = address.family === 6 ? await ipv6State(address) : undefined;
-    if (ipv6 === null) return answer('down', `${address.text} is not on any interface`);
+    if (ipv6 === null) return answer('down', `${address.text} is not configured on any interface`);
     if (ipv6 !== undefined) return ipv6Answer(address, ipv6, resource);
     const seen = glimpse(address);
     if (seen !== null) {
@@ -134,7 +134,7 @@ class IpDriver {
     const interfaces = await readInterfaces();
     if (typeof interfaces === 'string') return answer('unknown', interfaces);
     const found = findAddress(interfaces, address);
-    if (found === null) return answer('down', `${address.text} is not on any interface`);
+    if (found === null) return answer('down', `${address.text} is not configured on any interface`);
     const {at, held} = found;
     const text = remarks(resource, address, {device: at.name, prefix: held.prefix});
     const place = {device: at.name, prefix: held.prefix, leads: dependents(found).length > 0};

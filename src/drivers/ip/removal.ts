@@ -62,8 +62,8 @@ export async function removalOf(found: Held, log: (line: string) => void): Promi
   }
   const back = [...(await addressLines(found)), ...(await routeLines(found))];
   log(
-    `Linux also removes ${others.join(', ')} together with ${held.address.text}, so ha ` +
-      'restores them immediately',
+    `when ${held.address.text} is removed, Linux also removes the secondary addresses of its ` +
+      `subnet (${others.join(', ')}), so ha adds them again immediately`,
   );
   const lines = [alone.argv.slice(1).join(' '), ...back];
   return {argv: ['ip', '-force', '-batch', '-'], input: `${lines.join('\n')}\n`};

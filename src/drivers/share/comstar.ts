@@ -33,8 +33,8 @@ export const comstar: TargetServer<ComstarSeen> = {
       const others = members.filter((member) => !clients.includes(member));
       if (others.length === 0 || others.length === members.length) continue;
       return (
-        `way to deny access to ${others.join(' ')}, because the host group ${group} contains ` +
-        'both them and the configured clients'
+        `way to deny access to ${others.join(' ')}, which the key "clients" does not list. ` +
+        `Access is given to a whole host group, and ${group} contains listed and unlisted clients`
       );
     }
     return onlyNames(share);

@@ -95,7 +95,11 @@ async function look(order: Order): Promise<Found | string> {
 function differenceOf({device, lun, identity, clients}: IscsiShare, there: Target): string | null {
   const unit = there.units.find((one) => one.lun === lun);
   if (unit === undefined) return `it has no lun ${lun}`;
-  if (unit.device !== device) return `its lun ${lun} is ${unit.device || 'nothing'}, not ${device}`;
+  if (unit.device !== device) {
+    return unit.device === ''
+      ? `its lun ${lun} has no device, but should serve ${device}`
+      : `its lun ${lun} is ${unit.device}, not ${device}`;
+  }
   if (unit.naa !== null && unit.naa !== identity.naa) {
     return `its lun ${lun} has the NAA identifier ${unit.naa}, not ${identity.naa}`;
   }

@@ -25,7 +25,8 @@ export const iscsitgt: TargetServer<IscsitgtSeen> = {
   // The server creates the serial number itself.
   isSilentOn: ['serial'],
   lacks(share) {
-    if (volumeOf(share.device) === null) return 'support for devices other than ZFS volumes';
+    if (volumeOf(share.device) === null)
+      return 'support for this device; only ZFS volumes are supported';
     if (share.portals.length > 1)
       return 'support for several portals; set the key "portals" to the number of one portal group';
     if (share.chap !== null) return 'way to set a CHAP secret from a file (chap_file)';

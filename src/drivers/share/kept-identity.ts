@@ -27,9 +27,9 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
   [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
 
 /**
- * Reads the disk's identity from its ZFS property. Only two kinds of disk have this property: a ZFS
- * volume, and a file that lies on ZFS and belongs to a service with ZFS replication. Returns null
- * for any other disk.
+ * Reads the disk's identity from a property of its ZFS dataset. This applies to ZFS volumes. It
+ * also applies to files on ZFS, if the service uses ZFS replication. Returns null for any other
+ * disk.
  */
 export async function readKept(order: Order, from?: string): Promise<Kept | null> {
   const {resource, context} = order;
@@ -53,10 +53,11 @@ export async function readKept(order: Order, from?: string): Promise<Kept | null
   }
   if (value === '-' || value === valueOf(resource)) return {dataset, value, fault: null};
   const forget = `zfs inherit ${property} ${dataset}`;
-  const remedy = `Correct the service file, or remove the stored identity: ${forget}`;
+  const remedy = `Correct the service file, or remove the stored identity with: ${forget}`;
   const fault =
     `${dataset} has the stored identity "${value}", but the service file says ` +
-    `"${valueOf(resource)}". ${remedy}`;
+    `"${valueOf(resource)}". The fields are IQN, LUN, NAA identifier, serial, vendor and ` +
+    `product. ${remedy}`;
   return {dataset, value, fault};
 }
 
@@ -72,7 +73,7 @@ export async function keepIdentity(order: Order, kept: Kept | null): Promise<voi
   if (result.kind === 'exited' && result.code === 0) return;
   const why = sentence({program: 'zfs set', result, deadlineMs: context.deadlineMs});
   context.log(
-    `the identity of the disk was not stored in ${kept.dataset}, ` +
-      `so ha will retry when the service next starts: ${why}`,
+    `the identity of the disk was not stored in ${kept.dataset}: ${why}. ` +
+      'ha will retry when the service next starts',
   );
 }

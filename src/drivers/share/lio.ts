@@ -20,12 +20,14 @@ const builtIn = {vendor: 'LIO-ORG', company: '001405'} as const;
 export const lio: TargetServer<LioSeen> = {
   lacks(share) {
     const {naa} = share.identity;
-    if (!naa.startsWith('6')) return 'support for an NAA identifier that does not begin with 6';
+    if (!naa.startsWith('6')) {
+      return 'support for this NAA identifier (only identifiers that begin with 6 are supported)';
+    }
     if (naaOf(naa.slice(1, 7), share.identity.serial) !== naa) {
       const serial = naa.slice(7).replace(/0+$/, '');
       return (
-        'way to set the serial number independently of the NAA identifier ' +
-        `(set serial = ${serial})`
+        'way to set the serial number independently of the NAA identifier. ' +
+        `In the service file, set serial = ${serial}`
       );
     }
     if (/[,\s]/.test(share.device))
@@ -38,7 +40,7 @@ export const lio: TargetServer<LioSeen> = {
       readTree(root, share),
     );
     if (seen === null)
-      throw new Error(`the kernel's targets can not be listed: reading ${name} timed out`);
+      throw new Error(`the iSCSI targets can not be listed: reading ${name} timed out`);
     return seen;
   },
   portal: async (_, {portals}) => portalOf(portals[0] ?? '0.0.0.0'),

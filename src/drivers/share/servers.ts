@@ -31,8 +31,6 @@ export async function serverFor(
     if (ok) return servers[name];
   }
   const names = known.map(([, program]) => program).join(', ');
-  return (
-    'this host has no iSCSI server (looked for: ' +
-    `${names || 'none is supported on this system'})`
-  );
+  if (names === '') return 'ha does not support any iSCSI server on this operating system';
+  return `this host has no iSCSI server (looked for: ${names})`;
 }

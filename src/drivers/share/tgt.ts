@@ -29,7 +29,7 @@ export const tgt: TargetServer<TgtSeen> = {
   lacks({lun, portals, clients}) {
     if (lun === 0) return 'support for a disk at lun 0: configure another lun';
     if (portals.length > 0)
-      return 'support for "portals": it can not restrict one target to certain listen addresses';
+      return 'support for the key "portals": tgt can not set listen addresses per target';
     // Refuse a `clients` list that mixes addresses and initiator names, because its meaning depends
     // on the tgt version. Some versions admit a client that matches either an address or a name.
     // Others require both.

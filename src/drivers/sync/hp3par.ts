@@ -20,8 +20,8 @@ import {answer} from '../verdict.ts';
 /** A request from `ha sync`. */
 export interface CopyRun {
   /**
-   * The requested action. `start` only reports what a start of the service would do, and changes
-   * nothing.
+   * The requested action. The value `'start'` is always a dry run: it shows what would happen if
+   * the service were started.
    */
   readonly intent: CopyIntent;
   readonly scheduled: boolean;
@@ -144,7 +144,7 @@ export function lacksProof({proof}: DriverContext, line: string): string | null 
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   const has = proof === undefined ? 'no proof' : `only proof ${proof}`;
   const lacks = `that the other node has stopped writing, but there is ${has}`;
-  return `"${line}" was not run: this command needs proof ${proofNeeded.data} ${lacks}`;
+  return `"${line}" was not run: this command needs proof (${proofNeeded.data}) ${lacks}`;
 }
 
 function outcome({kind, detail, untouched}: Reconciled): Untimed {

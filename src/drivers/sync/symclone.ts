@@ -202,7 +202,8 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
   if (typeof first === 'string') return refused(first);
   const left = first.filter((one) => !isRestoring(one) && !isRestored(one));
   const partial = left.filter((one) => !isWhole(one));
-  if (partial.length > 0) return refused(`the clones are not fully copied: ${statesOf(partial)}`);
+  if (partial.length > 0)
+    return refused(`a restore needs clones that are fully copied, but ${statesOf(partial)}`);
   if (dryRun) return wouldSend(commandOf(resource, 'restore', 'PAIRS'), left);
   if (left.length > 0) {
     const sent = await send(rest(), 'restore', left);

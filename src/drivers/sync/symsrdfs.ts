@@ -39,7 +39,7 @@ export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
       action === 'stop'
         ? []
         : [
-            `# no command is run if ${resource.group} is RDF1`,
+            `# no command is run if ${resource.group} already has type RDF1 (the sending side)`,
             commandOf(resource, ['failover', '-establish']).join(' '),
           ],
     probe: (resource, context) => probe({host, resource, context}),

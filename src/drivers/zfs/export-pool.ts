@@ -51,7 +51,8 @@ async function exportOnce(order: ImportOrder, force: 'plain' | 'forced'): Promis
   const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
   const outcome = outcomeOf(asked);
   if (result.kind === 'timed-out') {
-    const hint = "the pool's disks may not be responding. If so, only a reboot of this node helps";
+    const hint =
+      "the pool's disks might not be responding. If so, only a reboot of this node helps";
     return {...outcome, detail: `${sentence(asked)}: ${hint}`};
   }
   if (outcome.kind !== 'failed') return outcome;

@@ -36,8 +36,8 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   const remedy = newHostId[host.platform ?? platformHere()];
   if (isOurs) {
     context.log(
-      `importing ${name} is allowed, because this host was its last user. But ${fault}. To ` +
-        `correct this: ${remedy}`,
+      `${fault}. Importing ${name} is still allowed, because this host was the last to use ` +
+        `the pool. To correct the host id: ${remedy}`,
     );
     return null;
   }

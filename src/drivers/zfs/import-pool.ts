@@ -82,8 +82,8 @@ async function importOnce(order: ImportOrder, force: 'plain' | 'forced'): Promis
   const {name} = order.resource;
   const timer = setTimeout(() => {
     order.context.log(
-      `the import of ${name} is still running: with multihost, ZFS first checks for 20 s or ` +
-        'more whether another host uses the pool',
+      `the import of ${name} is still running: with multihost, ZFS first checks whether ` +
+        'another host uses the pool, which takes at least 20 s',
     );
   }, announceMs);
   const result = await call({...within(order), action: 'start', argv});
@@ -107,7 +107,7 @@ async function endOf(order: ImportOrder, tried: Tried): Promise<Untimed> {
   const text = faultText(order.resource, fault) ?? sentence(asked);
   const seen = await lookPool(within(order), order.stats);
   if (seen.kind === 'absent') return refused(text);
-  return {kind: 'failed', detail: `${text}; the pool may already be imported`};
+  return {kind: 'failed', detail: `${text}; the pool may have been imported despite this error`};
 }
 
 /** Returns an error message that says what to do. Null if ZFS's own message is to be shown. */
@@ -120,7 +120,7 @@ function faultText({name, devices}: ZpoolResource, fault: ImportFault): string |
       return `${name} has multihost=on, but this host has no host id. To create one: zgenhostid`;
     case 'missing':
       return (
-        `no pool ${name} found ${where}: connect its disks, then list the available pools ` +
+        `pool ${name} was not found ${where}: connect its disks, then list the available pools ` +
         'with: zpool import'
       );
     case 'present':

@@ -73,6 +73,6 @@ export async function askPool(order: PoolOrder): Promise<PoolSeen> {
     return {kind: 'absent', why: `${name} is not imported`};
   }
   const said = sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs});
-  const hint = result.kind === 'timed-out' ? ": the pool's disks may not be responding" : '';
+  const hint = result.kind === 'timed-out' ? ": the pool's disks might not be responding" : '';
   return {kind: 'unknown', why: `${said}${hint}`};
 }

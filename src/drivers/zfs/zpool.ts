@@ -72,7 +72,7 @@ function describe(
   }
   return [
     commandLine(importCommand(resource, 'plain')),
-    '# if the node that used the pool last has not exported it, and is proved to be off: ' +
+    '# if the pool was not exported, and the node that last used it is proved to be off: ' +
       commandLine(importCommand(resource, 'forced')),
     commandLine(readEpoch(name)),
     `zfs set ${epochKey}=${epoch} ${name}`,
@@ -100,8 +100,8 @@ async function probe(order: ImportOrder, known: Map<string, Details>): Promise<P
   // pool blocks all of them.
   const [first] = poolMounts(await readMounts(), name);
   if (first === undefined || (await mountAnswers(first.mountPoint, statMs))) return verdict;
-  const hung = `${first.source} on ${first.mountPoint} is not responding to stat`;
-  return answer('unknown', `${name}: ${hung}: the pool's disks may not be responding`);
+  const hung = `${first.source}, mounted on ${first.mountPoint}, is not responding to stat`;
+  return answer('unknown', `${name}: ${hung}; the pool's disks might not be responding`);
 }
 
 /**
@@ -171,8 +171,9 @@ async function claim(order: ImportOrder): Promise<string | null> {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
     return (
       `${own} has already used ${name} with a higher epoch (${found}), so this start ` +
-      `(epoch ${context.epoch}) is outdated and was refused. If you have reset the ` +
-      `cluster state, clear the pool's epoch: ${hint}`
+      `(epoch ${context.epoch}) is outdated and was refused. The epoch is a number that grows ` +
+      'with each start of the service. If you have reset the cluster state, ' +
+      `clear the pool's epoch: ${hint}`
     );
   }
   if (found === context.epoch) return null;
@@ -180,7 +181,9 @@ async function claim(order: ImportOrder): Promise<string | null> {
   const written = await call({...within(order), action: 'start', argv});
   if (written.kind !== 'exited' || written.code !== 0) {
     context.log(
-      `${name}: the epoch could not be stored in the pool; the start continues without it`,
+      `${name}: the epoch could not be stored in the pool; the start continues without it. ` +
+        'The epoch is a number that grows with each start of the service. ' +
+        'ha uses it to detect an outdated start',
     );
   }
   return null;

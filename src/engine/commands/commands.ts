@@ -367,7 +367,7 @@ function clear(
     const again = `ha stop ${name} --node ${engine.node}`;
     const text =
       `the last probe found ${name} still running on ${engine.node}; ` +
-      'it stays STOP_FAILED until a probe finds it down';
+      'the service stays STOP_FAILED until a probe finds it down';
     reply(engine, asked.id, answer(exitCodes.unsafe, `${text}; to stop it: ${again}`));
     return;
   }
@@ -375,7 +375,7 @@ function clear(
     requestProbe(engine, service);
     const command = `ha clear ${name} --confirm-stopped`;
     const hint =
-      `${name} may still run on ${engine.node}. ` +
+      `${name} failed to stop on ${engine.node}, and might still run there. ` +
       `If you have checked that it does not, type: ${command}`;
     reply(engine, asked.id, answer(exitCodes.unsafe, hint));
     return;

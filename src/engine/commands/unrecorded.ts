@@ -28,7 +28,7 @@ export function unrecordedAnswer(
   const text = [
     answer.text,
     `The command has taken effect, but could not be saved: ${message}`,
-    `Unless a later write succeeds, its effect is lost when the daemon restarts. ${hint}`,
+    `The change is lost when the daemon restarts, unless a later save succeeds. ${hint}`,
   ].join('\n');
   return {...answer, exit, text};
 }

@@ -22,8 +22,8 @@ export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerR
 }
 
 /**
- * True if the peer could start the service, at least on an operator's command. The peer must be
- * alive, and must not be frozen, drained, shutting down or busy.
+ * True if the peer could start the service when an operator asks, even if it would not start it
+ * automatically. The peer must be alive, and must not be frozen, drained, shutting down or busy.
  */
 export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (!isAlive(peer) || !peer.proven) return false;

@@ -81,7 +81,8 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
-    : `it can not run on ${to}, because ${bound} in "parents" ties the parent to another node`;
+    : `the service can not move to ${to}, because its "parents" entry ${bound} ties it to ` +
+        'a different node';
 }
 
 /**
@@ -99,14 +100,14 @@ export function unfitFor(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
   if (alone !== undefined)
-    return `${alone} must run on the same node (hard_affinity), but is not up on ${node}`;
+    return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
   if (beside === undefined) return null;
   return (
-    `hard_anti_affinity forbids running on the same node as ${beside}, ` +
-    `which is ${stateOn(engine, beside, node)} on ${node}`
+    `${beside} must not run on the same node (hard_anti_affinity), ` +
+    `but is ${stateOn(engine, beside, node)} on ${node}`
   );
 }
 

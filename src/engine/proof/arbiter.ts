@@ -109,8 +109,8 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const [peer] = arbiter.wanted;
   if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
-  // Requests that mark a peer as dead are sent with a pause between them. Begin that pause only
-  // when no other peer is waiting to be marked, so that several silent peers are marked at once.
+  // Send the "mark as dead" requests for all waiting peers one after another. Pause only after the
+  // last one, so that no peer has to wait for the pause.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});

@@ -73,7 +73,7 @@ export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[])
   const unheard = gone.find(({heardThisLife}) => !heardThisLife);
   if (unheard === undefined) return null;
   const silence = 'has not been heard since this daemon started';
-  const detail = `${unheard.name} ${silence}, and may have newer data`;
+  const detail = `${unheard.name} ${silence}, and its replica might have newer data`;
   const way = `bring ${unheard.name} back`;
   return cause('copy-unheard', `${detail}: ${way}`);
 }

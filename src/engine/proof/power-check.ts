@@ -121,7 +121,10 @@ function onLiving(engine: Engine, peer: PeerRuntime, state: PowerState): void {
   notice(engine, 'warning', null, cause('fence-unsure', text));
 }
 
-/** True if the device in the current configuration has reported "on" while the node was alive. */
+/**
+ * True if the peer's fence device has reported "on" while the peer was alive. A report from before
+ * the device's configuration changed does not count.
+ */
 export function hasSaidOn({config}: Engine, {name, fence}: PeerRuntime): boolean {
   const device = powerDeviceOf(config, name);
   return device !== null && fence.look.known === deviceMark(device);

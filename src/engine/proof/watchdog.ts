@@ -123,9 +123,9 @@ function mayProlong(engine: Engine): boolean {
 }
 
 /**
- * True if no other node relies on our watchdog any more, so that it may be disarmed. While services
- * that need the watchdog still run here, the other nodes must first acknowledge a heartbeat that no
- * longer announces the watchdog.
+ * True if we may disarm the watchdog, because no other node counts on it to reset this node. If
+ * services that need it are left running here, a heartbeat first tells the other nodes not to count
+ * on it any more, and we wait for their acknowledgement.
  */
 function isWithdrawn(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
@@ -191,7 +191,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
     const times =
       `the watchdog timeout of ${timeoutMs} ms is too short: this daemon might stall for ` +
       `up to ${stallMs} ms, and the node could then be reset by mistake`;
-    onWatchdog(engine, {state: 'failed', detail: `${times} (I6)`});
+    onWatchdog(engine, {state: 'failed', detail: `${times} (timing rule I6)`});
     return;
   }
   watchdog.state = 'armed';

@@ -59,7 +59,8 @@ export function orderPart(
   if (verb === 'restart' && !runsHere(service) && !onlyStandby) {
     return refused(
       exitCodes.failed,
-      `can not restart a part of ${service.config.name}: the service is ${service.state} here`,
+      `can not restart individual resources of ${service.config.name} while the service is ` +
+        `${service.state} on this node`,
     );
   }
   begin(engine, service, {kind, rids, verb, asked});
@@ -107,7 +108,8 @@ function firstStart(service: ServiceRuntime, rids: readonly ResourceId[]): PartO
   if (state !== 'STOPPED' && state !== 'START_FAILED') {
     return refused(
       exitCodes.failed,
-      `can not start a part of ${config.name}: the service is ${state} here`,
+      `can not start individual resources of ${config.name} while the service is ${state} on ` +
+        'this node',
     );
   }
   return {kind: 'first', rids: new Set(rids)};
@@ -158,7 +160,8 @@ export function heldCause({held, config}: ServiceRuntime): Cause | null {
   const rids = config.resources.map(({rid}) => rid).filter((rid) => held.has(rid));
   if (rids.length === 0) return null;
   const command = `ha start ${config.name} --rid ${rids.join(',')}`;
-  return cause('part-stopped', `an operator stopped ${rids.join(', ')}; to start it: ${command}`);
+  const way = `to start ${rids.length === 1 ? 'it' : 'them'}: ${command}`;
+  return cause('part-stopped', `an operator stopped ${rids.join(', ')}; ${way}`);
 }
 
 function runsHere({state}: ServiceRuntime): boolean {

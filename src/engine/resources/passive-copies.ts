@@ -92,7 +92,9 @@ function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
     if (provenMs > engine.nowMs) lookAgainAt(service, provenMs);
     return null;
   }
-  const text = `${writer.name} is still writing, but its changes do not reach this node`;
+  const text =
+    `the local replica is outdated, because it is disconnected while ${writer.name} still runs ` +
+    'the service';
   const detail = `${rids.join(', ')}: ${text}`;
   return {rids, stale: true, why: cause('copy-outdated', detail)};
 }

@@ -77,8 +77,8 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   const freeze = clusterFrozen ?? frozen;
   if (freeze !== null) {
     const text =
-      `${detail}; no repair is attempted, because ${freeze.by} has frozen this node or the ` +
-      'cluster';
+      `${detail}; no repair is attempted, because ${freeze.by} has frozen ` +
+      (clusterFrozen === null ? 'this node' : 'the cluster');
     waitFor(
       engine,
       service,
@@ -139,7 +139,9 @@ function leaveFound(
   if (!service.foundRunning) return false;
   const passed = passPeers(engine, service, new Reading(engine));
   if (passed.ok && passed.over.length === 0) return false;
-  const how = 'the service was not started by this daemon, so it may also run on another node';
+  const how =
+    'this daemon found the service already running, and can not rule out that it also runs on ' +
+    'another node';
   const found = `${detail}; ${how}`;
   const isDown = probe.state === 'down';
   if (isDown) {

@@ -53,7 +53,7 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   const why = cause(
     'higher-epoch',
     `the service is also ${claim.state} on ${peer.name}, and that instance has priority ` +
-      `(epoch ${claim.epoch}); stopping the service on this node`,
+      `(its epoch, which grows with each start, is ${claim.epoch}); stopping the service here`,
   );
   notice(engine, 'alarm', service, why);
   service.epoch = Math.max(service.epoch, claim.epoch);
@@ -134,8 +134,8 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   service.dual = true;
   const why = cause(
     'dual-active',
-    `the service also runs on ${peer.name}; this node keeps it, ` +
-      `and ${peer.name} stops it automatically unless the service is frozen there`,
+    `the service also runs on ${peer.name}; it keeps running here. ` +
+      `${peer.name} stops the service automatically, unless the service is frozen on ${peer.name}`,
   );
   record(engine, {
     kind: 'alarm',
@@ -150,7 +150,7 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
 function freezeDual(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
   const why = cause(
     'dual-active',
-    `STARTED here and on ${peer.name}: the service is frozen on this node, ` +
+    `the service runs both here and on ${peer.name}; it is now frozen on this node, ` +
       'and an operator must choose which node keeps it',
   );
   service.dual = true;

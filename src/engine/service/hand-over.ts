@@ -71,13 +71,18 @@ export function chooseTarget(
   const {nodes, name} = service.config;
   if (to === engine.node) return answer(exitCodes.done, `${name} runs on ${to} already`);
   if (to !== null && !nodes.includes(to)) {
-    return answer(exitCodes.noSuch, `${to} is not in the node list of ${name}: ${nodes.join(' ')}`);
+    return answer(
+      exitCodes.noSuch,
+      `${to} is not configured to run ${name}; the configured nodes are: ${nodes.join(' ')}`,
+    );
   }
   if (lacksCopy(service)) {
-    const way = `to accept the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
+    const way =
+      'To move the service anyway, you must accept ' +
+      `the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
     const status = `ha status ${name}`;
-    const what = `no other node has all of the data of ${name}. To see its replicas: ${status}`;
-    return answer(exitCodes.unsafe, `${what}; ${way}`);
+    const what = `no other node has all of the data of ${name}. To see the replicas: ${status}`;
+    return answer(exitCodes.unsafe, `${what}. ${way}`);
   }
   const group = [service, ...companionsOf(engine, service)];
   const reasons: string[] = [];
@@ -103,7 +108,7 @@ export function chooseTarget(
  */
 function aloneText({config: {name, nodes}}: ServiceRuntime, site: readonly NodeName[]): string {
   const other = nodes.find((node) => !site.includes(node));
-  const alone = 'no other node may run it';
+  const alone = 'no other node is configured to run it';
   return other === undefined
     ? alone
     : `${alone} at this site. To move it to the other site: ha switch ${name} --to ${other}`;
@@ -118,10 +123,10 @@ function firstObstacle(
   const coming = group.map(({config}) => config.name);
   for (const service of group) {
     const {name, nodes, placement} = service.config;
-    const beside = `${name} must run on the same node as ${coming[0]!}, and`;
+    const beside = `${name} must run on the same node as ${coming[0]!}, but ${name}`;
     if (service !== group[0]) {
       if (service.state !== 'STARTED') return `${beside} is ${service.state} here`;
-      if (!nodes.includes(peer.name)) return `${beside} may not run on ${peer.name}`;
+      if (!nodes.includes(peer.name)) return `${beside} is not configured for ${peer.name}`;
       const needed = neededBy(engine, service, {moves: true});
       if (needed !== null) return needed;
       if (lacksCopy(service)) return `${beside} has data here that ${peer.name} lacks`;

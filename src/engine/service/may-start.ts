@@ -91,16 +91,18 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const leftMs = rights.stopBeginsMs(service) - nowMs;
   if (leftMs <= 0) {
     if (service.rightlessMs !== null) service.rightlessMs = nowMs;
-    const others = 'or an acknowledgement of its heartbeats from every other node';
-    const detail = `to run this service, ${engine.node} needs either a valid lease ${others}`;
+    const others = 'not all other nodes acknowledge its heartbeats';
+    const detail =
+      `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
+      `${engine.node} needs either the lease or those acknowledgements`;
     return no('no-right', detail);
   }
   if (service.rightlessMs === null || service.ordered !== null) return null;
   const restMs = service.rightlessMs + steadyDeads * config.timing.deadMs - nowMs;
   if (restMs <= 0) return null;
   const detail =
-    'the start is delayed, because this node recently lost its lease or its contact with the ' +
-    'other nodes; waiting until the lease or contact is stable';
+    'this node recently lost its lease or its contact with the other nodes, so the start is ' +
+    'delayed until the lease or contact is stable';
   // The lease or the contact must last for the whole wait, and a loss is only noticed when this
   // function runs. So run it again no later than when they would expire (`leftMs`).
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};

@@ -31,7 +31,7 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const other = peers.find((peer) => claimsToRun(service, peer));
   const elsewhere =
     other === undefined ? '' : `; asking ${other.name} whether the service also runs there`;
-  const detail = `it was found running, although this daemon has not started it${elsewhere}`;
+  const detail = `the service is running here, although this daemon did not start it${elsewhere}`;
   const why = cause('adopted', detail);
   notice(engine, 'warning', service, why);
   if (service.state === 'START_READY') sendEvent(engine, service, {type: 'yield', cause: why});
@@ -70,7 +70,7 @@ export function isFoundStopped(
   probe: ServiceProbe,
 ): boolean {
   if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
-  const why = cause('found-stopped', 'it was down when the freeze ended');
+  const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 

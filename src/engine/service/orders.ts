@@ -114,7 +114,7 @@ export function settleOrders(engine: Engine, service: ServiceRuntime): void {
 
 function outcomeOf(engine: Engine, service: ServiceRuntime, order: Order): Answer | null {
   if (engine.nowMs >= order.deadlineMs) {
-    const what = order.verb === 'part' ? 'the command on selected resources of' : order.verb;
+    const what = order.verb === 'part' ? 'the command for the selected resources of' : order.verb;
     return answer(exitCodes.running, `${what} ${order.service} is still in progress`);
   }
   switch (order.verb) {

@@ -28,18 +28,24 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
   const {drpnodes} = config;
   if (drpnodes.length === 0) return null;
   if (isDisasterNode(config, engine.node)) {
-    return no('other-site', `${engine.node} belongs to the disaster site`);
+    return no(
+      'other-site',
+      `${engine.node} belongs to the disaster site, where only an operator can start the service`,
+    );
   }
   const last = lastOwner(engine, service);
   if (last !== null && isDisasterNode(config, last)) {
-    return no('other-site', `the service last ran on ${last}, at the disaster site`);
+    return no(
+      'other-site',
+      `the service last ran on ${last} at the disaster site, so only an operator can start it here`,
+    );
   }
   const unheard = drpnodes.find((node) => engine.peers.get(node)?.heardThisLife === false);
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
   return no(
     'other-site',
-    `${unheard}, at the disaster site, might be the last node that ran the service, ` +
-      'and has not been heard since this daemon started',
+    `the service might have last run on ${unheard} at the disaster site, and ${unheard} has not ` +
+      'been heard since this daemon started; only an operator can start the service here',
   );
 }
 

@@ -158,7 +158,7 @@ function passPeer(question: PeerQuestion): PeerAnswer {
     return no(
       'peer-stop-failed',
       `${peer.name} failed to stop the service and then became silent, ` +
-        `so it may still run there; ${wayIfOff(peer)}`,
+        `so the service may still run there; ${wayIfOff(peer)}`,
     );
   }
   return {ok: true, judged};
@@ -221,7 +221,7 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
     case 'STOPPING':
       return no('peer-runs-it', `${claim.state} on ${name}`);
     case 'STOP_FAILED':
-      return no('peer-stop-failed', `STOP_FAILED on ${name}: it may still run there`);
+      return no('peer-stop-failed', `STOP_FAILED on ${name}: the service may still run there`);
     case 'FROZEN_START':
       return no('peer-frozen', `FROZEN_START on ${name}`);
     case 'START_READY':

@@ -158,8 +158,8 @@ export function hearLooks(
   const isAnswer = numberOf(claim.looks, engine.hash) === look.question && heard > 0;
   if (!isAnswer && !hasLookedUnasked(engine, service, word)) return;
   look.answeredBy.add(peer.name);
-  // This node may have postponed the restart of a failed resource until the peer answered. Restarts
-  // are triggered by a probe result, so probe now.
+  // The peer has now answered our probe request. If the restart of a failed resource was waiting
+  // for that answer, probe again on this node, because only a probe result triggers a restart.
   const isDead = service.state === 'STARTED' && service.waiting?.reason === 'waiting-for-probe';
   if (isDead) service.nextProbeMs = engine.nowMs;
   markDirty(engine, service);
@@ -249,7 +249,10 @@ interface Unseen {
 /** Returns a refusal if this node must still probe the service. Null if it has done so. */
 export function owedLook({look}: ServiceRuntime): Unseen | null {
   if (!look.isOwed) return null;
-  const why = cause('waiting-for-probe', 'a freeze has ended, so the service is probed first');
+  const why = cause(
+    'waiting-for-probe',
+    'a freeze has ended, so the service must be probed before it can start',
+  );
   return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
 }
 
@@ -261,9 +264,9 @@ export function awaitedLook(
 ): Unseen | null {
   if (hasLooked(service, peer)) return null;
   const {name} = service.config;
-  const answer = `no clear answer whether ${name} runs there`;
+  const answer = `no clear answer about whether ${name} runs there`;
   const detail =
-    'the service may have been moved by hand during a freeze, ' +
+    'the service might have been moved by hand during a freeze, ' +
     `and ${peer.name} has given ${answer}`;
   const waitMs = patienceMs(engine, service);
   const exit = exitCodes.noProof;

@@ -51,7 +51,10 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
   const better = betterPlaced(engine, service);
   return better === null
     ? null
-    : no('better-placed-peer', `${better.name} comes first in the placement order and can run it`);
+    : no(
+        'better-placed-peer',
+        `${better.name} comes first in the placement order and can run the service`,
+      );
 }
 
 /** How long this node waits for a preferred node to start the service, in dead times. */
@@ -73,7 +76,7 @@ function placed(engine: Engine, service: ServiceRuntime): Refusal | null {
   service.deferredMs ??= engine.nowMs;
   const waitMs = service.deferredMs + placedWaits * engine.config.timing.deadMs - engine.nowMs;
   const text = placementText(engine, placement, order);
-  const detail = `${first} comes first in the placement order and can run it (${text})`;
+  const detail = `${first} comes first in the placement order and can run the service (${text})`;
   const why = cause('better-placed-peer', detail);
   if (waitMs > 0) return {ok: false, cause: why, waitMs, exit: exitCodes.failed};
   const next = firstByOrder(engine, service, (peer) => isFit(engine, service, peer.name));

@@ -38,7 +38,10 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
     clear(
       engine,
       service,
-      cause('possible-again', 'another node now runs the service and holds its disks'),
+      cause(
+        'possible-again',
+        'the failure is cleared, because another node now runs the service and holds its disks',
+      ),
     );
   } else if (failures === null || failures.nextMs === null) wait(service, null, null);
   else if (hasNews || engine.nowMs >= failures.nextMs) tryAgain(engine, service);

@@ -13,7 +13,10 @@ import {answer} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Answer} from '../state/types.ts';
 
-/** The refusal to stop the whole service. Null if all conditions are fulfilled. */
+/**
+ * Checks the `stop_requires` conditions before the whole service is stopped. Returns a refusal if
+ * one is not met, otherwise null. `force` skips the check.
+ */
 export function stopRefusal(service: ServiceRuntime, force: boolean | undefined): Answer | null {
   const {config, epoch} = service;
   if (force === true || config.resources.every((one) => one.stopRequires.length === 0)) return null;
@@ -33,7 +36,8 @@ export function unmetStop({config, probe}: ServiceRuntime, plan: ActionPlan): st
     for (const condition of resource?.stopRequires ?? []) {
       const isDown = condition.rid !== null && down.has(condition.rid);
       const fault = unmetText(condition, isDown ? 'down' : seenState(probe, condition.rid));
-      if (fault !== null) return `the stop of ${rid} ${fault}; --force stops it anyway`;
+      if (fault !== null)
+        return `the stop of ${rid} ${fault}; to ignore this stop_requires condition, add --force`;
     }
     down.add(rid);
   }

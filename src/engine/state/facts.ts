@@ -53,9 +53,9 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // `latched` means that the start is not retried until an operator clears the failure. Save it
-  // only if the kind of failure is the reason. Do not save it if the reason is
-  // `failure_memory = 0`, because the next daemon may have a configuration that allows the retry.
+  // `latched` means: no retry until an operator clears the failure. Retries can be blocked by the
+  // kind of failure, or by `failure_memory = 0`. Do not save `latched` if that setting is in use,
+  // because the next daemon might have a configuration that allows retries.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

@@ -26,9 +26,7 @@ export interface ArbiterRuntime {
   heldUntilMs: number;
   everHeld: boolean;
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
-  /**
-   * When this node sent its most recent answered request to the arbiter. Null if none was answered.
-   */
+  /** The send time of the last request that the arbiter answered. Null if it has answered none. */
   answeredMs: number | null;
   /**
    * The id of the etcd cluster. If it changes, or if etcd has lost data, the arbiter is not

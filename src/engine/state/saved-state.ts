@@ -69,8 +69,8 @@ export interface ServiceFacts {
 export interface TriesFacts {
   readonly count: number;
   /**
-   * The number of pauses after these failed starts. The next daemon needs it, because each pause is
-   * twice as long as the one before.
+   * How many retry delays these failed starts have caused. It is saved so that the backoff
+   * continues after a daemon restart: each delay is twice the previous one, up to a limit.
    */
   readonly pauses: number;
   /**

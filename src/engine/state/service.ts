@@ -172,9 +172,9 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /**
-   * If the service was stopped because this node had neither a lease nor contact with its peers:
-   * the last time at which both were missing. The next start is delayed until some time after this.
-   * Otherwise null.
+   * Set when the service is stopped because this node has neither a lease nor contact with its
+   * peers. It holds the last time at which both were missing, and the next start waits for a while
+   * after that time. Otherwise null.
    */
   rightlessMs: number | null;
   /**
@@ -283,7 +283,10 @@ export interface LookRuntime {
    * For each peer that has not answered our probe request: the state that it has reported since.
    */
   readonly saidSince: Map<NodeName, SaidSince>;
-  /** For each peer: its open probe request, and whether a probe here has answered it. */
+  /**
+   * For each peer that has asked us to probe the service: the number of its request, and whether we
+   * have finished that probe.
+   */
   readonly asked: Map<NodeName, {readonly number: number; readonly answered: boolean}>;
   /** For each peer: the value of `lifts` in its last probe request. */
   readonly liftsOf: Map<NodeName, number>;
@@ -294,15 +297,18 @@ export interface LookRuntime {
   isOwed: boolean;
   owedMs: number;
   /**
-   * When this node probes the service next while `isOwed` is true. If a probe has no clear result,
-   * another one follows.
+   * The time of this node's next probe of the service. Applies only while `isOwed` is true. A probe
+   * without a clear result is repeated.
    */
   dueMs: number;
   /**
    * True if a freeze or drain has ended here, or a failure was cleared, and no probe has followed.
    */
   isThawed: boolean;
-  /** The probe requests and responses to put into our heartbeats. */
+  /**
+   * Sent in our heartbeats: our requests that other nodes probe this service after a freeze, and
+   * our responses to their requests.
+   */
   told: readonly LookNumber[];
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
@@ -406,8 +412,8 @@ export interface Obstacle {
   readonly isAsked: boolean;
   readonly nextLookMs: number;
   /**
-   * When the service had last been probed, as of the latest obstacle check. Each new probe triggers
-   * another check. A new probe is detected by comparing this field with the service's `probeAtMs`.
+   * A copy of the service's `probeAtMs`, taken when the last obstacle check began. If the two
+   * differ, the service has been probed since then, and another check is due.
    */
   readonly probeAtMs: number | null;
 }

@@ -110,8 +110,8 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
   ) {
     const text =
-      `fewer than ${engine.config.quorum?.needed ?? 0} nodes ` +
-      '(counting this one) are in contact, so this node has no majority';
+      `this node has no majority: it reaches fewer than ${engine.config.quorum?.needed ?? 0} ` +
+      'nodes, counting itself';
     standing.set('quorum', critical('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
   }
   return standing;
@@ -151,8 +151,8 @@ function addOfService(standing: Map<string, Alarm>, service: ServiceRuntime): vo
   if (service.dual) {
     const text =
       service.freeze === null
-        ? `${name} runs here and on another node; this node keeps it, ` +
-          'and the other node stops it automatically unless the service is frozen there'
+        ? `${name} runs here and on another node; it keeps running here. ` +
+          `The other node stops ${name} automatically, unless ${name} is frozen on that node`
         : `${name} runs on two nodes; ` +
           'it is frozen on this node until an operator chooses which node keeps it';
     const remedies = [`ha freeze-stop ${name} --node NODE`, `ha unfreeze ${name}`];
@@ -171,7 +171,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   if (alive ? differs : peer.state === 'silent' && peer.isSkewed) {
     const how =
       peer.configDigest === ''
-        ? `this daemon has not heard ${peer.name} yet, ` +
+        ? `this daemon has not heard from ${peer.name} yet, ` +
           `and ${peer.name} might have a different configuration`
         : `the configuration of ${peer.name} differs from ours`;
     const text = `${how}; nothing is started or taken over automatically`;

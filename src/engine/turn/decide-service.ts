@@ -178,7 +178,8 @@ function agreement(
   const sequence = service.readySequence;
   const late = alive.filter((peer) => !hasHeard(engine, peer, sequence));
   if (late.length > 0) {
-    const detail = `${names(late)} has not yet acknowledged that this node will start the service`;
+    const who = `${names(late)} ${late.length === 1 ? 'has' : 'have'}`;
+    const detail = `${who} not yet acknowledged that this node will start the service`;
     return {ok: false, cause: cause('unacknowledged', detail)};
   }
   if (handedBy(engine, service) !== null)
@@ -189,7 +190,7 @@ function agreement(
     return yes(cause('no-other-candidate', `${names(alive)} can not run the service`));
   }
   return yes(
-    cause('acknowledged', `${names(alive)} has acknowledged that this node will start the service`),
+    cause('acknowledged', `${names(alive)} acknowledged that this node will start the service`),
   );
 }
 

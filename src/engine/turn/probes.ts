@@ -190,7 +190,9 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
   const isFrozen = service.freeze !== null;
   if (isFrozen && interrupted.kind === 'start') return false;
   const {kind} = interrupted;
-  const detail = `the previous daemon exited during a ${kind}; stopping the service`;
+  const detail =
+    `the previous daemon on this node exited in the middle of a ${kind} of the service, ` +
+    'so the service might be partly running; stopping the service';
   const why = cause('outcome-unknown', detail);
   notice(engine, 'warning', service, why);
   if (isFrozen) sendEvent(engine, service, {type: 'freeze.stop', cause: why});
@@ -216,7 +218,8 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   if (ranHere(engine, service)) {
     const why = cause(
       'adopted',
-      `the service ran here before this daemon started, and a resource has failed: ${detail}`,
+      'the service ran on this node before this daemon started. It still counts as running, ' +
+        `although one of its resources has failed: ${detail}`,
     );
     notice(engine, 'warning', service, why);
     sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
@@ -265,14 +268,16 @@ export function believe(
   }
   if (isUntouched(engine, service, probe)) {
     const detail =
-      'the service was never started on this disaster-site node, and its programs are missing here';
+      'the service was never started on this disaster-site node, ' +
+      'and programs that the service needs are missing here';
     return {state: 'down', cause: cause('never-started', detail)};
   }
   if (probe.verifiable || probe.partial) {
     return {state: 'unknown', cause: cause('waiting-for-probe', unclearDetail(probe))};
   }
   if (service.lastAction === null) {
-    const detail = 'the service can not be probed, and was never started here';
+    const detail =
+      'the service can not be probed; it counts as stopped, because it was never started here';
     return {state: 'down', cause: cause('never-started', detail)};
   }
   if (service.bootId !== engine.bootId) {
@@ -280,7 +285,8 @@ export function believe(
       state: 'down',
       cause: cause(
         'unverified-reboot',
-        'this node was rebooted after the service was last started or stopped',
+        'the service can not be probed; it counts as stopped, because this node was rebooted ' +
+          'after the service was last started or stopped',
       ),
     };
   }
@@ -290,8 +296,8 @@ export function believe(
   }
   const started = service.lastAction === 'started';
   const detail =
-    'the service can not be probed; ' +
-    `its last action since the boot was ${started ? 'a start' : 'a stop'}`;
+    `the service can not be probed; it counts as ${started ? 'running' : 'stopped'}, because ` +
+    `the last action on it since this node booted was ${started ? 'a start' : 'a stop'}`;
   return {state: started ? 'up' : 'down', cause: cause('unverified-boot', detail)};
 }
 

@@ -21,8 +21,8 @@ export function outliveLater(engine: Engine): void {
   const before = engine.incarnation;
   const detail =
     `the other nodes remember a daemon on ${engine.node} with a higher start number ` +
-    `(incarnation ${life - 1}) and would ignore this daemon. So it raises its own number from ` +
-    `${before} to ${life}. This node's clock may be behind. To check it, type: date`;
+    `(incarnation ${life - 1}) and would ignore this daemon. So this daemon raises its start ` +
+    `number from ${before} to ${life}. This node's clock may be behind. To check it, type: date`;
   const why = cause('duplicate-node', detail);
   record(engine, {kind: 'daemon', service: null, cause: why, data: {incarnation: life, before}});
   notice(engine, 'warning', null, why);

@@ -138,7 +138,7 @@ export async function look(
   const failed = (detail: string): ProbeOutcome => ({state: 'unknown', verifiable: true, detail});
   const work = async (): Promise<ProbeOutcome> => {
     if (isLingering(actor)) {
-      return failed('one of its processes can not be killed: it hangs in the kernel');
+      return failed('one of its processes hangs in the kernel and can not be killed');
     }
     const budget = {deadlineMs: probeMs, signal};
     return inBudget(budget, (own) => actor.driver.probe(actor.resource, contextOf(actor, own)));

@@ -99,7 +99,7 @@ class PlanRun {
       }
       const left = ends.filter(({outcome}) => outcome === null).map(({step}) => step.rid);
       if (left.length === 0) continue;
-      failures.push(`cancelled before the stop of ${left.join(', ')} and the resources after it`);
+      failures.push(`${left.join(', ')} and all remaining resources (the stop was cancelled)`);
       break;
     }
     const after = await this.#around('post');
@@ -252,14 +252,15 @@ class PlanRun {
       return {
         ...outcome,
         detail:
-          'the failed resource must be stopped before it can start, but the stop failed: ' +
+          'the failed resource needs a stop before the next start, but the stop failed: ' +
           outcome.detail,
       };
     }
     // The daemon may have stalled during the stop. If so, wait until starts are allowed again.
     const {gate, signal} = this.#execution;
     while (gate.isShut) await gate.opened();
-    const detail = 'cancelled: the failed resource was stopped, but not started again';
+    const detail =
+      'the start was cancelled after ha stopped the failed resource; the resource stays stopped';
     return signal.aborted ? {...outcome, kind: 'failed', detail} : null;
   }
 

@@ -239,7 +239,7 @@ class PlanRunner implements Runner {
    */
   hold(): () => void {
     const release = this.#gate.shut();
-    apart('discarding the probes from before a stall', () => this.#prober.doubt());
+    apart('discarding old probe results after a stall', () => this.#prober.doubt());
     return release;
   }
 

@@ -167,7 +167,7 @@ export class DiskClient {
    */
   #giveUp(): void {
     this.#servant?.kill();
-    if (!this.#closed) this.#ended('its output can not be read');
+    if (!this.#closed) this.#ended('killed because its output could not be read');
   }
 
   /** Sends the next request if the process is free and there is something to do. */

@@ -193,7 +193,7 @@ function checkNeighbours(blockBytes: number): void {
   for (const peer of task.peers) {
     if (peer.offsetBytes >= end || peer.offsetBytes + peer.lengthBytes <= start) continue;
     throw new DiskFailure(
-      `the slots of ${peer.node} and of this node share one disk block of ${blockBytes} ` +
+      `this node and ${peer.node} have their slots in the same disk block of ${blockBytes} ` +
         `bytes: set each node's "slot" to a multiple of ${blockBytes / blockBytesSmall}`,
     );
   }

@@ -88,7 +88,10 @@ export async function readKeyFile(path: string): Promise<Result<readonly Cluster
 /** Reads the keys from the text of the file. `path` is only for messages. */
 export function parseKeyFile(content: string, path: string): Result<readonly ClusterKey[]> {
   if (content.includes('\r')) {
-    return failure('HA_KEY_FORMAT', `${path}: expected Unix line ends, found carriage returns`);
+    return failure(
+      'HA_KEY_FORMAT',
+      `${path}: the file contains carriage returns (Windows line ends); convert it to Unix format`,
+    );
   }
   const keys: ClusterKey[] = [];
   for (const [index, line] of content.split('\n').entries()) {

@@ -31,15 +31,15 @@ const settingsOfDaemon =
 const needless = new Map(settingsOfDaemon.split(' ').map((word) => [word, daemon]));
 const ways: Readonly<Record<string, string>> = {
   hbaping: 'list the addresses of your routers in a [ping] section instead',
-  mcast6: 'ha sends heartbeats over IPv4: add an IPv4 [hb#N] section for this network',
-  ucast6: 'ha sends heartbeats over IPv4: add an IPv4 [hb#N] section for this network',
-  serial: 'ha has no serial heartbeat: use a second network, or a shared disk',
+  mcast6: 'ha sends heartbeats only over IPv4: add an IPv4 [hb#N] section for this network',
+  ucast6: 'ha sends heartbeats only over IPv4: add an IPv4 [hb#N] section for this network',
+  serial: 'ha does not support serial heartbeats: use a second network, or a shared disk',
   stonith: 'add a [fence#NODE] section with an agent from the fence-agents package',
   stonith_host: 'add a [fence#NODE] section with an agent from the fence-agents package',
   respawn: 'run the program from a systemd unit instead',
   autojoin: 'to add a node, use "ha invite" and "ha join"',
-  crm: 'Pacemaker managed the resources: type "ha import pacemaker CIB-FILE"',
-  pacemaker: 'Pacemaker managed the resources: type "ha import pacemaker CIB-FILE"',
+  crm: 'Pacemaker managed the resources: import them with "ha import pacemaker CIB-FILE"',
+  pacemaker: 'Pacemaker managed the resources: import them with "ha import pacemaker CIB-FILE"',
 };
 
 export function planOf(source: HeartbeatSource): Plan {
@@ -61,7 +61,11 @@ export function planOf(source: HeartbeatSource): Plan {
   const dead = settings.find(({words}) => words[0] === 'deadtime');
   const deadMs = parseDuration(dead?.words[1] ?? '');
   if (dead !== undefined && (deadMs ?? 0) < 1_000) {
-    notes.missing(dead, `${dead.words.join(' ')}: expected a time of 1s or more`);
+    notes.missing(
+      dead,
+      `${dead.words.join(' ')}: this value is not a time of 1s or more, so ha uses its default ` +
+        'dead time',
+    );
   }
   const keys: readonly Key[] = [
     ['name', 'ha'],
@@ -93,7 +97,7 @@ function linksOf(source: HeartbeatSource): readonly PlannedSection[] {
   const known = unicastLinks([...networks.values()] satisfies readonly Network[], nodes, notes);
   const unknown = [...networks].filter(([, network]) => nodes.some((node) => !network.has(node)));
   const remark =
-    'The addresses of the nodes are unknown, so this link uses multicast instead of ucast.';
+    'Not all node addresses on this network are known, so this link uses multicast, not ucast.';
   const sections = [
     ...known,
     ...multicast.map(([iface = '', group = '']) => ({

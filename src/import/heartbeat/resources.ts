@@ -34,7 +34,7 @@ const statusRemark =
   'When called with "status", the script must exit with 0 if the program is running, and ' +
   'with 3 if the program is stopped.';
 const returnRemark =
-  'A running service does not move back when the preferred node returns. Use ha switch.';
+  'A running service does not move back by itself when the preferred node returns. Use ha switch.';
 const missingWays: Readonly<Record<string, string>> = {
   MailTo: 'add an [alert#N] section instead',
   AudibleAlarm: 'add an [alert#N] section instead',
@@ -113,8 +113,8 @@ function changedOrders(started: readonly Started[]): readonly string[] {
     const later = ranked.slice(at + 1).find((other) => rankOf(other) < rankOf(one));
     if (later === undefined) return [];
     const way =
-      `If ${one.type} must start first, make it a [disk#N] ` +
-      `or a pre_start command of ${later.type}`;
+      `If ${one.type} must start first, configure it as a [disk#N] section, ` +
+      `or run it as the pre_start command of ${later.type}`;
     return [
       `heartbeat started ${one.type} before ${later.type}, but ha starts them in the opposite ` +
         `order. ${way}`,
@@ -179,7 +179,7 @@ function addressOf(text: string, host: HeartbeatHost): Draft {
   const [address = '', ...rest] = text.split('/');
   const length = rest.find((part) => /^\d+$/.test(part) || part.startsWith('255.'));
   const device = rest.find((part) => /^[a-z]/i.test(part));
-  const remark = 'haresources does not name the interface of this address. Check ipdev.';
+  const remark = 'haresources does not name the interface, so ipdev is a guess. Check it.';
   return {
     family: 'ip',
     keys: [

@@ -27,7 +27,10 @@ export async function readKeepalived(options: SourceOptions): Promise<Result<Imp
     const {lines, excess} = linesFor(reading.lines, id);
     const {statements, faults} = blocksOf(lines);
     if (excess !== null)
-      notes.missing(excess, 'too many lines, or a line is too long: the rest was not read');
+      notes.missing(
+        excess,
+        'the configuration has too many lines, or a line is too long: the rest was not read',
+      );
     for (const {text, file, line} of faults) notes.missing({file, line}, text);
     return {node, statements};
   };
@@ -78,8 +81,10 @@ function identitiesOf(
       return ok(nodes.map((node, at) => ({node, id: conditions[at]!})));
     }
     const ids = conditions.join(',');
-    const text = `${path} has conditional lines for ${ids}, but ha knows no nodes with these names`;
-    return err(`${text}\nName the matching nodes, in the same order: --nodes NODE1,NODE2`);
+    const text =
+      `${path} has conditional lines (@NAME) for ${ids}, ` +
+      'but ha can not tell which nodes these names stand for';
+    return err(`${text}\nList the node for each name, in the order above: --nodes NODE1,NODE2`);
   }
   if (known.length > 1) return ok(known.map((node) => ({node, id: shortName(node)})));
   return err(

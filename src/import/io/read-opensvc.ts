@@ -95,7 +95,8 @@ async function findServices(directory: string): Promise<{
       if (found.has(name)) {
         notes.push(
           missing(
-            `${old}: the names ${service} and ${name} are both taken: rename this service's file`,
+            `${old}: other imported services already have the names ${service} and ${name}: ` +
+              "rename this service's file and import again",
           ),
         );
         continue;

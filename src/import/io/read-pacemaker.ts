@@ -46,7 +46,7 @@ export async function readPacemaker(options: SourceOptions): Promise<Result<Impo
   const named = below(cib.root, 'node').map((one) => attribute(one, 'uname'));
   const nodes = options.nodes ?? [...new Set([...named, ...members.map(({name}) => name)])];
   const valid = nodes.filter(isName);
-  if (valid.length === 0) return err(`${path} names no nodes: add --nodes A,B`);
+  if (valid.length === 0) return err(`${path} does not list any nodes: add --nodes A,B`);
   const networks = await networksOf(members, valid);
   return ok(filesOf(planOf({path, cib, nodes: valid, networks, notes})));
 }
@@ -56,7 +56,9 @@ function rootOf(text: string): Result<Element, string> {
   if (/^\s*</.test(text)) return readXml(text);
   if (/^(?:Cluster Name|Resources|Corosync Nodes):/m.test(text)) return ok(readPcs(text));
   if (/^(?:primitive|node|property|group)\s/m.test(text)) return ok(readCrm(text));
-  return err('expected a cib.xml, or the output of pcs config or crm configure show');
+  return err(
+    'the file is neither a cib.xml nor the output of "pcs config" or "crm configure show"',
+  );
 }
 
 interface Member {

@@ -69,8 +69,8 @@ const scriptWords: ReadonlyMap<string, string> = new Map([
   ['delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
   ['terminate_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
   ['fork_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
-  ['quorum', 'in ha, one running process is enough'],
-  ['quorum_max', 'in ha, one running process is enough'],
+  ['quorum', 'ha does not count processes: one running process is enough'],
+  ['quorum_max', 'ha does not count processes: one running process is enough'],
   ['param_match', 'ha matches only the process name'],
   ['full_command', 'ha matches only the process name'],
 ]);

@@ -26,9 +26,12 @@ export function nameDifferences(source: KeepalivedSource): void {
   for (const {node, statements} of source.views) {
     for (const one of onlyIn(statements, ownTree)) {
       const text =
-        `this line is for ${node} and was not imported, so all nodes ` +
+        `this line applies to ${node} but not to ${own.node}. It was not imported, so all nodes ` +
         `get the values of ${own.node}`;
-      source.notes.missing(one, `${text}. Add KEY@${node} for each value that differs`);
+      source.notes.missing(
+        one,
+        `${text}. To give ${node} its own value, add "KEY@${node} = VALUE" to the imported file`,
+      );
     }
     // Warn about lines that apply to the local node but not to `node`, because the imported setting
     // will apply to both. A whole vrrp_instance that `node` lacks needs no warning: the importer

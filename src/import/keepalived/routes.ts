@@ -24,7 +24,7 @@ export function routesOf(
     if (route !== null) return [route];
     const text =
       `virtual_routes ${entry.words.join(' ')}: this route was not imported; add an [app#N] ` +
-      'section that runs "ip route"';
+      'section whose start command adds the route and whose stop command deletes it';
     notes.missing(entry, text);
     return [];
   });

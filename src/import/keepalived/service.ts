@@ -31,8 +31,8 @@ const defaultPriority = 100;
 
 const classRemark =
   'class = address: as with VRRP, a node takes over the addresses without proof that the ' +
-  'other node is off. If the network is split, both nodes may have them. With class = ' +
-  'exclusive, a takeover needs a proof.';
+  'other node is off. If the network is split, both nodes might have the addresses. With ' +
+  'class = exclusive, a takeover needs proof that the other node has stopped the service.';
 const scriptedRemark =
   'class = exclusive was chosen because this service runs scripts when it moves. With this ' +
   'class, a node takes over only with proof that the other node has stopped the service. If ' +
@@ -40,7 +40,7 @@ const scriptedRemark =
 const orderRemark =
   'The order of "nodes" was guessed from the VRRP state and priority of this node. Check it.';
 const preemptRemark =
-  'A running service does not move back when the preferred node returns. Use ha switch.';
+  'A running service does not move back by itself when the preferred node returns. Use ha switch.';
 
 export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService {
   const {views} = source;
@@ -217,8 +217,8 @@ function notifiesOf({notes}: KeepalivedSource, blocks: readonly Statement[]): re
     const way = `runuser -u ${user}${group === undefined ? '' : ` -g ${group}`} --`;
     notes.missing(
       one,
-      `${word} as ${user}: ha runs this script as root. To run it as ${user}, put ` +
-        `"${way}" before the command`,
+      `keepalived runs the ${word} script as ${user}, but ha runs it as root. To run it as ` +
+        `${user}, put "${way}" before the command`,
     );
   }
   const commandsFor = (word: string, state: string): readonly string[] =>

@@ -153,7 +153,9 @@ const network = 'put this setting into the network configuration of each node';
 const balancing =
   'ha does no load balancing: use haproxy, or keep keepalived as a load balancer only, ' +
   'without vrrp_instance blocks';
-const events = 'read events with "ha events -f", or add an [alert#N] section with a command';
+const events =
+  'ha does not write events to a FIFO: read them with "ha events -f", or add an [alert#N] ' +
+  'section with a command';
 
 /** For each keyword, what to use instead. */
 export const counterparts: ReadonlyMap<string, string> = new Map([
@@ -180,7 +182,10 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
     'lvs_netlink_monitor_rcv_bufs_force',
   ].map((word) => [word, balancing] as const),
   ['script_user', 'ha runs scripts as root; to use another user, set "user" in each [app#N]'],
-  ['vrrp_down_timer_adverts', 'see the key "dead" of [cluster]'],
+  [
+    'vrrp_down_timer_adverts',
+    'use the key "dead" of [cluster]: a link that is silent for this long counts as down',
+  ],
   ['use_vmac_addr', 'not supported; ha adds the address directly to the interface'],
   ['static_ipaddress', network],
   ['static_routes', network],
@@ -192,11 +197,11 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ],
   [
     'bfd_instance',
-    'ha has no BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
+    'ha does not support BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
   ],
   [
     'track_bfd',
-    'ha has no BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
+    'ha does not support BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
   ],
   [
     'track_file',
@@ -211,10 +216,10 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['notify_fifo', events],
   ['vrrp_notify_fifo', events],
   ['lvs_notify_fifo', events],
-  ['notify_fault', 'add an [alert#N] section with a command'],
+  ['notify_fault', 'to run a script after a fault, add an [alert#N] section with a command'],
   ['notify_stop', 'use the key "post_stop" of the service, which runs after each stop'],
   ['notify_deleted', 'use the key "post_stop" of the service, which runs after each stop'],
-  ['notify_master_rx_lower_pri', 'nodes have no priorities in ha'],
+  ['notify_master_rx_lower_pri', 'ha does not support VRRP priorities'],
   ['preempt_delay', 'a running service never moves back by itself: use ha switch'],
   ['startup_script', 'run this script from a systemd unit of its own, ordered before ha.service'],
   ['shutdown_script', 'run this script from a systemd unit of its own, ordered before ha.service'],

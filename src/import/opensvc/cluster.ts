@@ -32,7 +32,7 @@ export function convertCluster(source: ClusterSource): {
   ];
   const [quorum, ...sections] = parts;
   const lines = [
-    '# Made by "ha import opensvc". The same file on every node. After a change: ha check.',
+    '# Made by "ha import opensvc". Use the same file on every node. After a change: ha check.',
     '[cluster]',
     `name = ${isName(name) ? name : 'ha'}`,
     `nodes = ${around.nodes.join(' ')}`,
@@ -78,7 +78,7 @@ function arraysOf({cluster, node, auth, around}: ClusterSource): readonly Part[]
     const keys = arrayKeys.flatMap((key) =>
       keyLines(key, around.nodes, (one) => valueOn(section, key, one)),
     );
-    const text = `[array#${name}] needs the host key of the array. Type: ha array check ${name}`;
+    const text = `[array#${name}] needs the array's SSH host key. Type: ha array check ${name}`;
     const isSsh = (valueOn(section, 'method', null) ?? 'ssh') === 'ssh';
     return {
       lines: [`[array#${name}]`, 'type = hp3par', ...keys, ''],
@@ -110,10 +110,11 @@ function fencesOf(cluster: IniView): readonly Part[] {
 }
 
 const others: Readonly<Record<string, string>> = {
-  arbitrator: 'use etcd ([arbitrator#1]), a shared disk or fencing',
+  arbitrator:
+    'OpenSVC arbitrators are not imported; use etcd ([arbitrator#1]), a shared disk or fencing',
   pool: 'ha does not create storage',
   network: 'ha does not create networks; define them in your container engine',
-  relay: 'ha has no relay; send heartbeats over a network or a shared disk',
+  relay: 'ha does not support relays; send heartbeats over a network or a shared disk',
   hook: 'add an [alert#N] section with a command; ha runs the command after a fault',
 };
 
@@ -129,6 +130,8 @@ function leftOut({cluster, node}: ClusterSource): readonly ImportNote[] {
     return type === 'hp3par' ? [] : [missing(`[${section.name}] type = ${type} is not converted`)];
   });
   const vip = cluster.get('cluster', 'vip');
-  const text = `[cluster] vip = ${vip}: create a service with this address in its [ip#1] section`;
+  const text =
+    `[cluster] vip = ${vip} was not imported: create a service with this address in its ` +
+    '[ip#1] section';
   return [...notes, ...arrays, ...(vip === null ? [] : [missing(text)])];
 }

@@ -28,7 +28,9 @@ export function convertHeartbeats(file: IniView, around: Surroundings): Part {
       notes: parts.flatMap(({notes}) => notes),
     };
   }
-  const text = 'no heartbeat was configured: [hb#1] uses multicast; add a second network or a disk';
+  const text =
+    'no heartbeat was configured in OpenSVC, so the import added [hb#1], which uses multicast; ' +
+    'add a second network or a disk';
   return {lines: ['[hb#1]', 'type = multicast', ''], notes: [changed(text)]};
 }
 
@@ -71,7 +73,7 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
     return {lines: [...head, ...device, ''], notes: [...notes, changed(text)]};
   }
   const text =
-    `[${section.name}] type = ${type || 'nothing'} is not supported: ` +
+    `[${section.name}] ${type ? `type = ${type} is not supported` : 'does not set a type'}: ` +
     'use a network or a shared disk for this heartbeat';
   return {lines: [], notes: [missing(text)]};
 }

@@ -32,19 +32,21 @@ export function namespaceNotes(text: string, moved: Moved): readonly ImportNote[
     .map(
       (end) =>
         `rename the container ${namespace}..${service}.${end} to ${name}.${end} with docker or ` +
-        'podman, before the daemon starts',
+        'podman. Do this before you start the ha daemon, because ha uses only the new name',
     );
   const volumes = lacking('volume', 'path').map(
     (rid) =>
-      `${rid} uses a different folder in ha; set "path" to the old folder: ` +
-      `/srv/NAME.${namespace}.vol.CLUSTER`,
+      `${rid} has a different default folder in ha than in OpenSVC. To keep using its data, set ` +
+      `"path" to /srv/NAME.${namespace}.vol.CLUSTER, where NAME is the name of the volume ` +
+      'and CLUSTER is the name of the cluster',
   );
   const values = file.sections.flatMap(({entries}) => entries.map(({raw}) => raw)).join('\n');
   const references = [...ofNamespace, ...(name === service ? [] : ofName)]
     .filter((word) => new RegExp(`\\{(?:\\w+:)?${word}\\}`).test(values))
     .map(
       (word) =>
-        `{${word}} has a different value in ha; replace it with the value that it had in OpenSVC`,
+        `the reference {${word}} has a different value in ha; in the service file, replace it ` +
+        'with the value that it had in OpenSVC',
     );
   return [...containers, ...volumes, ...references].map((said) => changed(`${name}: ${said}`));
 }

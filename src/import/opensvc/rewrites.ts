@@ -58,6 +58,6 @@ function defaultImages(file: IniView): readonly Rewrite[] {
     .map(({name}) => ({
       path: {section: name, key: 'image', scope: null},
       value: pauseImage,
-      why: `[${name}] has no image, so it now uses OpenSVC 3's default, ${pauseImage}`,
+      why: `[${name}] names no image, so it gets OpenSVC 3's default image: ${pauseImage}`,
     }));
 }

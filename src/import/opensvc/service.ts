@@ -52,8 +52,8 @@ export function convertService(source: ServiceSource): {
   }
   if (source.hadDaemon && file.get(head, 'orchestrate') === null) {
     const why =
-      'orchestrate = no, as before: the service moves only on command; write ' +
-      'orchestrate = ha for automatic takeovers';
+      'orchestrate = no, as in OpenSVC: the service moves only on command. ' +
+      'For automatic takeovers, write orchestrate = ha';
     add('orchestrate', null, 'no', why);
   }
   const isReserved = /^\s*(?:scsireserv\s*=|type\s*=\s*scsireserv)/m.test(source.text);

@@ -56,7 +56,12 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
   }
   for (const [folder, objects] of [...sources].filter(([, {size}]) => size > 1)) {
     const both = [...objects].join(' and ');
-    add(changed(`${both} would share ${folder}; rename one of them in the services that use it`));
+    add(
+      changed(
+        `the OpenSVC objects ${both} would share the folder ${folder}; rename one of them in ` +
+          'the services that use it',
+      ),
+    );
   }
   return [...notes.values()];
 }

@@ -90,9 +90,10 @@ const elementWays: Readonly<Record<string, string>> = {
   'role': rights,
   'user': rights,
   'utilization': capacity,
-  'rsc_ticket': 'ha has no tickets: use "drpnodes" for a disaster site',
+  'rsc_ticket':
+    'ha does not support tickets: list the nodes of a disaster site in the key "drpnodes"',
   'member': 'no resource has this name',
-  'quorum-device': 'set up a witness with "ha witness"',
+  'quorum-device': 'not imported; instead, set up a witness on a third machine with "ha witness"',
   'defaults':
     'the crm output does not show whether these defaults are for resources or operations; ' +
     'import cib.xml instead',
@@ -107,7 +108,7 @@ const elementWays: Readonly<Record<string, string>> = {
     '[alert#N]',
 };
 
-const byAttribute = 'ha has no node attributes: list the nodes by name';
+const byAttribute = 'ha does not support node attributes: list the nodes by name';
 const bothOrders = 'ha always stops resources in the reverse of their start order';
 
 /**
@@ -115,11 +116,17 @@ const bothOrders = 'ha always stops resources in the reverse of their start orde
  * of the advice. A value that matches the pattern `plain` is harmless and causes no warning.
  */
 const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegExp]>> = {
-  'node type': ['ha has no remote nodes: install understudy on this node', /^(?:normal|member)$/],
-  'op start-delay': ['write settle_timeout', /^0\w*$/],
+  'node type': [
+    'ha does not support remote nodes: install understudy on the remote node',
+    /^(?:normal|member)$/,
+  ],
+  'op start-delay': [
+    'ha does not delay operations; if the resource needs time to come up, set settle_timeout',
+    /^0\w*$/,
+  ],
   'op enabled': [
-    'monitoring can not be disabled for one resource; if a failure must not move the service, ' +
-      'set monitor_action = none',
+    'monitoring can not be disabled for a single resource; to keep the service from moving after ' +
+      'a failure, set monitor_action = none',
     /^(?:true|yes|on|1)$/i,
   ],
   'op role': [
@@ -149,7 +156,7 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
     /^(?:true|yes|on|1)$/i,
   ],
   'fencing-level target-pattern': [
-    'ha has no node patterns, so this fencing level now applies to all nodes',
+    'ha does not support node patterns, so this fencing level now applies to all nodes',
   ],
   'fencing-level target-attribute': [`${byAttribute}. This fencing level now applies to all nodes`],
   'fencing-level target-value': [`${byAttribute}. This fencing level now applies to all nodes`],

@@ -87,7 +87,7 @@ export class Cib {
         const way =
           name === 'standby'
             ? 'to put this node in standby, type "ha drain"'
-            : 'ha has no node attributes; choose nodes with the "nodes" key of each service';
+            : 'ha does not support node attributes; list the nodes in each service\'s "nodes" key';
         notes.missing(this.placeOf(node), `${attribute(node, 'uname')} ${name}=${value}: ${way}`);
       }
     }
@@ -202,7 +202,7 @@ export class Cib {
       if (read.includes(name)) continue;
       this.#notes.missing(
         this.placeOf(pair),
-        `${text}: not imported; use the options of each resource's section instead`,
+        `${text}: not imported; look for an equivalent key in the section of each resource`,
       );
     }
   }

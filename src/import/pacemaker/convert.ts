@@ -81,7 +81,9 @@ const ways: Readonly<Record<string, string>> = {
   'stonith-action': 'set "action" in each [fence#NODE] section instead',
   'stonith-timeout': 'set "timeout" in each [fence#NODE] section instead',
   'stonith-watchdog-timeout': 'add a [watchdog] section instead',
-  'startup-fencing': 'see the key "startup_fencing" of [cluster]',
+  'startup-fencing':
+    'use the key "startup_fencing" of [cluster], which sets how long a node may take to boot ' +
+    'before it is fenced',
   'priority-fencing-delay': 'set "delay" in a [fence#NODE] section instead',
   'maintenance-mode': 'type ha freeze --all',
 };
@@ -143,7 +145,7 @@ function pingsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
   for (const {parameters, meta, operations, file, line} of pings) {
     const words = [...parameters.all.keys(), ...meta.keys(), ...operations.map(({name}) => name)];
     for (const word of words.filter((one) => one !== 'host_list')) {
-      notes.needless({file, line}, word, 'ha itself pings the targets of [ping] from each node');
+      notes.needless({file, line}, word, 'on each node, ha itself pings the targets in [ping]');
     }
   }
   const targets = pings.flatMap((one) => {
@@ -178,7 +180,8 @@ function sectionsOf(unit: Unit, notes: Notes): readonly PlannedSection[] {
   );
   const isAlone = unit.resources.every(({clone}) => clone !== 'no');
   if (sections.length === 0 || !isAlone) return sections;
-  const text = `${unit.name} is a clone: let systemd start it on each node instead`;
+  const text =
+    `${unit.name} is a clone and was not imported: ` + 'let systemd start it on each node instead';
   notes.missing(unit.resources[0]!, text);
   return [];
 }

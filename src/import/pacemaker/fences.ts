@@ -48,7 +48,9 @@ export function fencesOf(
   for (const device of devices) {
     nameOthers(device, notes);
     if (used.has(device)) continue;
-    const text = `${device.id} fences no node of this cluster: check its host list and levels`;
+    const text =
+      `${device.id} was not imported, because it does not fence any node of this cluster: ` +
+      'check its host list and the fencing levels';
     notes.missing(device, text);
   }
   return nodes.flatMap((node) =>
@@ -80,13 +82,13 @@ function nameOthers({id, parameters, meta, operations, ...place}: Primitive, not
     if (!name.startsWith('pcmk_') || /^pcmk_host_(?:map|list)$/.test(name)) continue;
     notes.missing(
       place,
-      `${id} ${name}=${value}: use the keys action, delay or timeout in [fence#NODE]`,
+      `${id} ${name}=${value}: not imported; use the keys action, delay or timeout in [fence#NODE]`,
     );
   }
   if (/^stopped$/i.test(meta.get('target-role') ?? '')) {
     notes.missing(
       place,
-      `${id} target-role=Stopped: the device was disabled, but ha will use it. ` +
+      `${id} target-role=Stopped: the device was disabled in Pacemaker, but ha will use it. ` +
         'If it is broken, delete its [fence#NODE] section',
     );
   }
@@ -114,11 +116,12 @@ function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
 
 const unknownNodeText = ({id}: Primitive): string =>
   `${id} powers off one machine, but it has no pcmk_host_list that says which one. ` +
-  'Keep this section only if the device powers off the node in the section name.';
+  `Keep this section only if ${id} powers off the node in the section's name.`;
 
 const togetherText = (devices: readonly string[]): string =>
-  `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of them are ` +
-  'off. Replace them with one section whose "command" and "status" cover all power outlets.';
+  `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of these ` +
+  'devices have cut its power. Replace their sections with one section whose "command" and ' +
+  '"status" cover all power outlets.';
 
 /**
  * Returns the node's fencing levels in the order in which Pacemaker tries them, each as a list of

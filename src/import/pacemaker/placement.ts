@@ -211,7 +211,10 @@ export class Placement {
       if (resource === undefined || !isActive(attribute(one, 'role'))) continue;
       const add = (node: string, score: number): void => {
         if (!nodes.includes(node)) {
-          this.#notes.missing(this.#cib.placeOf(one), `${node}: no node has this name`);
+          this.#notes.missing(
+            this.#cib.placeOf(one),
+            `a location constraint names ${node}, but no node has this name`,
+          );
         }
         scores.set(node, sumOf(scores.get(node) ?? 0, score));
         namedFor.set(resource, (namedFor.get(resource) ?? new Set()).add(node));
@@ -228,7 +231,7 @@ export class Placement {
         else {
           const isTimed = below(rule, 'date_expression').length > 0;
           const way = isTimed
-            ? 'ha has no time-based rules; run "ha switch" from a systemd timer instead'
+            ? 'ha does not support time-based rules; run "ha switch" from a systemd timer instead'
             : 'not imported; to exclude nodes, use the "constraints" key of the service';
           const text = `a rule for ${named.filter((id) => id !== '').join(', ')}: ${way}`;
           this.#notes.missing(this.#cib.placeOf(rule), text);
@@ -290,7 +293,7 @@ export class Placement {
     const name = (why: string): void =>
       this.#notes.missing(this.#cib.placeOf({line}), `${first} before ${second}: ${why}`);
     if (!isInside && score <= 0)
-      name('ha has no optional start order: use "parents" for a mandatory one');
+      name('ha does not support optional ordering; for a mandatory order, use the key "parents"');
     if (isInside && has(disks, second) && !has(disks, first)) {
       name(
         'ha always starts DRBD before OCF agents and systemd units. If DRBD depends on a ' +

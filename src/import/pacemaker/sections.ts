@@ -24,24 +24,31 @@ const ownKeys = ['type', 'params', 'check_level', 'unpromoted', 'monitor'];
 
 /** Meta attributes that are not converted, and what to do instead. */
 const metaWays: ReadonlyMap<string, string> = new Map([
-  ['allow-migrate', 'ha has no live migration: it stops a service, then starts it on the peer'],
+  [
+    'allow-migrate',
+    'ha does not support live migration: it stops a service, then starts it on the peer',
+  ],
   ['failure-timeout', 'use the key "failure_memory" instead'],
   [
     'multiple-active',
     'ha raises an alarm if a service runs twice; "ha explain" then says what to do',
   ],
-  ['maintenance', 'set orchestrate = no in the service; remove that line after the maintenance'],
+  [
+    'maintenance',
+    'to keep ha from starting or moving the service by itself, set orchestrate = no in the ' +
+      'service; remove that line after the maintenance',
+  ],
   [
     'remote-node',
-    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
   ],
   [
     'remote-addr',
-    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
   ],
   [
     'container',
-    'ha has no guest nodes: install understudy in the guest and make it a full cluster node',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
   ],
   ['requires', 'use the key "class" of the service, which sets the proof that a takeover needs'],
 ]);
@@ -113,7 +120,8 @@ export function sectionOf(
       if (!/^\*{6}$/.test(value)) continue;
       notes.missing(
         primitive,
-        `${id}: crm hides the value of ${name}. Enter the real value in the imported service file`,
+        `${id}: crm hides the value of ${name} behind asterisks. Enter the real value in the ` +
+          'imported service file',
       );
     }
     return with_('ocf', [['type', `ocf:${agent}`], ...parameters, ...levels]);
@@ -143,8 +151,8 @@ function levelOf({id, operations}: Primitive, notes: Notes): readonly Key[] {
     const text = `${id} monitor OCF_CHECK_LEVEL=${own}`;
     notes.missing(
       other,
-      `${text}: ha has one monitor per resource, so check_level was taken from the monitor ` +
-        'with the shortest interval',
+      `${text}: ha supports only one monitor per resource, so check_level was taken from ` +
+        'the monitor with the shortest interval',
     );
   }
   return level === undefined ? [] : [['check_level', level]];
@@ -234,8 +242,8 @@ function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly K
     if (reaction !== 'restart') {
       notes.missing(
         operation,
-        `${id} ${name} on-fail=${reaction}: not imported; see the keys "monitor_action" and ` +
-          '"optional"',
+        `${id} ${name} on-fail=${reaction}: not imported; in ha, the keys "monitor_action" and ` +
+          '"optional" decide what happens when a resource fails',
       );
     }
   }

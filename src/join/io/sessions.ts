@@ -112,5 +112,5 @@ function whyEnded(message: {kind: string; why?: string} | null, who: string): st
 
 function otherVersion(own: Introduction, other: Introduction): string {
   const versions = `${own.node} has version ${own.version}, ${other.node} has ${other.version}`;
-  return `the versions are not compatible: ${versions}`;
+  return `the versions of ha are not compatible: ${versions}`;
 }

@@ -36,12 +36,12 @@ export type ScheduleFault = string;
  */
 export function parseSchedule(text: string): Result<Schedule, ScheduleFault> {
   if (text.length > scheduleCharsMax) {
-    return err(`expected at most ${scheduleCharsMax} characters, found ${text.length}`);
+    return err(`has ${text.length} characters, but the limit is ${scheduleCharsMax}`);
   }
   const texts = entryTexts(text.trim());
   if (!texts.ok) return texts;
   if (texts.value.length > scheduleEntriesMax) {
-    return err(`expected at most ${scheduleEntriesMax} entries, found ${texts.value.length}`);
+    return err(`has ${texts.value.length} entries, but the limit is ${scheduleEntriesMax}`);
   }
   const entries: ScheduleEntry[] = [];
   for (const one of texts.value) {
@@ -97,7 +97,10 @@ function items<Item>(
 ): Result<readonly Item[], ScheduleFault> {
   const texts = field.split(',');
   if (texts.length > scheduleEntriesMax) {
-    return err(`expected at most ${scheduleEntriesMax} items in a field, found ${texts.length}`);
+    return err(
+      `has ${texts.length} comma-separated items in one field, but the limit is ` +
+        `${scheduleEntriesMax}`,
+    );
   }
   const values: Item[] = [];
   for (const text of texts) {
@@ -117,7 +120,8 @@ function parseRange(text: string, isExclusion: boolean): Result<TimeRange, Sched
   }
   if (isExclusion && (isSpread || interval !== undefined)) {
     return err(
-      `"~" and "@" are not allowed in an entry that starts with "!", found ${shown(text)}`,
+      `has ${shown(text)} in an exclusion (an entry that starts with "!"), where "~" and "@" ` +
+        'are not allowed',
     );
   }
   const {beginS, endS} = ends;
@@ -162,7 +166,7 @@ function parseDay(text: string): Result<DayRule, ScheduleFault> {
 function parseWeeks(text: string): Result<readonly number[], ScheduleFault> {
   const weeks = numbersOf(text, weekOf, 53);
   if (weeks !== null) return ok(weeks);
-  return err(`expected weeks from 1 to 53 such as 10-12, found ${shown(text)}`);
+  return err(`expected weeks (1 to 53) such as 10-12, found ${shown(text)}`);
 }
 
 function parseMonths(text: string): Result<readonly number[], ScheduleFault> {
@@ -171,7 +175,7 @@ function parseMonths(text: string): Result<readonly number[], ScheduleFault> {
   const isAll = (span === '' && match?.[2] !== undefined) || span === '*';
   const months = numbersOf(isAll ? '1-12' : span, monthOf, 12);
   if (match === null || months === null || Number(every) === 0) {
-    return err(`expected months such as jan-mar or %2+1, found ${shown(text)}`);
+    return err(`expected months such as jan-mar or %2+1 (odd months), found ${shown(text)}`);
   }
   return ok(months.filter((month) => (month + Number(shift)) % Number(every) === 0));
 }

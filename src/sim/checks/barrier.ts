@@ -35,7 +35,9 @@ export class StallBarrier implements Observer {
     for (const effect of effects) {
       if (effect.type !== 'run-plan') continue;
       const {id, service} = effect.plan;
-      const text = `action ${id} was issued after a pause, before the queued packets were read`;
+      const text =
+        `the daemon resumed after a pause and issued action ${id} before it had read the ` +
+        'packets that arrived during the pause';
       this.#report({rule: 'S4', node, service, text});
     }
   }
@@ -49,8 +51,8 @@ export class StallBarrier implements Observer {
     this.#begun.add(key);
     if (!this.#barred.has(node)) return;
     const text =
-      `after a pause, the daemon began action ${plan.id} before it ` +
-      'had read the queued packets';
+      `the daemon resumed after a pause and began action ${plan.id} before it had read the ` +
+      'packets that arrived during the pause';
     this.#report({rule: 'S4', node, service: plan.service, text});
   }
 }

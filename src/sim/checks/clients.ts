@@ -23,8 +23,8 @@ interface Way {
   isOpen: boolean;
   sinceMs: number;
   /**
-   * When `isOpen` last changed, which is the last time at which it had the opposite value.
-   * -Infinity if it has never changed.
+   * The time of the last change of `isOpen`. Equal to `sinceMs`, except that it is -Infinity before
+   * the first change.
    */
   otherMs: number;
 }
@@ -132,8 +132,8 @@ export class Clients implements Observer {
     const leastMs = Math.max(service.track.delayMs, timing.deadMs) * clockShare;
     if (last !== undefined && atMs - last.atMs < leastMs) {
       const text =
-        'the service was moved again because clients could not reach it, only ' +
-        `${Math.round(atMs - last.atMs)} ms after the last such move`;
+        `the service was moved twice in only ${Math.round(atMs - last.atMs)} ms, ` +
+        'both times because clients could not reach it';
       this.#complain('L10', {node, name}, text);
     }
     this.#moves.set(name, {count: (last?.count ?? 0) + 1, atMs});
@@ -163,7 +163,7 @@ export class Clients implements Observer {
       if (atMs - sinceMs <= this.#boundMs(service)) continue;
       const text =
         `clients have been unable to reach the service for ${Math.round(atMs - sinceMs)} ` +
-        `ms, but could reach ${better}`;
+        `ms, although they can reach ${better}`;
       this.#complain('L11', {node, name}, text);
     }
   }

@@ -82,7 +82,7 @@ export class FenceFirst implements Observer {
     // later.
     const spoke = this.#ledger.heardMade(node, over).atMs > shot.atMs;
     if (spoke && this.#ledger.heardMs(node, over) > shot.atMs)
-      this.#fail(node, `took over from ${over}, which sent a heartbeat after it was fenced`);
+      this.#fail(node, `this node took over although ${over} sent a heartbeat after being fenced`);
   }
 
   #fail(node: NodeName, text: string): void {

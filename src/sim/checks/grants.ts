@@ -94,7 +94,7 @@ export class Grants implements Observer {
       this.#fail(
         'S2',
         start,
-        `the first start script ran before the new epoch ${plan.epoch} was saved`,
+        `the first start script ran before the new epoch (start number ${plan.epoch}) was saved`,
       );
     }
     if (isStart) this.#checkEpoch(start);
@@ -152,7 +152,8 @@ export class Grants implements Observer {
       this.#fail(
         'S2',
         start,
-        `proof ${proof} is too weak for a takeover of class ${service.serviceClass}`,
+        `the service was taken over from ${other} with proof ${proof}, but ` +
+          `class ${service.serviceClass} needs proof ${proofNeeded[service.serviceClass]}`,
       );
     }
     const heard = silentMs < Math.min(...media.map((one) => one.deadMs)) * 0.999 - slackMs;
@@ -184,8 +185,10 @@ export class Grants implements Observer {
           ? epoch <= (decided?.epochs.own ?? Infinity)
           : newestMs > earlier.atMs + slackMs && epoch <= (decided?.epochs.highest ?? Infinity);
       if (!isKnown || plan.epoch > epoch) continue;
-      const before = `epoch ${epoch} of ${earlier.node}`;
-      const text = `the new epoch ${plan.epoch} is not higher than the earlier ${before}`;
+      const before = `epoch ${epoch} on ${earlier.node}`;
+      const text =
+        `the service was started with epoch ${plan.epoch}, but an earlier start already had ` +
+        `${before}; the epoch must grow with each start`;
       this.#report({rule: 'S3', node, service: plan.service, text});
     }
     this.#starts.set(plan.service, [...known, {node, plan, atMs}].slice(-startsKept));

@@ -57,8 +57,8 @@ export class LeaseMonotony implements Observer {
       node: call.node,
       service: call.plan.service,
       text:
-        `start ${call.plan.id} came too early: ${holder} is still allowed to run the service ` +
-        `for another ${Math.round(restMs)} ms`,
+        `the service was started too early (action ${call.plan.id}): ${holder} is still allowed ` +
+        `to run it for another ${Math.round(restMs)} ms`,
     });
   }
 }

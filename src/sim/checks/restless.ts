@@ -50,7 +50,9 @@ export class Restless implements Observer {
       this.#starts.set(service, starts);
       if (starts <= startsMax) continue;
       const forMs = Math.round(atMs - this.#sinceMs);
-      const text = `started ${starts} times in ${forMs} ms, without a new fault, repair or command`;
+      const text =
+        `the service was started ${starts} times in ${forMs} ms, although there was no new ` +
+        'fault, repair or command in that time';
       this.#report({rule: 'L8', node, service, text});
     }
   }

@@ -63,7 +63,7 @@ export class Restraint implements Observer {
 
   #checkMute(node: NodeName, effect: Effect): void {
     if (effect.type !== 'send' && effect.type !== 'write-slot') return;
-    const text = `the node still issued ${effect.type} after it had decided to reset itself`;
+    const text = `the node sent a heartbeat (${effect.type}) after it had decided to reset itself`;
     this.#report({rule: 'S11', node, service: null, text});
   }
 

@@ -60,7 +60,7 @@ export class Retries implements Observer {
     times.push(atMs);
     this.#failedMs.set(key, times);
     if (times.length <= this.#mostOf.get(service)!) return;
-    const text = `failed to start ${times.length} times within ten minutes`;
+    const text = `the service failed to start ${times.length} times within ten minutes`;
     this.#report({rule: 'L9', node, service, text});
   }
 }

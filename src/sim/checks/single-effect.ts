@@ -58,7 +58,7 @@ export class SingleEffect implements Observer {
   onScript({node, plan, action, rid}: ScriptCall): void {
     const resource = this.#ledger.world.machine(node).resource(plan.service, rid);
     if (action !== 'start' || resource.running('start') === 0) return;
-    const text = `${plan.id}: ${rid} was started again before its last start had finished`;
+    const text = `action ${plan.id} started ${rid} again before its previous start had finished`;
     this.#report({rule: 'S1', node, service: plan.service, text});
   }
 
@@ -80,7 +80,9 @@ export class SingleEffect implements Observer {
         rule: 'S1',
         node: null,
         service: service.name,
-        text: `class ${service.serviceClass}: active on ${states.join(' and ')}`,
+        text:
+          `the service (class ${service.serviceClass}) is active on more than one node: ` +
+          states.join(' and '),
       });
       return;
     }
@@ -184,9 +186,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service still runs on this node only because its stop is slow or has failed. A slow
-   * stop counts only if it began in time. The node is meant to begin early enough for the stop to
-   * finish before its lease expires (inequality I4 in docs/safety.md).
+   * True if the service still runs on this node only because its stop has failed, or began on time
+   * but is slow. A node should begin the stop early enough to finish it before its lease expires
+   * (inequality I4 in docs/safety.md).
    */
   #stopsTooLong(service: ServiceConfig, node: NodeName, dual: Dual): boolean {
     const known = this.#ledger.state(node, service.name);

@@ -116,9 +116,9 @@ function tellDaemon(record: EventRecord): Told {
 
 const decisions: Readonly<Record<string, string>> = {
   take: 'may take over from',
-  wait: 'waits for proof that it may take over from',
+  wait: 'waits for proof before taking over from',
   fence: 'fences',
-  refuse: 'may not take over from',
+  refuse: 'is not allowed to take over from',
   hold: 'does not take over from',
   yield: 'gives way to',
 };

@@ -127,7 +127,8 @@ export class Answerer {
     if (mayAct(holder.value, role)) return answer(holder.value);
     return fault(
       403,
-      `this request needs the role ${role}; ${holder.value.name} has the role ${holder.value.role}`,
+      `this request needs the role ${role}, but the token ${holder.value.name} has the role ` +
+        holder.value.role,
     );
   }
 

@@ -25,8 +25,8 @@ export async function ask(path: string, signal = AbortSignal.timeout(answerMsMax
 }
 
 /**
- * Sends a command to the server. Its timeout is longer than that of other requests, because the
- * server responds only after the command has finished.
+ * Sends a command to the server. Unlike `ask`, it sets no timeout, because the server responds only
+ * after the command has finished.
  */
 export async function order(path: string, body: object): Promise<Reply> {
   const json = {'content-type': 'application/json'};

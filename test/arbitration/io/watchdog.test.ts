@@ -102,7 +102,12 @@ describe('the watchdog', () => {
     watchdog.arm({device: '/dev/wd', timeoutMs: 5_000, assume: 'nothing'});
     await until(() => reports.length === 1);
     expect(reports).toEqual([
-      {state: 'failed', detail: 'the watchdog set a timeout of 60000 ms instead of 5000 ms'},
+      {
+        state: 'failed',
+        detail:
+          'the watchdog set a timeout of 60000 ms instead of the requested 5000 ms, ' +
+          'so it would reset this node too late',
+      },
     ]);
   });
 

@@ -17,7 +17,11 @@ const elsewhere = {instances: [own('STOPPED'), other('STARTED')]};
 test.each<[string, DaemonView, string]>([
   ['is ready', web({}), 'The service is frozen on node1; node2 can run it now.'],
   ['runs it', web(elsewhere), 'The service is frozen on node1; it still runs on node2.'],
-  ['could not stop it', web(stuck), 'It may still run on node2, because node2 failed to stop it'],
+  [
+    'could not stop it',
+    web(stuck),
+    'It might still be running on node2, because node2 failed to stop it',
+  ],
   ['has it frozen', web(frozen), nobody],
   ['failed to start it', web(failed), nobody],
   ['is silent', web({}, peerNode({state: 'silent'})), nobody],

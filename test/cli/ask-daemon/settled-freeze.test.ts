@@ -21,8 +21,10 @@ test('a freeze in the middle of a takeover says that it keeps the service down',
   const daemon = await serve(place, takeoverWaiting());
   const {exit, stdout} = await place.ha(['freeze', 'web']);
   expect(exit).toBe(0);
-  expect(stdout).toContain('web currently runs on no node, and stays down until the freeze ends. ');
-  expect(stdout).toContain('first: ha unfreeze web; ha freeze web --settled\n');
+  expect(stdout).toContain(
+    'web is not running on any node, and stays down until the freeze ends. ',
+  );
+  expect(stdout).toContain('first, type: ha unfreeze web; ha freeze web --settled\n');
   expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']);
 });
 

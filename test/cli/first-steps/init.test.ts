@@ -63,7 +63,7 @@ describe('the questions of ha init', () => {
         eth0  192.0.2.1
         eth1  198.51.100.1
       Interfaces [eth0 eth1]: 
-      With a shared disk, ha can prove that a silent node has stopped.
+      With a shared disk, ha can prove that a silent node has stopped its services.
       Heartbeats will overwrite the disk you choose. These disks are empty:
         1  DISK
       Number of the shared disk [none]: 
@@ -150,7 +150,7 @@ describe('a disk for heartbeats', () => {
     );
     const {directory} = new Place();
     writeFileSync(join(directory, 'short'), 'x');
-    expect(await whyNotEmpty(join(directory, 'short'))).toBe('the disk has only 1 bytes');
+    expect(await whyNotEmpty(join(directory, 'short'))).toBe('the disk is too small: only 1 bytes');
   });
 
   it('is offered once, under its best name', async () => {

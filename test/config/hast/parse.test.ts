@@ -102,7 +102,7 @@ describe('hast.conf', () => {
     });
     const hint = parseHastConf('# the end');
     expect(hint).toMatchObject({
-      fault: {hint: expect.stringContaining('End the last line with a newline')},
+      fault: {hint: expect.stringContaining('Add a newline at the end of the file')},
     });
   });
 
@@ -118,7 +118,7 @@ describe('hast.conf', () => {
     expect(of('resource a { on n2 { local /dev/a remote none } }')).toEqual({
       line: 1,
       message: 'resource a has no "on" block for this host (n1); found "on" blocks for: n2',
-      hint: 'hastd uses the host name up to its first dot.',
+      hint: 'Add an "on" block with the name of this host, in full or up to its first dot.',
     });
     expect(of('\nresource a {\n on n1 { remote none } }')).toEqual({
       line: 3,
@@ -134,13 +134,13 @@ describe('hast.conf', () => {
 const refusals: readonly (readonly [string, string])[] = [
   ['resource', '1: expected the name of a resource, found the end of the file'],
   ['resource a', '1: expected "{", found the end of the file'],
-  ['resource a {\n\n', '3: expected "}" for the "{" of line 1, found the end of the file'],
+  ['resource a {\n\n', '3: the file ends before the "{" in line 1 is closed'],
   ['resource 20 { }', '1: expected the name of a resource, found "20"'],
   ['resource source { }', '1: expected the name of a resource, found "source"'],
   ['resource a { }\nresource a { }', '2: resource "a" is defined twice'],
   ['timeout 0', '1: timeout must be a positive number of seconds, but is "0"'],
   ['timeout 10s', '1: timeout must be a positive number of seconds, but is "10s"'],
-  ['replication sync', '1: replication expected one of fullsync, memsync, async, found "sync"'],
+  ['replication sync', '1: replication must be one of fullsync, memsync, async, but is "sync"'],
   [
     'remote a',
     '1: remote is not allowed outside of all braces; write it in "on NODE { }" within a resource',
@@ -157,12 +157,12 @@ const refusals: readonly (readonly [string, string])[] = [
   ],
   ['resource a { local /dev/a b }', '1: expected a key of hast.conf, found "b"'],
   ['resource a { }\n# the end', '2: expected a key of hast.conf, found "the"'],
-  ['friends a b', '1: expected a key of hast.conf, found "friends"'],
+  ['friends a b', '1: the key "friends" is not valid in hast.conf'],
   ['replicaton memsync', '1: expected a key of hast.conf, found "replicaton"'],
   ['resource a { }\n}', '2: expected a key of hast.conf, found "}"'],
   ['# c\nRESOURCE a { }', '2: expected a key of hast.conf, found "RESOURCE"'],
-  ['resource a { local on }', '1: local expected a word, found "on"'],
-  ['exec', '1: exec expected a word, found the end of the file'],
+  ['resource a { local on }', '1: expected a value for local, found "on"'],
+  ['exec', '1: expected a value for exec, found the end of the file'],
 ];
 
 describe('a hast.conf that hastd refuses', () => {

@@ -290,8 +290,7 @@ describe('the host', () => {
     expect(await findings()).toMatchInlineSnapshot(`
       "web.env:0: warning HA_CONF_SCRIPT_MISSING
         the script BASE/conf/web.d is missing
-        -> Install the script. If it is on a file system of the service, no action is
-           needed."
+        -> Install the script, unless it is on a file system that the service mounts."
     `);
     await mkdir(join(base, 'not-mounted'));
     await executable(join(base, 'not-mounted', 'S10web'), 0o600);

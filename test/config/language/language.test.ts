@@ -60,7 +60,8 @@ describe('a reference', () => {
 
   it('to the node has no place in what is the same on all nodes', () => {
     expect(valueOf('{nodename}', null)).toBe(
-      '12 HA_CONF_REFERENCE: value must be the same on all nodes, but {nodename} differs',
+      '12 HA_CONF_REFERENCE: value must be the same on all nodes, but it uses {nodename}, ' +
+        'which differs from node to node',
     );
   });
 

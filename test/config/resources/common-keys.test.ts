@@ -166,7 +166,7 @@ describe('a condition of a start', () => {
     [
       '',
       'start_requires = app#2',
-      '10 HA_CONF_REQUIRES app#2 requires itself to be up before it starts',
+      '10 HA_CONF_REQUIRES app#2 can never start, because it requires itself to be up',
     ],
     [
       'disable = yes',
@@ -176,8 +176,8 @@ describe('a condition of a start', () => {
     [
       '',
       'start_requires = impossible',
-      '10 HA_CONF_REQUIRES app#2 has a start condition that can never be true, so it ' +
-        'never starts',
+      '10 HA_CONF_REQUIRES app#2 has the start condition "impossible", which is never true, ' +
+        'so it never starts',
     ],
   ])('that can never hold is told: %j %j', (first, second, expected) => {
     expect(messages(two(first, second))).toEqual([expected]);

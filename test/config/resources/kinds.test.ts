@@ -160,7 +160,10 @@ describe('[fs#N]', () => {
   it.each([
     ['', '[fs#0] lacks the key "dev"'],
     ['type = ext4\nmnt = /a\n', '[fs#0] lacks the key "dev"'],
-    ['type = none\ndev = /a\nmnt = /b\n', 'type = none needs mnt_opt = bind, found ""'],
+    [
+      'type = none\ndev = /a\nmnt = /b\n',
+      'type = none is valid only for a bind mount, but "bind" is missing from the mount options ""',
+    ],
     ['type = ext4\ndev = sdb\nmnt = /b\n', '"dev" must be an absolute path, but is "sdb"'],
     ['type = nfs\ndev = /a\nmnt = /b\n', '"dev" must be HOST:/PATH, but is "/a"'],
     ['type = zfs\ndev = /dev/a\nmnt = /b\n', '"dev" must be POOL/NAME, but is "/dev/a"'],
@@ -351,8 +354,8 @@ describe('[container#N]', () => {
     ],
     [
       '[container#1]\ntype = lxc\n[app#1]\nstart = /a\n',
-      'app#1 needs the key "encap" to name an LXC container to run in ' +
-        '(LXC containers in this service: container#0 container#1)',
+      'app#1 is configured to run inside an LXC container, but "encap" does not say ' +
+        'which container (the service has container#0 container#1)',
     ],
   ])('refuses %j inside', (section, expected) => {
     expect(said(`${lxc}${section}encap = yes\n`)).toContain(expected);

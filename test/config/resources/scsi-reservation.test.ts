@@ -147,7 +147,7 @@ describe('a file system with scsireserv', () => {
   test('but no disk is told, and refused where no section has one', () => {
     const written = parse(services(`${head}${app}${fs('scsireserv = yes\n', '/srv/a.img')}`));
     expect(render(written.findings)).toContain(
-      'scsireserv has no effect, because [fs#1] names no disk',
+      'scsireserv has no effect, because [fs#1] does not name any disk',
     );
     const outcome = parse(services(`${head}scsireserv = yes\n${app}`));
     expect(outcome.config).toBeNull();

@@ -69,10 +69,10 @@ describe('[share#N] with iscsi', () => {
   test.each([
     [`${ends}portals = 192.0.2.1;rm\n`, '"portals" must list up to 16 addresses'],
     [`${ends}naa = 500144f0c49b910000004cbd12340abc\n`, '"naa" must be 32 hexadecimal digits'],
-    [`${ends}vendor = SUNSUNSUN\n`, '"vendor" must be at most 8 letters and digits'],
-    [`${ends}serial = a,vendor_id=b\n`, '"serial" must be at most 32 letters and digits'],
-    [ends.replace('ALL', '--force'), '"clients" must list up to 64 addresses or names'],
-    [ends.replace('iqn.2026-01', 'disk'), '"iqn" must be the name of a target'],
+    [`${ends}vendor = SUNSUNSUN\n`, '"vendor" must consist of at most 8 letters and digits'],
+    [`${ends}serial = a,vendor_id=b\n`, '"serial" must consist of at most 32 letters and digits'],
+    [ends.replace('ALL', '--force'), '"clients" must list 1 to 64 addresses or initiator names'],
+    [ends.replace('iqn.2026-01', 'disk'), '"iqn" must be the name of an iSCSI target'],
     ['dev = /dev/sdb\n', '[share#1] lacks the key "iqn"'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);

@@ -65,7 +65,10 @@ describe('[sync#N] with zfs', () => {
     ['src = /tank/web\ntarget = nodes\n', '"src" must be the name of a dataset'],
     ['src = -rf/web\ntarget = nodes\n', '"src" must be the name of a dataset'],
     ['src = tank/web\ndst = dr//web\ntarget = nodes\n', '"dst" must be the name of a dataset'],
-    ['src = a/b\ntarget = nodes\nkeep_dst = daily\n', '"keep_dst" must list rules such as'],
+    [
+      'src = a/b\ntarget = nodes\nkeep_dst = daily\n',
+      '"keep_dst" must be a list of snapshot retention rules such as',
+    ],
     ['src = tank/web\ntarget = local\n', 'src and dst must not overlap'],
     ['src = tank/web\ndst = tank/web/copy\ntarget = local\n', 'src and dst must not overlap'],
   ])('refuses %j', (lines, message) => {

@@ -231,7 +231,9 @@ describe('the peer channel', () => {
       {
         kind: 'end',
         exit: 1,
-        text: 'the connection to node2 was lost: the command may have been carried out',
+        text:
+          'the connection to node2 was lost: ' +
+          'it is not known whether the command was carried out',
         data: null,
       },
     ]);

@@ -141,7 +141,7 @@ describe('without its record, an effect', () => {
     dropEffect({type: 'reply', id: 1, answer}, {...full, hint: 'Free some space.'}, ports);
     expect(done).toEqual([
       'end 1 web is frozen\nThe command has taken effect, but could not be saved: no space\n' +
-        'Unless a later write succeeds, its effect is lost when the daemon restarts. ' +
+        'The change is lost when the daemon restarts, unless a later save succeeds. ' +
         'Free some space.',
     ]);
   });

@@ -277,7 +277,7 @@ describe('the executor', () => {
     expect(one.waitingCount).toBe(0);
     expect(log.filter((line) => line.startsWith('dropped'))).toHaveLength(5);
     expect(log).toContain(
-      'storage failed: the disk of the state directory is too slow: 4 batches of records ' +
+      'storage failed: the disk that holds the state directory is too slow: 4 batches of records ' +
         'are waiting to be written',
     );
     await turn();

@@ -58,10 +58,7 @@ describe('the options of the daemon', () => {
     [['--conf='], '--conf needs a value'],
     [['--conf', '--state'], '--conf needs a value, but is followed by "--state"'],
     [['--nodename', '../x'], '"../x" is not a valid node name: set one with --nodename'],
-    [
-      ['--log-level', 'loud'],
-      '--log-level: expected one of error, warn, info, debug, found "loud"',
-    ],
+    [['--log-level', 'loud'], '--log-level must be one of error, warn, info, debug, but is "loud"'],
   ])('%j is refused', (args, error) => {
     expect(parseOptions(args, linux)).toEqual({ok: false, error});
   });

@@ -163,7 +163,7 @@ describe('a dry run of an order for a node', () => {
     [{verb: 'confirm-dead', node: nodeName('node2')}, /no service would start here$/],
     [{verb: 'shutdown', keep: false, keepMs: 0}, /^the daemon would exit$/],
     [{verb: 'shutdown', keep: true, keepMs: 1}, /leave its services running$/],
-    [{verb: 'drain', freeze}, /^this node would accept no services$/],
+    [{verb: 'drain', freeze}, /^this node would not accept any services$/],
     [
       {verb: 'fence', node: nodeName('node2')},
       /level 1: fence_ipmilan: off, then status, then on; up to 2 attempts, .* per attempt$/,
@@ -183,7 +183,7 @@ describe('a dry run of an order for a node', () => {
     };
     expect(await heads(nodeName('node2'))).toEqual([
       'the daemon would exit after these actions:',
-      'web would be stopped here, then node2 may start it',
+      'web would be stopped here, then node2 could start it',
       expect.stringContaining('stop web: '),
       'pg is FROZEN_START on this node and would stay in that state',
     ]);

@@ -123,8 +123,8 @@ describe('a copy that was cut off', () => {
     const told = await fence({state: 'STOPPED', mark: 'outdated'});
     expect(told).toMatchObject({fate: null, asked: ['vouch']});
     expect(told.text).toBe(
-      'writes to r0 are not allowed. DRBD needs proof that node2 is off or that its replica ' +
-        'is marked as outdated. There is no such proof: silent',
+      'writes to r0 are not allowed. DRBD needs proof that node2 is off or that the replica ' +
+        'on node2 is marked as outdated. There is no such proof: silent',
     );
   });
 

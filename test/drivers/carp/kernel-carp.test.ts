@@ -86,7 +86,7 @@ describe('CARP of the kernel', () => {
     expect(seen.adrift).toBeUndefined();
     expect(seen.detail).toContain(
       'is MASTER for vhid 1 on em0, advskew 254: the service is stopped here, ' +
-        'but no other host answers',
+        'but CARP made this host the master, because no other host answers',
     );
   });
 

@@ -219,7 +219,8 @@ describe('a promotion', () => {
     ['the other one writes', {peerRole: 'Primary'}, ordered, 'wait: node2 is primary'],
     ['the other one is mute', {peerRole: 'Unknown'}, ordered, 'wait: does not report its role'],
     ['the other one is away', away, {}, 'wait: node2 is not connected, and there is no proof'],
-    ['it is away and alive', away, agreed, 'wait: start without that data: ha start --force'],
+    ['it is away, and has stopped', away, agreed, 'wait: is not connected, and its replica might'],
+    ['it is away and alive', away, agreed, 'wait: start without that data: ha start SVC --force'],
     [
       'it is away without a proof',
       away,
@@ -227,7 +228,7 @@ describe('a promotion', () => {
       'wait: no proof that it has stopped',
     ],
     ['it is away, and known to be old', marked, agreed, 'promote'],
-    ['that was before it ran there', marked, {...agreed, isBehind: true}, 'wait: may have newer'],
+    ['that was before it ran there', marked, {...agreed, isBehind: true}, 'wait: might have newer'],
     ['it is old, and may be written', marked, {}, 'wait: no proof that it has stopped'],
     ['it is away, and a person knows', away, ordered, 'promote'],
     ['it is away, and only a person says so', away, {forced: true}, 'wait: there is no proof'],
@@ -267,7 +268,7 @@ describe('a promotion', () => {
       'a third copy may have more',
       {third: 'replica away'},
       {...gone, isBehind: true},
-      'wait: node3 is not connected, and its replica may be newer',
+      'wait: node3 is not connected, and its replica might be newer than the local one',
     ],
     [
       'a third copy knows',

@@ -101,7 +101,7 @@ describe('how far the other node is', () => {
     [{dirtyBytes: 0}, 'connected'],
     [{dirtyBytes: 16 * extent}, 'connected'],
     [{dirtyBytes: 17 * extent}, 'connected, 34 MB to go'],
-    [{status: 'degraded', dirtyBytes: extent}, 'degraded, 2 MB not on the other node'],
+    [{status: 'degraded', dirtyBytes: extent}, 'degraded, 2 MB not yet replicated'],
     [{status: 'degraded', dirtyBytes: null}, 'degraded'],
     [{status: null}, 'not connected'],
     [{dirtyBytes: null}, 'connected'],

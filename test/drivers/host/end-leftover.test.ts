@@ -159,7 +159,7 @@ describe('an action whose number was never written', () => {
     const end = await endLeftover(unnumbered(script));
     expect(end).toMatchObject({
       state: 'lingers',
-      detail: expect.stringContaining('may belong to this'),
+      detail: expect.stringContaining('might belong to this'),
     });
     expect(await marked()).toEqual(before);
     for (const one of before) if (one !== pid) process.kill(one, 'SIGKILL');

@@ -130,7 +130,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       [
         'a file that is not executable',
         async () => [await file('plain', '#!/bin/sh\n', 0o644)],
-        /not executable: chmod \+x/,
+        /not executable\. To correct this, type: chmod \+x/,
       ],
       ['a directory', async () => [folder.path], /is a directory, not a program$/],
       [

@@ -76,6 +76,6 @@ test('the log says if the identity could not be stored', async () => {
   };
   expect(await lastLine('exit 0')).toMatch(/^zfs set ha:lun.share.1=.* tank\/lun0$/);
   expect(await lastLine('echo "out of space" >&2; exit 1')).toMatch(
-    /^the identity of the disk was not stored in tank\/lun0, .*: zfs set: .*out of space/,
+    /^the identity of the disk was not stored in tank\/lun0: zfs set: .*out of space/,
   );
 });

@@ -230,7 +230,8 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     const base = join(folder.path, 'sys/kernel/config/target');
     expect((await foresee(here)).join('\n')).not.toContain(secret);
     expect(await start({...here, identity: {...here.identity, serial: 'SN1'}})).toContain(
-      'no way to set the serial number independently of the NAA identifier (set serial = 0c49b91)',
+      'no way to set the serial number independently of the NAA identifier. ' +
+        'In the service file, set serial = 0c49b91',
     );
     await start(here);
     // Another disk of the same target, by hand: neither is touched.

@@ -142,7 +142,9 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
 
     const file = await folder.file('chap', 'correct-horse-battery\n', 0o644);
     const proven = {...named, chap: {user: 'web', file}};
-    expect((await start(proven)).detail).toBe(`${file}: others can read it: chmod 600 ${file}`);
+    expect((await start(proven)).detail).toBe(
+      `${file}: others can read it. To correct this, type: chmod 600 ${file}`,
+    );
     await chmod(file, 0o600);
     const context = contextFor(proven, {deadlineMs: 20_000});
     expect(await driver.start(proven, context)).toMatchObject({kind: 'done'});

@@ -65,7 +65,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await read('node2')).toBe('one\n');
     // What node1 wrote last is still there, and is not used without an order.
     const late = await drive('node1', 3, start, {gone: ['node2'], proof: 'P4'});
-    expect(late.detail).toMatch(/may lack data: since the service last ran on this node, it may/);
+    expect(late.detail).toMatch(/might be out of date: the service might have run on another node/);
     expect(await read('node1')).toBe('one\ntwo\n');
   });
 
@@ -77,9 +77,9 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     await drive('node1', 3, start);
     await pair.at('node1', 'echo two >>srv/web/file');
     const kept = await drive('node2', 4, [...start, ...stop], {forced: true});
-    expect(kept.detail).toBe('the last changes were not sent: another node may have newer data');
+    expect(kept.detail).toBe('the last changes were not sent: another node might have newer data');
     const late = await drive('node1', 5, start);
-    expect(late.detail).toMatch(/may lack data: since the service last ran on this node, it may/);
+    expect(late.detail).toMatch(/might be out of date: the service might have run on another node/);
     expect(await drive('node1', 5, start, {forced: true})).toMatchObject({kind: 'done'});
     expect(await read('node1')).toBe('one\ntwo\n');
   });
@@ -133,7 +133,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const refused = await drive('node2', 3, start, {gone: ['node1'], proof: 'P4'});
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toMatch(
-      /^data:srv\/web on this node was never used by the service and never received a replica/,
+      /^data:srv\/web on this node was never used by the service, and nothing was replicated to it/,
     );
     expect(await drive('node2', 3, start)).toMatchObject({kind: 'failed', untouched: true});
     // The section was added while the service was running, so only its copy shows the last start.

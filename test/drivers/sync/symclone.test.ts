@@ -212,7 +212,9 @@ describe('the way back', () => {
     ['a pair in no session', ['Copied', ''], '00B62:00B63 is not in a clone session'],
   ])('sends nothing for %s', async (_name, states, said) => {
     await set(states);
-    expect(await run('revert')).toBe(`failed: the clones are not fully copied: ${said}`);
+    expect(await run('revert')).toBe(
+      `failed: a restore needs clones that are fully copied, but ${said}`,
+    );
     expect((await box()).log).toEqual([]);
   });
 });

@@ -129,7 +129,10 @@ test('verbs go the way of the pair, and back', {timeout: 60_000}, async () => {
   expect(await verb(first, 'resume')).toBe('done: DG1 is R1, Synchronized');
   expect(await verb(second, 'break')).toBe('done: DG1 is R2, Split');
   expect(await verb(second, 'update')).toMatch(
-    /^failed: DG1 is R2, Split: the action "update" is not possible/,
+    new RegExp(
+      '^failed: DG1 is R2 on this node, and its pair state is Split; ' +
+        'the action "update" is not possible',
+    ),
   );
   expect(await verb(first, 'update')).toBe('done: DG1 is R1, Synchronized');
   expect(await verb(first, 'swap')).toMatch(

@@ -78,7 +78,8 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       expect(await startOn('node2', 2, forced)).toMatchObject({
         kind: 'failed',
         untouched: true,
-        detail: 'dr/site/a was not copied completely, so the service can not use this replica',
+        detail:
+          'the first transfer to dr/site/a did not finish, so the service can not use this replica',
       });
     }
     expect(await startOn('node1', 2)).toMatchObject({kind: 'done'});
@@ -231,7 +232,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
 
     test.each([
       ['readonly', 'on', 'made read-only'],
-      ['ha:copy', 'web/sync#1', 'marked as a copy'],
+      ['ha:copy', 'web/sync#1', 'marked as a replica'],
     ])('fails without %s, and says that the data has arrived', async (property, value, what) => {
       const allow = refuse(property);
       await rig.copy();
@@ -277,7 +278,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       const refused = await startWith({epoch: 3, ...gone});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused.detail).toMatch(
-        /^tank\/a on this node was never used by the service and never received a replica/,
+        /^tank\/a on this node was never used by the service, and nothing was replicated to it/,
       );
       expect(rig.source().properties['ha:run']).toBeUndefined();
       expect(await startWith({epoch: 3})).toMatchObject({kind: 'done'});
@@ -297,7 +298,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       const refused = await startWith({epoch: 3});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
       expect(refused.detail).toMatch(
-        /^tank\/a on this node was never used by the service and never received a replica/,
+        /^tank\/a on this node was never used by the service, and nothing was replicated to it/,
       );
     });
 

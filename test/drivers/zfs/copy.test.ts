@@ -229,6 +229,6 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     expect(await copy('v', undefined, '')).toMatchObject({kind: 'done'});
     expect(await snapshots(node2, 'dr/site/v')).toHaveLength(1);
     const [nothing] = await node1.drive(conf('v'), {}, 'begin sync#1');
-    expect(nothing!.detail).toContain('node1 has no copy of sync#1');
+    expect(nothing!.detail).toContain('node1 has no replica of sync#1');
   });
 });

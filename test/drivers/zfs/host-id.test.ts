@@ -181,9 +181,9 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     const [start] = await node1.drive(conf, {}, 'start disk#1');
     expect(start?.kind).toBe('done');
     expect(start?.lines[0]).toBe(
-      'importing tank is allowed, because this host was its last user. ' +
-        'But this host has no host id. ' +
-        'To correct this: rm -f /etc/hostid; zgenhostid',
+      'this host has no host id. ' +
+        'Importing tank is still allowed, because this host was the last to use the pool. ' +
+        'To correct the host id: rm -f /etc/hostid; zgenhostid',
     );
   });
 

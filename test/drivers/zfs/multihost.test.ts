@@ -106,8 +106,8 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
     const [unset] = await drive('node2', {epoch: 2}, 'start disk#1');
     expect(unset?.kind).toBe('failed');
     expect(unset?.detail).toContain('requires a non-zero system hostid');
-    expect(unset?.lines.join('\n')).toContain(
-      'importing tank is allowed, because this host was its last user. But this',
+    expect(unset?.lines.join('\n')).toMatch(
+      /this host .*\. Importing tank is still allowed, because this host was the last to use/,
     );
   });
 
@@ -132,7 +132,10 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
     });
     const [start] = await drive('node2', {epoch: 3, proof: 'P3'}, 'start disk#1');
     expect(start?.kind).toBe('done');
-    expect(start?.lines.join('\n')).toContain('with multihost, ZFS first checks for 20 s or');
+    expect(start?.lines.join('\n')).toContain(
+      'with multihost, ZFS first checks whether another host uses the pool, ' +
+        'which takes at least 20 s',
+    );
     expect(await folder.read('world.calls')).toContain('zpool import -f -o cachefile=none tank');
   });
 

@@ -130,7 +130,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect((await stop(node2, 7))[1]!.detail).toContain('node1 lacks the last changes');
     const [behind] = await start(node1, 8);
     expect(behind!.detail).toContain(
-      'tank/web may lack data: since the service last ran on this node, it may have run',
+      'tank/web might be out of date: the service might have run on another node more recently',
     );
 
     // Back again, once somebody gave that up.
@@ -162,7 +162,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect(await node1.run('zfs', 'get', '-Ho', 'value', 'readonly', `tank/${name}`)).toBe('off\n');
     expect(handed!.kind).toBe('done');
     expect(handed!.detail).toContain(
-      `node2 has all data; tank/${name} could not be made a read-only copy: zfs set: `,
+      `node2 has all data; tank/${name} could not be turned into a read-only replica: zfs set: `,
     );
   });
 

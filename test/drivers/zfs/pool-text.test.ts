@@ -224,8 +224,8 @@ describe('the properties of a file system', () => {
       'mountpoint\tnone\ncanmount\ton\n',
       /mountpoint none, but the service needs \/srv\/a\. .*: zfs set mountpoint=/,
     ],
-    ['', /zfs get printed no mountpoint/],
-    ['mountpoint\n', /zfs get printed no mountpoint/],
+    ['', /"zfs get" did not print the mountpoint property/],
+    ['mountpoint\n', /"zfs get" did not print the mountpoint property/],
   ])('%j', (text, expected) => {
     const judged = judgeDataset(wanted, parseProperties(text));
     if (expected instanceof RegExp) expect(judged).toMatch(expected);

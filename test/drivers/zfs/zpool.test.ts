@@ -202,14 +202,16 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(partly?.kind).toBe('failed');
     expect(partly).not.toHaveProperty('untouched');
-    expect(partly?.detail).toMatch(/directory is not empty.*; the pool may already be imported$/);
+    expect(partly?.detail).toMatch(
+      /directory is not empty.*; the pool may have been imported despite this error$/,
+    );
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
     await rename(`${folder.path}/disks/d1`, `${folder.path}/d1`);
     await rename(`${folder.path}/disks/d2`, `${folder.path}/d2`);
     const [missing] = await node1.drive(conf, {epoch: 6}, 'start disk#1');
     expect(missing).toMatchObject({kind: 'failed', untouched: true});
     expect(missing?.detail).toBe(
-      `no pool tank found in ${folder.path}/disks: connect its disks, ` +
+      `pool tank was not found in ${folder.path}/disks: connect its disks, ` +
         'then list the available pools with: zpool import',
     );
     expect(missing?.lines.filter((line) => line.startsWith('zpool import '))).toHaveLength(3);

@@ -186,7 +186,7 @@ describe('a resource with stop_requires', () => {
     desk.command({verb: 'stop', service: web, select: part('a')});
     expect(replies()).toEqual([
       '107: the stop of a requires on resource b in state down, current state up; ' +
-        '--force stops it anyway',
+        'to ignore this stop_requires condition, add --force',
     ]);
     expect(plans()).toEqual([]);
     desk.command({verb: 'stop', service: web, select: part('a'), force: true});

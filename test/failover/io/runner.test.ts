@@ -205,7 +205,7 @@ describe('cancelling', () => {
     const {plan, outcome} = rig.begin(web, 'stop');
     expect(await outcome).toMatchObject({kind: 'failed', clean: false});
     expect((await outcome).detail).toBe(
-      'not stopped: cancelled before the stop of app#2 and the resources after it',
+      'not stopped: app#2 and all remaining resources (the stop was cancelled)',
     );
     expect(stopped).toEqual(['app#3']);
   });

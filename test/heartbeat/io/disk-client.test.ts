@@ -270,7 +270,7 @@ describe.runIf(process.getuid?.() === 0)('two nodes on a block device', () => {
     one.write('x');
     await until('it fails', () => one.last('write') !== '');
     expect(one.last('write')).toBe(
-      `${large}: the slots of node2 and of this node share one disk block of 4096 bytes: ` +
+      `${large}: this node and node2 have their slots in the same disk block of 4096 bytes: ` +
         'set each node\'s "slot" to a multiple of 8',
     );
   });

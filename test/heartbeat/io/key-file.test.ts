@@ -54,7 +54,8 @@ describe('secret.key', () => {
     [
       'Windows line ends',
       `1 ${hex}\r\n`,
-      'HA_KEY_FORMAT: secret.key: expected Unix line ends, found carriage returns',
+      'HA_KEY_FORMAT: secret.key: the file contains carriage returns (Windows line ends); ' +
+        'convert it to Unix format',
     ],
     [
       'bare digits',

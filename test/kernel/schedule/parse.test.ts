@@ -65,18 +65,22 @@ describe('no schedule', () => {
     ['* mon:0', 'found "mon:0"'],
     ['* *:32', 'found "*:32"'],
     ['* someday', 'found "someday"'],
-    ['* * 54', 'expected weeks from 1 to 53 such as 10-12, found "54"'],
+    ['* * 54', 'expected weeks (1 to 53) such as 10-12, found "54"'],
     ['* * %2', 'found "%2"'],
-    ['* * * 13', 'expected months such as jan-mar or %2+1, found "13"'],
+    ['* * * 13', 'expected months such as jan-mar or %2+1 (odd months), found "13"'],
     ['* * * 1%2%3', 'found "1%2%3"'],
     ['* * * %2+1+1', 'found "%2+1+1"'],
     ['* * * %0', 'found "%0"'],
     ['* mon 1 jan more', 'expected at most 4 fields (times, days, weeks, months), found 5'],
-    ['! *@10', '"~" and "@" are not allowed in an entry that starts with "!", found "*@10"'],
+    [
+      '! *@10',
+      'has "*@10" in an exclusion (an entry that starts with "!"), ' +
+        'where "~" and "@" are not allowed',
+    ],
     ['["@10"', 'expected a list such as ["@10", "! 12:00-14:00"], found "["@10""'],
     ['[1]', 'expected a list'],
-    [`["${'@1","'.repeat(40)}@1"]`, 'expected at most 32 entries, found 41'],
-    ['x'.repeat(3_000), 'expected at most 2048 characters, found 3000'],
+    [`["${'@1","'.repeat(40)}@1"]`, 'has 41 entries, but the limit is 32'],
+    ['x'.repeat(3_000), 'has 3000 characters, but the limit is 2048'],
   ])('is %j', (text, sentence) => {
     const parsed = parseSchedule(text);
     expect(parsed.ok ? 'accepted' : parsed.error).toContain(sentence);

@@ -74,7 +74,7 @@ export const programs: readonly Defect[] = [
   {
     name: 'a look that fails after a stall ends the daemon',
     file: 'failover/io/runner.ts',
-    find: "apart('discarding the probes from before a stall', () => this.#prober.doubt());",
+    find: "apart('discarding old probe results after a stall', () => this.#prober.doubt());",
     replace: 'this.#prober.doubt();',
     by: {test: 'test/daemon/process/boundary.test.ts', title: 'the daemon stood still'},
   },

@@ -70,9 +70,11 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
     (path) => path.startsWith(`${src.path}/`) && !isSnapshot(path.slice(src.path.length)),
   );
   if (below !== undefined) {
-    const remedy =
-      'move it out of the replicated subvolume, and replicate it with its own [sync#N] section';
-    return refused(`the subvolume ${below} would be missing from the replica: ${remedy}`);
+    const remedy = `move ${below} out of ${src.path}, and give it its own [sync#N] section`;
+    return refused(
+      `the subvolume ${below} would be missing from the replica, because a snapshot of ` +
+        `${src.path} does not include nested subvolumes: ${remedy}`,
+    );
   }
   const name = pointName(Date.now(), run ?? job.context.epoch, isFinal);
   const folder = `${top}/${folderOf(job)}`;
@@ -106,7 +108,7 @@ async function lookAtBoth(job: BtrfsJob, place: Place): Promise<Ends | string> {
   if (typeof target === 'string') return target;
   const goal = source.points.findLast(({isReceived}) => !isReceived);
   if (goal === undefined)
-    return `${src.label}:${src.path} has no snapshot to send: this resource has not taken one`;
+    return `${src.label}:${src.path} has no snapshot to send, because no sync has created one yet`;
   const there = new Set(target.points.map(({id}) => id));
   const common = source.points.findLast(({id}) => there.has(id));
   return {source, target, goal, ...(common === undefined ? {} : {common})};

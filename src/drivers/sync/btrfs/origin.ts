@@ -96,9 +96,9 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. The caller uses this test if neither this
- * node nor `node` has recorded an epoch, so that epochs can not tell whose data is newer. Even
- * without an epoch, `node` could hold data that was written before replication was configured.
+ * True if the subvolume on `node` is missing or empty. Normally, the recorded epochs show whose
+ * data is newer. This test is used when neither node has one, because `node` might still hold data
+ * from before replication was configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;
@@ -158,7 +158,9 @@ async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise
   const fault = await order(job, null, ['mv', '-T', `${top}/${former}`, `${top}/${free}`]);
   if (fault !== null) return fault;
   job.context.log(
-    `${top}/${free} was not deleted, because it contains other subvolumes: delete it by hand`,
+    `${top}/${free} is an old version of ${job.resource.src.path}. It was not deleted, because ` +
+      'it contains other subvolumes. When you no longer need those subvolumes, ' +
+      'delete the old version by hand',
   );
   return null;
 }
@@ -175,12 +177,12 @@ function handOver(job: BtrfsJob): Promise<StepOutcome> {
     if (store.run !== context.epoch) {
       return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
     }
-    // `forced` means that this stop is the rollback of a start with `--force`. Such a start can
-    // have used outdated data, but a snapshot taken now gets the latest epoch, and would supersede
-    // newer data on the other nodes. So send a snapshot only if no other node has newer data.
+    // `forced` means that this stop rolls back a start with `--force`, so the local data might be
+    // outdated. A snapshot taken now would still get the latest epoch, and so would count as newer
+    // than the data on the other nodes. Send it only if no other node has newer data.
     if (context.forced === true) {
       const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
-      if (!(await hasNobodyMore(job, last))) return unsent('another node may have newer data');
+      if (!(await hasNobodyMore(job, last))) return unsent('another node might have newer data');
     }
     const isFinal = context.stillRuns !== true;
     const taken = await takeSnapshot(job, isFinal);

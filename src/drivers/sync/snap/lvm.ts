@@ -86,8 +86,9 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
       return row.value.tags.includes(tag) && row.value.origin === origin.name
         ? ok(true)
         : err(
-            `${snapshot} exists, but is not a snapshot of ${path} or lacks the tag ${tag}: ` +
-              `rename or remove ${snapshot}`,
+            `ha needs the name ${snapshot} for its snapshot, but a volume with that name exists. ` +
+              `Either that volume is not a snapshot of ${path}, or it lacks the tag ${tag}. ` +
+              `Rename or remove ${snapshot}`,
           );
     },
     async damage(now) {

@@ -100,8 +100,9 @@ async function propagationFault(job: PlaceJob): Promise<string | null> {
   if (!printed.ok) return printed.error;
   return printed.value.includes('shared')
     ? null
-    : 'mount propagation is not "shared" on this host, so other services\' file systems would ' +
-        'stay in use until the transfer ends. Run this command at every boot: ' +
+    : 'mount propagation is not "shared" on this host. rsync runs in its own mount namespace, ' +
+        'so file systems that other services unmount would stay in use until the transfer ' +
+        'ends. Run this command at every boot: ' +
         'mount --make-rshared /';
 }
 

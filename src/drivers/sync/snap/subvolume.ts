@@ -63,7 +63,8 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
         return facts.error === 'ENOENT' ? ok(false) : err(`${snapshot}: ${facts.error}`);
       }
       const foreign = err(
-        `${snapshot} is not a read-only snapshot of ${top}: rename or remove ${snapshot}`,
+        `${snapshot} is not a read-only snapshot of ${top}, and ha needs this path for its own ` +
+          `snapshot: rename or remove ${snapshot}`,
       );
       if (facts.value.ino !== topInode) return foreign;
       const shown = await show(now, snapshot);

@@ -111,7 +111,10 @@ async function send(
   const modern = ends.source.modern && chooses;
   const [from, to] = [`${ends.src}${path}`, `${ends.dst}${path}`];
   if (encrypted && !modern)
-    return `${from} is encrypted, but ZFS on the receiver is too old to store it encrypted`;
+    return (
+      `${from} is encrypted, but ZFS on the sender or on the receiver is too old ` +
+      'to replicate it in encrypted form'
+    );
   const target = ends.target?.datasets.find((one) => one.path === path);
   const last = target?.points.findLast(({kind}) => kind === 'snapshot')?.name ?? null;
   // Only the top dataset gets the property that marks a replica. Its children inherit it.
@@ -208,7 +211,7 @@ async function protect(job: CopyJob, place: Place, root: Dataset): Promise<reado
   const unmarked = root.copyOf === mark ? null : await set(`${markProperty}=${mark}`);
   return [
     ...(writable === null ? [] : [`it could not be made read-only: ${writable}`]),
-    ...(unmarked === null ? [] : [`it could not be marked as a copy: ${unmarked}`]),
+    ...(unmarked === null ? [] : [`it could not be marked as a replica: ${unmarked}`]),
   ];
 }
 

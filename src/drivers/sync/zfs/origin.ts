@@ -76,7 +76,7 @@ const isHalf = ({datasets}: Tree): boolean =>
   datasets[0]!.points.every(({kind}) => kind !== 'snapshot');
 
 const halfText = (dataset: string): string =>
-  `${dataset} was not copied completely, so the service can not use this replica`;
+  `the first transfer to ${dataset} did not finish, so the service can not use this replica`;
 
 /**
  * Returns the time of the latest snapshot. If that time differs between the datasets, returns the
@@ -226,7 +226,8 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
       tree === null ? null : await standingOf(job, null, {dataset: resource.src, tree});
     if (typeof standing === 'string') return unsent(standing);
     if (standing === null || standing.isCopy) {
-      const why = standing === null ? 'does not exist on this node' : 'is only a copy on this node';
+      const why =
+        standing === null ? 'does not exist on this node' : 'is only a replica on this node';
       return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
     }
     const isFinal = context.stillRuns !== true;
@@ -252,7 +253,7 @@ function handOver(job: CopyJob): Promise<StepOutcome> {
     const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
     const failure = isHandedOver ? await makeCopy(still) : null;
     if (failure === null) return {kind: 'done', detail};
-    const warning = `${resource.src} could not be made a read-only copy: ${failure}`;
+    const warning = `${resource.src} could not be turned into a read-only replica: ${failure}`;
     context.log(warning);
     return {kind: 'done', detail: `${detail}; ${warning}`};
   });

@@ -23,7 +23,7 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   if (root === null) {
     const {rid} = job.resource;
     return refused(
-      `${job.host.node} has no copy of ${rid}. To test another node's copy, add --node NODE`,
+      `${job.host.node} has no replica of ${rid}. To test another node's replica, add --node NODE`,
     );
   }
   if (typeof root !== 'string') return refused(root.fault);
@@ -101,7 +101,11 @@ async function copyHere(job: CopyJob): Promise<string | {readonly fault: string}
   const {dst} = job.resource;
   if (names.length < 2 || names.includes(dst))
     return names.includes(dst) ? dst : (names[0] ?? null);
-  return {fault: `several datasets are marked as copies of ${mark}: ${names.join(' ')}`};
+  return {
+    fault:
+      `can not tell which dataset to test: several are marked as replicas of ${mark} ` +
+      `(${names.join(' ')}), and none of them is ${dst}`,
+  };
 }
 
 /**
