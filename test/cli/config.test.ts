@@ -286,6 +286,35 @@ describe('ha config edit', () => {
     rmSync(dirname(copy), {recursive: true});
   });
 
+  test('does not say "not changed" when only the reload has failed', async () => {
+    const {place, read} = await scene();
+    await serve(place, healthy(), (_request, exchange) =>
+      exchange.reply({kind: 'end', exit: exitCodes.failed, text: 'not reloaded', data: null}),
+    );
+    const right = web.replace('1s', '2s');
+    expect(await place.ha(['config', 'edit', 'web'], editor(right))).toEqual({
+      exit: exitCodes.failed,
+      stdout: '/tmp/ha/conf/web.conf: changed\n',
+      stderr: 'not reloaded\n',
+    });
+    expect(read()).toBe(right);
+  });
+
+  test('keeps what was typed when another program has changed the file', async () => {
+    const {place, path, read} = await scene();
+    const [ours, theirs] = [web.replace('1s', '2s'), web.replace('1s', '3s')];
+    const edit = async (words: readonly string[]): Promise<null> => {
+      writeFileSync(words[2]!, ours);
+      writeFileSync(path, theirs);
+      return null;
+    };
+    const {exit, stderr} = await place.ha(['config', 'edit', 'web'], {...editor(ours), edit});
+    expect([exit, read()]).toEqual([exitCodes.configuration, theirs]);
+    const copy = /Your edits are saved in (\S+)/.exec(stderr)![1]!;
+    expect(readFileSync(copy, 'utf8')).toBe(ours);
+    rmSync(dirname(copy), {recursive: true});
+  });
+
   test('says why where the editor fails or nobody sits there', async () => {
     const {place, read} = await scene();
     const failing = {

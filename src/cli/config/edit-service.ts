@@ -52,7 +52,7 @@ export async function editService(
     const text = await readFile(copy, 'utf8');
     if (await accepts(invocation, opened, text)) {
       const exit = await installAccepted(invocation, opened, text);
-      if (exit === exitCodes.failed) return keep(invocation, copy, 'the file could not be written');
+      if (exit === null) return keep(invocation, copy, 'the file could not be written');
       await rm(folder, {recursive: true});
       return exit;
     }

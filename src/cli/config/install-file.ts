@@ -50,15 +50,18 @@ export async function install(
     invocation.world.stderr.write(`${printable(opened.path)}: not changed\n`);
     return exitCodes.configuration;
   }
-  return installAccepted(invocation, opened, text);
+  return (await installAccepted(invocation, opened, text)) ?? exitCodes.failed;
 }
 
-/** Writes a text that `accepts` has already checked, and tells the daemon to reload. */
+/**
+ * Writes a text that `accepts` has already checked, and tells the daemon to reload. Returns the
+ * exit code, or null if the file could not be written.
+ */
 export async function installAccepted(
   invocation: Invocation,
   opened: ServiceFile,
   text: string,
-): Promise<number> {
+): Promise<number | null> {
   const {world, flags} = invocation;
   if (text === opened.text) {
     world.stdout.write(`${printable(opened.path)}: nothing to change\n`);
@@ -71,7 +74,7 @@ export async function installAccepted(
   const failure = await replaced(opened, text);
   if (failure !== null) {
     world.stderr.write(`${printable(`${opened.path}: ${failure}`)}\n`);
-    return exitCodes.failed;
+    return null;
   }
   world.stdout.write(`${printable(opened.path)}: changed\n`);
   return reload(invocation);
