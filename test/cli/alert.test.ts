@@ -1,14 +1,15 @@
 /** `ha alert test` with receivers on the loopback interface, and `ha alert list`. */
 
 import {once} from 'node:events';
-import {appendFileSync, mkdirSync} from 'node:fs';
+import {appendFileSync, mkdirSync, writeFileSync} from 'node:fs';
 import {createServer} from 'node:http';
 import type {AddressInfo} from 'node:net';
 import {json, text} from 'node:stream/consumers';
 import {SMTPServer} from 'smtp-server';
 import {describe, expect, onTestFinished, test} from 'vitest';
 import {untold, type Entry} from '../../src/alerts/book.ts';
-import {writeBook} from '../../src/alerts/io/book-file.ts';
+import {bookPath, writeBook} from '../../src/alerts/io/book-file.ts';
+import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import {causeOf} from '../alerts/support.ts';
 import {nowMs, Place} from './cli.ts';
 import {initialised} from './initialised.ts';
@@ -116,6 +117,25 @@ describe('ha alert list', () => {
     const none = {exit: 0, stdout: 'no faults in the last hour\n', stderr: ''};
     expect(await new Place().ha(['alert', 'list'])).toEqual(none);
     expect(await new Place().ha(['alert'])).toEqual(none);
+  });
+
+  test.each([
+    ['is cut short', '{"version":1,"entr', 'the file is damaged'],
+    ['has another format', '{"version":2,"entries":[]}', 'the file has an unknown format'],
+  ])('does not say "no faults" when the list %s', async (_name, content, why) => {
+    const place = await withBook();
+    writeFileSync(bookPath(place.env['HA_STATE']!), content);
+    const {exit, stdout, stderr} = await place.ha(['alert', 'list']);
+    expect([exit, stdout]).toEqual([exitCodes.failed, '']);
+    expect(stderr).toContain(`alerts.json can not be read: ${why}`);
+  });
+
+  test('does not say "no faults" when the list can not be opened', async () => {
+    const place = new Place();
+    mkdirSync(bookPath(place.env['HA_STATE']!), {recursive: true});
+    const {exit, stdout, stderr} = await place.ha(['alert', 'list', '--json']);
+    expect([exit, stdout]).toEqual([exitCodes.failed, '']);
+    expect(stderr).toContain('alerts.json can not be read: EISDIR');
   });
 
   test('shows each fault, who was told, and who could not be told', async () => {

@@ -4,26 +4,27 @@
 
 import {readFile} from 'node:fs/promises';
 import {replaceDurably} from '../../drivers/host/durable-file.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
 import type {Entry} from '../book.ts';
 
 export const bookPath = (state: string): string => `${state}/alerts.json`;
 
 const version = 1;
 
-/**
- * Reads the saved list of faults. A missing or damaged file counts as an empty list, so alerts
- * about current faults are sent again.
- */
-export async function readBook(state: string): Promise<readonly Entry[]> {
+/** Reads the saved list of faults, or says why it can not be read. A missing file is empty. */
+export async function readBook(state: string): Promise<Result<readonly Entry[], string>> {
   try {
     const found = JSON.parse(await readFile(bookPath(state), 'utf8')) as {
       version?: unknown;
       entries?: unknown;
     } | null;
-    if (found?.version !== version || !Array.isArray(found.entries)) return [];
-    return found.entries.filter(isEntry);
-  } catch {
-    return [];
+    return found?.version === version && Array.isArray(found.entries)
+      ? ok(found.entries.filter(isEntry))
+      : err('the file has an unknown format');
+  } catch (error) {
+    if (error instanceof SyntaxError) return err('the file is damaged');
+    const {code, message} = error as NodeJS.ErrnoException;
+    return code === 'ENOENT' ? ok([]) : err(message);
   }
 }
 

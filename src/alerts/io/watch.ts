@@ -59,7 +59,11 @@ export class Watch {
 
   /** Checks the cluster once. It does not wait for the deliveries that it starts. */
   async look(): Promise<void> {
-    this.#book ??= resume(await readBook(this.#ports.state));
+    if (this.#book === null) {
+      // If the saved list can not be read, the alerts about current faults are sent again.
+      const saved = await readBook(this.#ports.state);
+      this.#book = resume(saved.ok ? saved.value : []);
+    }
     const view = await this.#ports.daemon.view();
     // If the daemon does not answer, the list of faults stays as it is.
     const causes = view === null ? null : causesOf(view);

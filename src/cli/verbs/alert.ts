@@ -5,7 +5,7 @@
 
 import {randomUUID} from 'node:crypto';
 import {hostname} from 'node:os';
-import {readBook} from '../../alerts/io/book-file.ts';
+import {bookPath, readBook} from '../../alerts/io/book-file.ts';
 import {deliver} from '../../alerts/io/deliver.ts';
 import type {Entry, Telling} from '../../alerts/book.ts';
 import type {Message} from '../../alerts/message.ts';
@@ -95,7 +95,13 @@ function testMessage({world, paths}: Invocation, cluster: string): Message {
 }
 
 async function list({world, paths, flags}: Invocation): Promise<number> {
-  const book = await readBook(paths.state);
+  const saved = await readBook(paths.state);
+  if (!saved.ok) {
+    const text = `${bookPath(paths.state)} can not be read: ${saved.error}`;
+    world.stderr.write(`ha: ${printable(text)}\nTo see the current faults: ha status\n`);
+    return exitCodes.failed;
+  }
+  const book = saved.value;
   const nowMs = world.wallMs();
   if (flags['json'] === true) {
     printJson(world, book.map(jsonOf));
