@@ -52,6 +52,7 @@ describe('a fault as it was typed', () => {
     ['one for later', [fault('cut', 'hb#1', {atMs: 1})], 'can not delay its fault'],
     ['the own node', [fault('kill', 'node1')], 'node1 can not observe its own failure'],
     ['one of memory alone', [fault('stop-fail', 'web')], 'ha simulate --stop-fail web'],
+    ['the same without an end', [fault('stop-fail', 'web', {forMs: null})], 'ha simulate'],
   ])('is refused: %s', (_name, typed, said) => {
     const plan = planDrill(typed, place);
     expect(plan.ok ? '' : plan.error).toContain(said);

@@ -91,6 +91,13 @@ device = /dev/mapper/hb
     }
   });
 
+  it('names the new section in which a missing address must be set', async () => {
+    const text = '[cluster]\nnodes = node1 node2\n[hb#lan]\ntype = unicast\naddr = a.invalid\n';
+    const imported = await read(folderOf({'cluster.conf': text, 'web.conf': web}));
+    expect(imported.cluster).toContain('[hb#1]\ntype = unicast\n');
+    expect(textsOf(imported)).toContain('set address@NODE in [hb#1]');
+  });
+
   it('keeps the values to which its services may refer', async () => {
     const id = 'id = d0b1e5c2-5a6b-4c7d-8e9f-0a1b2c3d4e5f\n';
     const text = cluster.replace('quorum', `${id}dns = 192.0.2.53\nquorum`);
@@ -196,7 +203,7 @@ describe('a service', () => {
     expect(of('web')).toEqual([]);
     expect(of('db')).toEqual([
       expect.stringContaining('rename the container test..db.container.0 to db.container.0 '),
-      expect.stringMatching(/volume#1 .* \/srv\/NAME\.test\.vol\.CLUSTER$/),
+      expect.stringMatching(/volume#1 .* \/srv\/NAME\.test\.vol\.CLUSTER, where NAME is/),
       expect.stringContaining('{fqdn} has a different value'),
     ]);
     expect(of('test-web')[0]).toContain('test..web.container.0 to test-web.container.0 ');

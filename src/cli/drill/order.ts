@@ -44,14 +44,14 @@ export function planDrill(
     const orders = [{fault: option, medium: null, forMs: 0, node: id as NodeName}];
     return ok({fault: {...fault, forMs: restartMs}, orders, dark: null, forMs: restartMs});
   }
-  if (forMs === null || forMs > drillMsMax) {
-    const longest = formatDuration(drillMsMax);
-    return err(`--${option} needs a duration of at most ${longest}, such as ${id}=30s`);
-  }
   if (option !== 'cut' && option !== 'deafen' && option !== 'disk-fail' && option !== 'pause') {
     return err(
       `a drill can not cause this fault; it can only be simulated: ha simulate --${option} ${id}`,
     );
+  }
+  if (forMs === null || forMs > drillMsMax) {
+    const longest = formatDuration(drillMsMax);
+    return err(`--${option} needs a duration of at most ${longest}, such as ${id}=30s`);
   }
   const isMedium = option === 'cut' || option === 'disk-fail';
   const medium = isMedium && id !== 'all' ? id : null;

@@ -209,7 +209,8 @@ function faultOf({
     if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[key]) continue;
     const most = charsMax[key];
     const message = `consist of at most ${most} letters and digits, but is ${quote(value)}`;
-    return {key, message, hint: `Write ${key} = ${value.slice(0, 8)}.`};
+    const valid = value.replaceAll(/[^\w.:-]/g, '_').slice(0, charsMax[key]);
+    return {key, message, hint: `Write ${key} = ${valid}. The characters _ . : - are allowed too.`};
   }
   return null;
 }

@@ -58,7 +58,7 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
   const notes =
     only === null ? [] : [changed(`[${section.name}] now connects all nodes, not only ${only}`)];
   if (type === 'unicast') {
-    const part = unicast(section, around);
+    const part = unicast(section, number, around);
     return {lines: [...head, ...part.lines, ...dead, ''], notes: [...notes, ...part.notes]};
   }
   if (type === 'multicast') {
@@ -82,7 +82,7 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
  * Converts a unicast heartbeat. understudy needs the address of each node. OpenSVC can also look up
  * the address by the name of the node.
  */
-function unicast(section: IniSection, around: Surroundings): Part {
+function unicast(section: IniSection, number: number, around: Surroundings): Part {
   const unknown: string[] = [];
   const addresses = keyLines('address', around.nodes, (node) => {
     const written = valueOn(section, 'addr', node) ?? '';
@@ -95,7 +95,7 @@ function unicast(section: IniSection, around: Surroundings): Part {
   const lines = [...addresses, ...interfaceLines(section, around)];
   const text = `[${section.name}] uses UDP instead of TCP: allow UDP in the firewalls`;
   const who = unknown.join(' and ');
-  const lost = `the address of ${who} is unknown: set address@NODE in [${section.name}]`;
+  const lost = `the address of ${who} is unknown: set address@NODE in [hb#${number}]`;
   return {lines, notes: [changed(text), ...(unknown.length === 0 ? [] : [changed(lost)])]};
 }
 

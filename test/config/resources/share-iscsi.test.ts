@@ -77,4 +77,12 @@ describe('[share#N] with iscsi', () => {
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);
   });
+
+  test.each(['serial = a,vendor_id=b', 'vendor = SUNSUNSUN', 'product = ,,,'])(
+    'suggests a value that it accepts in place of %s',
+    (line) => {
+      const suggested = /Write (\w+ = \S+)\./.exec(read(`${ends}${line}\n`).text)![1]!;
+      expect(read(`${ends}${suggested}\n`).share).toBeDefined();
+    },
+  );
 });
