@@ -21,10 +21,10 @@ export type SrdfDecision =
   | {readonly kind: 'wait'; readonly text: string}
   | {readonly kind: 'refused'; readonly text: string}
   /**
-   * Run `symrdf` with the arguments in `words`. `takes` is true if the command makes the local
-   * array the active one. Writes on the other array are then blocked, or discarded later. So a
-   * service start may run such a command only with proof that the other node is off or was reset
-   * (P3).
+   * Run `symrdf` with the arguments in `words`. The flag `takes` is true if the command makes the
+   * local array the active one. That blocks writes on the other array, or discards them later. So
+   * the start of a service runs such a command only with proof that the other node is off or was
+   * reset (proof level P3).
    */
   | {
       readonly kind: 'run';

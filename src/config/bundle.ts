@@ -173,10 +173,9 @@ export interface OfferedFiles {
   readonly sum: string;
   readonly changedMs: number;
   /**
-   * The checksum of the peer's files as of the peer's last transfer, before any later edits there.
-   * Null if unknown. If it equals the checksum of this node's current files, then the peer has
-   * edited the very version that this node has. This node then loses nothing by accepting the
-   * peer's files.
+   * The checksum that the peer's files had when the peer last sent or received them. Null if
+   * unknown. If our files have this checksum now, only the peer has made changes, so we lose
+   * nothing by accepting its files.
    */
   readonly base: string | null;
   readonly force: boolean;

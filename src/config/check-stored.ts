@@ -48,8 +48,8 @@ export function checkStored(
 }
 
 /**
- * Returns the path that other users must not be able to change. This is the file from which the
- * variable is read. If a wildcard pattern selects several files, it is their folder.
+ * Returns the path to check for write access by other users: the file that holds the stored value,
+ * or the folder if the value is given as a wildcard pattern.
  */
 export const judgedPath = (value: StoredValue): string =>
   value.name === null ? value.folder : storedPath(value);

@@ -107,7 +107,7 @@ const fileCodes = {
   ),
   HA_CONF_IN_SHELL: note(
     'The command of an application or a task combines several programs, so it runs in /bin/sh.',
-    'No action is needed. "ha check" does not check the programs in such a command.',
+    'No action is needed. But "ha check" does not check programs that run in /bin/sh.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
     'ha can not use this OpenSVC setting as written, and uses a substitute value.',

@@ -83,7 +83,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     formula: 'L - T_stop >= R + 2D',
     protects:
       'a service has time to stop before its lease expires, and one slow lease renewal does not ' +
-      'stop the service',
+      'force it to stop',
     duty: 'should',
     rows: stopRows,
     absent: ({disks, arbiter}) =>

@@ -107,17 +107,10 @@ export function readServiceFile(
   if (nodes.length === 0) return null;
   const hasOther = own.some(({neutral}) => !neutral);
   if (!hasOther && sections.unsupported === 0) {
-    const rids = own.map(({rid}) => rid).join(' ');
-    const found =
-      own.length === 0
-        ? 'neither'
-        : `neither. Its resources (${rids}) do not count, because they have no up or down state`;
-    const expected = `a section [app#N] or launchers in ${source.folderPath}`;
-    const message = `the service has nothing to start: it needs ${expected}, but has ${found}`;
     // If a resource section could not be read, its error already explains why there is nothing to
     // start. Do not report a second error.
     if (opened.length === own.length)
-      options.report('HA_CONF_NO_RESOURCE', wholeFile(source), message);
+      options.report('HA_CONF_NO_RESOURCE', wholeFile(source), nothingToStart(source, own));
     return null;
   }
   const {report} = options;
@@ -148,6 +141,16 @@ export function readServiceFile(
   }));
   options.onPlacement?.(service.name, writtenPlacement(defaults));
   return {...service, digest: serviceDigest(service, variants)};
+}
+
+function nothingToStart(source: ServiceSource, resources: readonly ResourceConfig[]): string {
+  const rids = resources.map(({rid}) => rid).join(' ');
+  const found =
+    resources.length === 0
+      ? 'neither'
+      : `neither. Its resources (${rids}) do not count, because they have no up or down state`;
+  const expected = `a section [app#N] or launchers in ${source.folderPath}`;
+  return `the service has nothing to start: it needs ${expected}, but has ${found}`;
 }
 
 /**

@@ -161,7 +161,10 @@ function reportIdleEncapnodes(document: IniDocument, report: Report): void {
   report('HA_CONF_NOT_USED', entry, message);
 }
 
-/** Reports each use of `{svcmgr}`. It runs ha, which lacks some of OpenSVC's actions. */
+/**
+ * Reports each use of `{svcmgr}`, because this placeholder now calls `ha`, and `ha` lacks some of
+ * OpenSVC's actions.
+ */
 function reportSvcmgr({sections}: IniDocument, report: Report): void {
   const entries = sections.flatMap((section) => section.entries);
   // If the file defines its own key `svcmgr`, then `{svcmgr}` refers to that key instead.

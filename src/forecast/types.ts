@@ -21,8 +21,8 @@ export interface Ground {
 }
 
 /**
- * What the takeover node can still observe after the fault. Most fields are signs of life of the
- * node that runs the service.
+ * For an assumed fault: what the node that would take over can still see. Most fields say whether
+ * the service's current node still looks alive.
  */
 export interface Signs {
   readonly links: boolean;

@@ -15,7 +15,10 @@ import * as layout from './layout.ts';
 import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim} from './types.ts';
 
 export interface EncodeOptions {
-  /** The largest size in bytes: frameBytesMax in a network packet, recordBytes on disk. */
+  /**
+   * The maximum size of the encoded heartbeat, in bytes. Pass `frameBytesMax` for a network packet,
+   * or `recordBytes` for a disk.
+   */
   readonly budgetBytes: number;
   /** Signs with the key for this sender, medium and incarnation. */
   readonly auth: Authenticator;

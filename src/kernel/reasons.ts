@@ -35,7 +35,7 @@ export const reasons = {
   'never-started':
     'the service can not be probed and no start is recorded, so it counts as stopped',
   'unverified-reboot':
-    'the service can not be probed and the machine was rebooted, so it counts as stopped',
+    'the service can not be probed; it counts as stopped, because the machine was rebooted',
   // Reasons to wait or to refuse a start.
   'peer-runs-it': 'another node runs the service or is starting it',
   'unacknowledged': 'another node is alive, but has not acknowledged this start yet',

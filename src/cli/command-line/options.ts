@@ -123,8 +123,8 @@ export const options = {
     takes: 'value',
     value: 'TIME',
     help:
-      'length of the simulation, or how long a drill keeps watching after its fault; ' +
-      'default: until 3m after the fault',
+      'how long a simulation runs, or how long a drill watches after its fault. ' +
+      'By default, both end 3m after the fault',
   },
   'save': {
     takes: 'value',

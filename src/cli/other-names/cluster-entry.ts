@@ -29,8 +29,8 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
     // to exit. Asking the daemon to start or stop the service now would deadlock.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
-      `${program}: the daemon ran this command as the script of a service. But this command ` +
-        'calls the daemon, so the two would wait for each other forever. ' +
+      `${program} can not be the script of a service: it calls the daemon, which is waiting ` +
+        'for it to exit, so both would wait forever. ' +
         `Instead, define the service in ${files} in the directory ${paths.conf}\n`,
     );
     return exitCodes.configuration;

@@ -62,7 +62,7 @@ export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
   },
   mayStandBy: () => true,
   faultInside: () =>
-    'type = simple can only supervise a process on the host. Remove "type", and use the keys ' +
+    'type = simple does not work inside a container. Remove "type", and use the keys ' +
     '"script", "start", "stop" and "check"',
   needs: (resource) => ({
     scripts: launchesOf(resource).map(({program}) => program),

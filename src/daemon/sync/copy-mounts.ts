@@ -30,8 +30,8 @@ export async function sourceAway({service, resource}: DataCopy): Promise<string 
 }
 
 /**
- * Checks that the receiver's target file system is mounted and writable. Returns an error message,
- * or null if it is.
+ * Returns an error message if the receiver's target file system is not mounted, is read-only, or
+ * can not be checked. Otherwise returns null.
  */
 export async function notMounted(resource: DataCopyResource): Promise<string | null> {
   const dstfs = resource.type === 'task.rsync' ? resource.dstfs : null;

@@ -220,8 +220,8 @@ async function startInTime(
   }
   const late = await within(starting, killGraceMs(options.deadlineMs));
   if (late !== null) return late;
-  // The caller is told that the spawn hangs and will not supervise the process. So kill the process
-  // if it still appears.
+  // We return 'hangs', so the caller will not supervise the process. If the process starts later
+  // after all, kill it.
   starting.then(endLate, () => undefined);
   return 'hangs';
 }

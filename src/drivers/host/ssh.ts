@@ -293,7 +293,9 @@ async function execute(client: Client, command: string, bounds: SshBounds): Prom
   return reply;
 }
 
-/** True only if the host itself refused the command, so that it had no effect. */
+/**
+ * True only if the command certainly did not run: the host refused it, or there was no connection.
+ */
 function isUnsent({message}: Error): boolean {
   return /^(?:\(SSH\) )?(?:Channel open failure|Unable to exec|Not connected)/.test(message);
 }

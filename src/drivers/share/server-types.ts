@@ -55,9 +55,9 @@ export interface Command {
 /** The functions with which an iSCSI server's module queries this host. */
 export interface Look {
   /**
-   * Runs a query and returns its output. Throws if the command fails, except if its error message
-   * matches the pattern `nothing`. Such an error only means "nothing to list", and gives an empty
-   * text.
+   * Runs a query and returns its output. Some commands fail when there is nothing to list: if the
+   * error message matches the regular expression passed as `nothing`, the result is an empty
+   * string. Any other failure throws.
    */
   ask(argv: readonly string[], nothing?: RegExp): Promise<string>;
   /** A prefix for all paths on this host. Tests set it. */

@@ -78,10 +78,9 @@ export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
 function isDue(engine: Engine, peer: PeerRuntime): boolean {
   const {look} = peer.fence;
   if (isMissing(engine, peer)) return isWaiting(peer);
-  // A fence device is trusted once it has reported "on" for the living node. A trusted device is
-  // polled only during the fencing delay, and only a limited number of times. A device that is not
-  // trusted yet is polled without a limit, because it can not be used for fencing until it has
-  // reported "on".
+  // A fence device can be used only after it has reported "on" while its node was alive. We then
+  // call it trusted. Until then, keep polling it while the node is alive. After that, poll it only
+  // during the fencing delay, at most `vainMax` times.
   return look.trusted ? look.vain < vainMax && isWaiting(peer) : isNext(engine, peer);
 }
 

@@ -171,8 +171,8 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
   const keeping = thirds.find((node) => (engine.peers.get(node)?.keepingUntilMs ?? null) !== null);
   if (keeping !== undefined) {
     return (
-      `${target} would refuse to start it, because ${keeping} is in maintenance and may still ` +
-      'run services'
+      `${target} would refuse to start it, because ${keeping} is in maintenance and ` +
+      'might be running the service'
     );
   }
   const reading = new Reading(engine);

@@ -32,14 +32,16 @@ import type {Engine} from '../state/state.ts';
 const countMax = 0xfe;
 const liftStep = 0x100;
 /**
- * Sent in place of a request's number. It means: request received, but our probe has not finished.
+ * A node answers a probe request with this value, instead of the request's number, while its probe
+ * has not finished.
  */
 const notYet = 0xffff;
 
 /** How many ms to wait before repeating a probe that gave no clear result. */
 const againMs = 5_000;
 /**
- * How many dead times a start waits for the peers to answer a probe request before it is refused.
+ * How long a start waits for the peers to answer a probe request, as a multiple of the dead time.
+ * After that, the start is refused.
  */
 const patienceDeads = 2;
 

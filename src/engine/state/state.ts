@@ -192,7 +192,10 @@ export interface Engine {
    */
   readonly deferred: (Input & {readonly type: 'command' | 'plan-result'})[];
   stallCount: number;
-  /** When the current or last stall began: the time when the engine should have been called. */
+  /**
+   * The start time of the current or last stall. A stall starts at the moment when the engine was
+   * due to run but did not.
+   */
   stallSinceMs: number;
   stallLastMs: number | null;
   stallWorstMs: number;

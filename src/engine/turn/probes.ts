@@ -268,8 +268,8 @@ export function believe(
   }
   if (isUntouched(engine, service, probe)) {
     const detail =
-      'the service was never started on this disaster-site node, ' +
-      'and programs that the service needs are missing here';
+      'the service counts as stopped on this disaster-site node: ' +
+      'it was never started here, and programs that it needs are missing';
     return {state: 'down', cause: cause('never-started', detail)};
   }
   if (probe.verifiable || probe.partial) {

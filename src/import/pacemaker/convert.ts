@@ -180,8 +180,7 @@ function sectionsOf(unit: Unit, notes: Notes): readonly PlannedSection[] {
   );
   const isAlone = unit.resources.every(({clone}) => clone !== 'no');
   if (sections.length === 0 || !isAlone) return sections;
-  const text =
-    `${unit.name} is a clone and was not imported: ` + 'let systemd start it on each node instead';
+  const text = `${unit.name} is a clone and was not imported: let systemd start it on each node`;
   notes.missing(unit.resources[0]!, text);
   return [];
 }

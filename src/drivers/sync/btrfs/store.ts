@@ -47,8 +47,8 @@ export interface Store {
   /** The complete snapshots. The oldest comes first. */
   readonly points: readonly CopyPoint[];
   /**
-   * The epoch in which the service last used the subvolume, on the node from which this `Store` was
-   * read. Null if the service has never used the subvolume on that node.
+   * The service's epoch (a number that grows with each start) when it last used the subvolume on
+   * this store's node. Null if it has never used it there.
    */
   readonly run: number | null;
   /**
