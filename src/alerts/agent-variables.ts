@@ -53,8 +53,8 @@ function subject({what, cause}: Message): Readonly<Record<string, string>> {
     return {
       CRM_alert_kind: 'resource',
       CRM_alert_rsc: cause.service,
-      // Alert agents ignore a successful `monitor` operation. So the end of a fault is reported as
-      // a successful `start`, which they do forward.
+      // The end of a fault is reported as a successful `start`, because alert agents would ignore a
+      // successful `monitor` operation.
       CRM_alert_task: isOver ? 'start' : 'monitor',
       CRM_alert_interval: '0',
       CRM_alert_rc: isOver ? '0' : '1',

@@ -185,10 +185,10 @@ function heedNote(
 type Dated = Note & {readonly atMs: number};
 
 /**
- * True if another node's note reports a later alert than the last one recorded in this entry. The
- * later alert can be the first one about the fault, a reminder, or the message that the fault is
- * over. A "fault is over" note is not accepted after a "problem" alert until this node, too,
- * considers the fault over.
+ * True if another node's note is newer than what this node has recorded about the alert (`own`). If
+ * nothing is recorded, every note is newer. After a `problem` alert, a later `problem` note (a
+ * reminder) is newer. So is a `clear` note ("the fault is over"), but only once this node has also
+ * seen the fault end.
  */
 function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
   if (own.said === 'nothing') return true;
@@ -197,8 +197,8 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
 }
 
 /**
- * Each node generates its own id when it first sees a fault, so one fault can have several ids.
- * Returns true if a note with a different id is still about the fault in this entry.
+ * Returns true if another node's note is about the same fault as this entry, although their ids
+ * differ. Ids can differ because each node generates its own id when it first sees a fault.
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;

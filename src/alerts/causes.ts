@@ -92,8 +92,9 @@ function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
  * must get the same result.
  */
 function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
-  // Every node that reports CONFIG_SKEW lists the peers whose configuration differs from its own.
-  // These lists differ, so the key must not contain them.
+  // A CONFIG_SKEW fault lists the peers whose configuration differs from that of the reporting
+  // node. Each node thus has a different list. Leave the list out, so that all nodes get the same
+  // key.
   if (kind === 'CONFIG_SKEW') return '';
   if (subject !== '') return subject;
   const named = nodesIn(view, title);

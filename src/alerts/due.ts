@@ -33,9 +33,9 @@ export function dueNow(entry: Entry, alert: AlertConfig, {node, nowMs, rank}: Tu
   // After a failed delivery, wait until the retry is due. If the retry time is further away than
   // the longest retry delay, the clock must have been set back. In that case, do not wait.
   if (telling.nextMs > nowMs && telling.nextMs - nowMs <= pausesMs[1]) return null;
-  // The node that sent the last alert about this fault also sends the reminders and the message
-  // that the fault is over. The other nodes wait longer, so they send these messages only if that
-  // node fails.
+  // The number of nodes whose turn to send comes before ours. The node that sent the last alert
+  // about this fault goes first, so it also sends the reminders and the message that the fault is
+  // over. The other nodes wait for their turn, and send only if that node has not done so.
   const before = telling.by === null ? rank : telling.by === node ? 0 : rank + 1;
   const turnMs = before * (alert.timeoutMs + standInMs);
   if (telling.said === 'clear') return null;

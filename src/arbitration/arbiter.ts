@@ -13,8 +13,8 @@
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 
 /**
- * The entry `node`. It is attached to an etcd lease, so etcd deletes it when the node stops
- * renewing that lease.
+ * The arbiter entry named `node`, which shows that a node holds its lease. etcd deletes the entry
+ * when the node stops renewing the lease.
  */
 export interface NodeEntry {
   /** Identifies the run of the daemon that holds the lease. It changes when the daemon restarts. */

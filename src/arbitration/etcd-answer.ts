@@ -67,10 +67,12 @@ function judgeError(detail: string, status: number, code: number | null): Refusa
   if (code === codes.unauthenticated || noToken.test(detail)) {
     return refused('credentials', detail, 'log-in');
   }
-  // The JSON gateway is a proxy inside etcd that forwards HTTP requests to etcd's gRPC API. This
-  // error means that the gateway could not connect to that API. For this connection, the gateway
-  // presents etcd's server certificate as a client certificate. If the certificate is not valid for
-  // client authentication, the connection fails although etcd is healthy.
+  // This error means that etcd's JSON gateway could not connect to etcd's gRPC API. The gateway is
+  // a proxy inside etcd that forwards HTTP requests to that API.
+  //
+  // The error can occur although etcd is healthy. The gateway presents etcd's server certificate as
+  // its client certificate, so the connection fails if that certificate is not valid for client
+  // authentication.
   if (code === codes.unavailable && !detail.startsWith('etcdserver:')) {
     const remedy =
       'if etcd runs with --client-cert-auth, ' +

@@ -1,9 +1,9 @@
 /**
  * Decides whether the arbiter (etcd) proves that the peer has stopped its services. A missing lease
- * is not enough: the peer may never have used the arbiter, or may get a new lease at any moment. So
- * this node first writes a takeover mark, an etcd entry that denies the peer a new lease until it
- * has stopped its services. The write succeeds only if the peer has used the arbiter before and has
- * no lease now. An unreachable arbiter proves nothing.
+ * is not enough: the peer might never have used the arbiter, or could get a new lease at any
+ * moment. So this node first writes a takeover mark into etcd. The mark denies the peer a new lease
+ * until the peer has stopped its services. The write succeeds only if the peer has used the arbiter
+ * before and has no lease now. An unreachable arbiter proves nothing.
  */
 
 import {formatAge} from '../kernel/duration.ts';

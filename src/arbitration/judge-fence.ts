@@ -9,9 +9,9 @@ import {proofNeeded, proofRank} from './types.ts';
 import type {JudgeQuestion} from './types.ts';
 
 /**
- * Returns the decision to fence the peer, or null if it should not be fenced. After null, the
- * caller decides from the other evidence. Despite its name, `disk` is the combined decision from
- * the disk lease, the arbiter and the node majority.
+ * Returns the decision to fence the peer. Returns null if the peer should not be fenced, and the
+ * caller then decides from the other evidence. The parameter `disk` covers more than the disk: it
+ * is the combined decision from the disk lease, the arbiter and the node majority.
  */
 export function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
   const {peer, own, serviceClass, takeover} = question;
@@ -41,10 +41,10 @@ export function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
   if (!isTold || own.isolated || part.decision !== 'refuse') return part;
   const clauses = [...part.clauses, 'D10'];
   if (fence === 'damped') {
-    // Automatic fencing is paused because the peer was fenced recently. A message about the pause
-    // could lead the operator to fence the peer by hand. That is safe only if this node would have
-    // fenced the peer without the pause. So repeat the decision without the pause, and mention the
-    // pause only if the result is to fence.
+    // Automatic fencing is paused because the peer was fenced recently. Mention the pause only if
+    // this node would otherwise fence the peer. In any other case, the message could lead the
+    // operator to fence the peer by hand when that is not safe. To find out, ask `judgeFence` as if
+    // there were no pause.
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;

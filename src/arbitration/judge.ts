@@ -210,9 +210,9 @@ function judgeRest(question: JudgeQuestion, lease: Part | null): Part {
     return enough(question, lease);
   }
   // If all links of this node are down, the peer's silence proves nothing, so the takeover is
-  // refused. There is one exception, because direct cables also lose carrier when the peer dies. If
-  // the service needs an expired lease as proof, and the peer's lease is still running out, keep
-  // waiting: the lease can prove the stop without any link.
+  // normally refused. But the cause may be that the peer has died, because direct cables then lose
+  // carrier. So wait instead of refusing if the service needs an expired lease as proof and the
+  // peer's lease has not expired yet. A lease can prove the stop without any link.
   const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
   if (own.isolated && !(leased && lease?.decision === 'wait')) {
     const detail =

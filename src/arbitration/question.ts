@@ -150,7 +150,10 @@ const kept = fields<KeptQuestion>({
   own,
 });
 
-/** Returns the question, or an error message that says why the decision can not be replayed. */
+/**
+ * Validates the recorded inputs of a takeover decision (the "question"), so that the decision can
+ * be replayed. Returns the question, or an error message that says why a replay is not possible.
+ */
 export function parseQuestion(value: unknown): Result<JudgeQuestion, string> {
   if (value === undefined)
     return err('this decision was recorded by a version that did not save the evidence');

@@ -68,9 +68,9 @@ export interface DiskEvidence {
   readonly waitMs: number;
   readonly deadMs: number;
   /**
-   * The longest time from the moment at which the peer loses the right to run services until they
-   * are down, because the peer has stopped them or its watchdog has reset it (rules I4 and I5 of
-   * docs/safety.md).
+   * The longest time that the peer's services can keep running after the peer has lost the right to
+   * run them. By then, either the peer has stopped them or its watchdog has reset the node (rules
+   * I4 and I5 of docs/safety.md).
    */
   readonly stopMs: number;
   /**
@@ -104,8 +104,8 @@ export interface ArbiterEvidence {
    */
   readonly markedMs: number | null;
   /**
-   * The longest time from the moment at which the peer loses the right to run services until they
-   * are down, because the peer has stopped them or its watchdog has reset it.
+   * The longest time that the peer's services can keep running after the peer has lost the right to
+   * run them. By then, either the peer has stopped them or its watchdog has reset the machine.
    */
   readonly stopMs: number;
   /**

@@ -55,8 +55,8 @@ export function presumedOptions(identity: string): number {
 }
 
 /**
- * Returns null if this watchdog resets the node even after the daemon was killed. Otherwise returns
- * the reason why it may not.
+ * Returns why this watchdog might fail to reset the node after the daemon is killed. Null if the
+ * watchdog is certain to reset the node in that case.
  */
 export function weaknessOfDriver(driver: DriverNature): string | null {
   const options = optionsOf(driver);
@@ -72,7 +72,10 @@ export function weaknessOfDriver(driver: DriverNature): string | null {
   );
 }
 
-/** Returns why this watchdog would not reset the node when it expires. Null if it would. */
+/**
+ * Checks that this watchdog resets the node when its timer expires. Returns null if it does,
+ * otherwise a message that says why not.
+ */
 export function resetsNothing(driver: DriverNature): string | null {
   const {action} = driver;
   if (action !== null && !resets.includes(action)) {

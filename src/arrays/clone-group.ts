@@ -47,8 +47,8 @@ function blocksOf(text: string): readonly Block[] {
   for (const line of text.split('\n')) {
     const [, name = '', value = ''] = /^\s*(\S.*?)\s*:\s+(.*?)\s*$/.exec(line) ?? [];
     if (name === 'Device Physical Name') blocks.push(new Map());
-    // If a field appears twice in a block, keep the first value. It describes the device itself,
-    // whereas the second describes the other device of the clone session.
+    // If a field appears twice in a block, keep the first value. The first describes this block's
+    // device, and the second describes its partner in the clone session.
     const block = blocks.at(-1);
     if (name !== '' && block?.has(name) === false) block.set(name, value);
   }

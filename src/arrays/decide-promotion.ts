@@ -61,8 +61,8 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
   const text =
     `both arrays are writable: ${here.group} on ${here.array} is ${role}, and ${where} ` +
     `is ${theirs.known}`;
-  // Both sides are writable, and their data may differ. A forced start uses the data on this side.
-  // It sends no command.
+  // Both arrays are writable, and their data might differ. A forced start uses the data on the
+  // local array. That array is already writable, so no command needs to be sent to it.
   if (order.forced)
     return decide(
       'done',
@@ -169,10 +169,10 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
 }
 
 /**
- * Decides whether to promote the local volumes while replication is stopped. A planned role swap
- * first stops the replication itself, so if this same request has sent the stop, the promotion is
- * safe. If replication had stopped before the request, the other array might have newer data, so
- * `--force` is required.
+ * Decides whether to promote the local volumes while replication is stopped. If this request
+ * stopped the replication, as the first step of a planned role swap, the promotion is safe. If
+ * replication had stopped before the request, the other array might have newer data, so `--force`
+ * is required.
  */
 function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): CopyDecision {
   if (partner.status !== 'Stopped') {

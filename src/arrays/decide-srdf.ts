@@ -105,8 +105,9 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
         );
   }
   if (word === 'partitioned' || word === 'suspended') {
-    // `Partitioned` and `Suspended` do not tell whether R2 (the local array) has already been
-    // promoted. Writable local devices show that it has, and the start then needs no command.
+    // The local array is the replica side (R2). In the pair states `Partitioned` and `Suspended`, a
+    // failover to it may or may not have happened already. If the local devices are writable, it
+    // has happened, and the start needs no command.
     if (known.writable === true) return done(known);
     if (known.writable === null)
       return refuse(
@@ -129,7 +130,8 @@ const start: Table = (known, order) =>
   known.side === 'R1' ? startFirst(known) : startSecond(known, order);
 
 /**
- * Decides an `update`, which overwrites R2. The daemon has already checked that no service uses R2.
+ * Decides the next step of an `update`, which overwrites R2, the target side of the SRDF mirror.
+ * The daemon has already checked that no service uses R2.
  */
 const update: Table = (known, order) => {
   if (['synchronized', 'syncinprog'].includes(known.word)) return done(known);

@@ -7,8 +7,9 @@ import {standbyStatus, type CopyGroup} from './remote-copy.ts';
 export interface GroupWanted {
   readonly name: string;
   /**
-   * The arrays that the service's other nodes use. A group that replicates to two arrays is listed
-   * twice, and these names select the right row.
+   * The names of the storage arrays that the service's other nodes use. If a group replicates to
+   * two arrays, the list of groups has one row for each. A row whose target is named here is
+   * preferred.
    */
   readonly targets: readonly string[];
 }
@@ -32,9 +33,9 @@ export function groupIn(
   const meant = rows.filter(({target}) => targets.includes(target));
   const among = meant.length > 0 ? meant : rows;
   const used = among.filter(({status}) => status.text !== standbyStatus);
-  // A group that replicates to two arrays has one row for each target array. Promoting a target
-  // array stops the replication to it. So prefer a row whose status is not `Started`: otherwise the
-  // healthy row would hide a promotion from the caller.
+  // Prefer a row whose status is not `Started`, so that the caller notices a promotion. A group
+  // that replicates to two arrays has one row for each of them. If one array is promoted, the
+  // replication to it stops, but the row of the other array still shows `Started`.
   const group = used.find(({status}) => status.known !== 'Started') ?? used[0] ?? among[0];
   if (group === undefined) return {kind: 'missing'};
   return group.fault === null ? {kind: 'group', group} : unreadable(group);

@@ -13,8 +13,8 @@ function output(stream: NodeJS.WriteStream): Output {
   return {
     write: (text) => void stream.write(text),
     isTerminal: stream.isTTY,
-    // A getter, because the terminal may be resized. Some terminals report 0, so there is a
-    // default.
+    // This is a getter so that the width is still correct after the terminal is resized. Some
+    // terminals report a width of 0. Then 80 is used.
     get columns() {
       return stream.columns || 80;
     },

@@ -8,7 +8,10 @@ import {readIni, unquote} from './ini.ts';
 
 const path: KeyPath = {section: 'cluster', key: 'nodes', scope: null};
 
-/** Returns the new texts of the files that change. The new node becomes the last one. */
+/**
+ * Adds `node` to the end of the node lists. Returns the new text of each file that this changes, by
+ * file name.
+ */
 export function addNode(
   texts: ReadonlyMap<string, string>,
   node: string,

@@ -108,9 +108,9 @@ function checkEndpoints(endpoints: readonly string[], place: Place, report: Repo
     const message = `the etcd endpoint ${quote(plain[0]!)} is not encrypted`;
     report('HA_CONF_ARBITER_PLAIN', place, message);
   }
-  // Warn if etcd has exactly two members. It then stops if either member fails, so it is less
-  // reliable than a single member. A single member causes no warning, because services keep running
-  // while etcd is down.
+  // Warn if etcd has exactly two members. Such an etcd cluster stops if either member fails, so it
+  // is less reliable than an etcd with one member. An etcd with one member is accepted without a
+  // warning, because services keep running while etcd is down.
   if (endpoints.length === 2) {
     const message =
       '"endpoints" lists two etcd members. ' +

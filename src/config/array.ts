@@ -1,7 +1,7 @@
 /**
  * Reads `[array#NAME]` of cluster.conf, which says how the nodes access a storage array. Resources
- * refer to the array by NAME. Other arrays that replicate to this array know it by a "target name",
- * and NAME must be the same as that target name.
+ * refer to the array by NAME. If other arrays replicate to this array, NAME must be the name under
+ * which they know it (its "target name").
  */
 
 import {quote, type Report} from './findings.ts';
@@ -130,8 +130,8 @@ function missing(values: ArraySection, key: Key, hint: string, report: Report): 
 /** The keys of each method, besides `type`, `method` and `timeout`. */
 const keysOf: Readonly<Record<ArrayAccess['method'], readonly Key[]>> = {
   ssh: ['manager', 'port', 'username', 'key', 'hostkey', 'legacy_algorithms'],
-  // `manager` is listed only so that it is not reported as unused. The method `cli` runs the
-  // array's command-line client, which does not need this key.
+  // The method `cli` runs the array's command-line client, which does not need `manager`. The key
+  // is listed here only so that a section that sets it gets no report of an unused key.
   cli: ['manager', 'cli', 'pwf'],
   proxy: ['manager', 'port', 'uuid', 'ca_file'],
 };

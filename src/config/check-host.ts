@@ -86,8 +86,8 @@ function checkAddresses(
 }
 
 /**
- * Returns the interface that an address needs. Null if it needs none, or if the resource is no
- * address.
+ * Returns the network interface of this host that an IP address resource needs. Null if the
+ * resource needs no interface, or is not an IP address resource.
  */
 function deviceOf(resource: ResourceConfig): string | null {
   if (resource.type === 'ip.netns') return resource.plug?.device ?? null;

@@ -6,15 +6,16 @@ import type {HostFacts} from './host-facts.ts';
 import {storedOf, type ResourceConfig} from './resources/table.ts';
 
 /**
- * Returns the key for the map `HostFacts.stored`. That map holds the problems found in the files
- * from which resources read environment variables, and `value` describes one such file or pattern.
+ * Returns the key under which `HostFacts.stored` holds the problem, if any, that was found for
+ * `value`. `value` describes a file, or a pattern of files, from which a resource reads environment
+ * variables.
  */
 export const storedKey = (value: StoredValue): string =>
   `${value.reader} ${storedPath(value)}${value.naming === undefined ? '' : ` ${value.naming}`}`;
 
 /**
- * Reports missing or unusable files, each one once. These are only warnings, so that the daemon can
- * still stop the service.
+ * Reports each missing or unusable file once. These are warnings and not errors, because the
+ * configuration must stay valid for the daemon to be able to stop the service.
  */
 export function checkStored(
   resources: readonly ResourceConfig[],

@@ -1,6 +1,7 @@
 /**
- * The key `mode` in [DEFAULT] of OpenSVC 1.x, which puts the whole service into a container or a
- * virtual machine. Such a file has no `[container#N]`. A normal service has `mode = hosted`.
+ * Handles the key `mode` in [DEFAULT]. In OpenSVC 1.x, this key puts the whole service into a
+ * container or a virtual machine, without any `[container#N]` section. A service that runs directly
+ * on the host has `mode = hosted`.
  */
 
 import {isMeantAsLauncher} from '../kernel/launcher-name.ts';

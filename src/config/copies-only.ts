@@ -43,13 +43,14 @@ export function withOwnFlag(
 }
 
 /**
- * True if, by default, only an operator starts the service. This is the case if it has sync
- * resources and the flag that `withOwnFlag` added. The node on which such a service starts
- * overwrites the data of the other nodes, so an operator should choose that node.
+ * True if the service is by default not started automatically, but only by an operator. This
+ * applies to a service that has sync resources and the flag resource from `withOwnFlag`. An
+ * operator should choose where such a service starts, because that node then overwrites the data of
+ * the other nodes.
  */
 export function startsByOrder({resources}: SortedSections): boolean {
   const flag = resources.find(({section}) => section.name === ownFlag)?.section;
-  // A line number above 0 means that the user wrote the section `[fs#i0]` in the file. For backward
-  // compatibility, such a service counts too, even without sync resources.
+  // The flag that ha adds has line 0. If the user wrote `[fs#i0]` in the file instead, the service
+  // waits for an operator even without sync resources, for backward compatibility.
   return flag !== undefined && (flag.line > 0 || resources.some((one) => isOf('sync', one)));
 }

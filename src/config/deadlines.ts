@@ -23,8 +23,8 @@ export const monitorMsDefault = 10_000;
 /** The default number of local restarts of a failed resource before the service moves. */
 export const restartsDefault = 1;
 /**
- * By default, a resource's restart counter is reset after this many ms. 0 means that it is reset at
- * the next start of the service.
+ * The default time after which a resource's restart counter is reset, ms. 0 means no time limit:
+ * the counter is only reset at the next start of the service.
  */
 export const failureMemoryMsDefault = 0;
 /**

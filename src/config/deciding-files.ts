@@ -57,8 +57,9 @@ export const decidingKinds = {
     files: 'the configuration files of LXC containers (`cf`) and of HAST (`conf`)',
     code: 'HA_CONF_FILE_WRITABLE',
   },
-  // It is only a warning, not an error, if another user can change these files. On a host that also
-  // runs etcd they often belong to the etcd user, who could stop the arbiter anyway.
+  // If another user can change the arbiter's credentials, that is only a warning, not an error. On
+  // a host that also runs etcd, these files often belong to the etcd user, who could stop the
+  // arbiter anyway.
   arbiter: {files: 'credentials of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 
@@ -90,8 +91,9 @@ export interface DecidingFile {
 }
 
 /**
- * The files that the node `own` reads. `own` is undefined if this host is not a node of the
- * cluster.
+ * Lists the files that control the daemon on the node `own`: the configuration directory, its
+ * files, and the files that the configuration names for this node. If this host is not a node of
+ * the cluster, `own` is undefined and the last group is left out.
  */
 export function* decidingFiles(
   config: ClusterConfig,

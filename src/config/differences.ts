@@ -93,8 +93,8 @@ function fileLines(
   if (theirs === undefined) return [`${file}: only ${at(names.ours)}`];
   const keys = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])];
   const differing = keys.filter((key) => ours[key] !== theirs[key]);
-  // A folder's differences are worded differently: its keys are file paths, and its values are a
-  // checksum and a mode.
+  // A name that ends in `.d` is a folder, and needs its own wording. Each key of a folder is the
+  // path of a file, and the value holds the checksum and mode of that file.
   const isFolder = file.endsWith('.d');
   return differing.map((key) =>
     isFolder

@@ -1,8 +1,8 @@
 /**
- * Checksums of the settings that must be the same on all nodes. No node acts automatically while
- * they differ. They are computed from the values and not from the text. So comments, the order of
- * sections, paths of commands and names of interfaces may differ. docs/configuration.md lists the
- * compared settings.
+ * Checksums of the settings that must be the same on all nodes. As long as the checksums differ, no
+ * node acts automatically. Only the parsed values of these settings count, not the text of the
+ * files. Comments, the order of sections, paths of commands and names of interfaces are not
+ * compared. docs/configuration.md lists the compared settings.
  */
 
 import {digestText} from '../kernel/hash.ts';

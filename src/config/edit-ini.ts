@@ -187,8 +187,8 @@ function replaced(text: string, entry: IniEntry, written: string): string {
 }
 
 /**
- * Returns the line with the new value. Its comment stays in the same column if the value is short
- * enough.
+ * Returns the line with the new value. A comment at the end of the line stays in the same column if
+ * the value is short enough.
  */
 function withValue(line: string, written: string): string {
   const [, head = '', body = '', end = ''] =

@@ -21,8 +21,8 @@ export function fencePrograms({method}: FenceConfig): readonly string[] {
 }
 
 /**
- * Returns the sections that this host uses. These are the sections of the other nodes, because a
- * node does not fence itself.
+ * Returns the fence sections that the node `own` uses: those that describe how to fence the other
+ * nodes. A node does not use its own section.
  */
 export function fencesOn(
   config: Pick<ClusterConfig, 'fences'>,

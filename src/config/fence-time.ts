@@ -69,10 +69,10 @@ export function biasMs(config: Fenced, node: NodeName): number {
  * Returns the shortest and the longest time in ms that the node `own` waits before it fences
  * `node`.
  *
- * Two nodes must not fence each other at the same time. So `own` waits for the fence delay of
- * `node` if it believes that it runs fewer services than `node`. Both nodes can believe this at
- * once. To break that tie, the node that is listed later in `nodes` waits longer: for the sum of
- * both nodes' fence delays.
+ * The wait keeps two nodes from fencing each other at the same time. The node that believes it runs
+ * fewer services is the one that waits, for the fence delay of the other node. If both believe
+ * this, both wait. To break that tie, the node that is listed later in `nodes` waits longer: for
+ * the sum of both nodes' fence delays.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,

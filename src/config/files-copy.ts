@@ -1,7 +1,7 @@
 /**
- * `[sync#i0]` says when the configuration files of a service are copied automatically to its other
- * nodes, and which commands run before and after a transfer. `ha sync` copies these files even
- * without this section.
+ * Reads the section `[sync#i0]`. It sets the schedule for copying a service's configuration files
+ * to the service's other nodes, and the commands to run before and after a transfer. `ha sync`
+ * copies these files even without this section.
  */
 
 import type {Schedule} from '../kernel/schedule/types.ts';

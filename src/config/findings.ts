@@ -1,6 +1,7 @@
 /**
- * Findings are collected instead of thrown, so that one run reports everything that is wrong. Each
- * severity has its own limit, so that many notes never hide an error.
+ * Collects the findings (errors, warnings and notes) about a configuration. They are not thrown, so
+ * that one run reports everything that is wrong. The number of findings is limited for each
+ * severity separately, so that a flood of notes can not crowd out an error.
  */
 
 import {hideSecretWords} from '../kernel/secret-names.ts';

@@ -40,7 +40,10 @@ export interface HostFacts {
     readonly fault?: string;
     /** True if the key is a known example or was typed by hand. Absent if this was not checked. */
     readonly isSample?: boolean;
-    /** True if the file does not contain one or two valid keys. Absent if this was not checked. */
+    /**
+     * True if the content is not a valid key file, which holds one or two keys. Absent if this was
+     * not checked.
+     */
     readonly isMalformed?: boolean;
   } | null;
   /**
@@ -86,23 +89,23 @@ export interface HostFacts {
   /** Interfaces of this host; null: not known. */
   readonly interfaces: readonly string[] | null;
   /**
-   * Maps the path of each script to its fault, such as `missing` or `not executable`. Empty if the
-   * script has no fault.
+   * Maps the path of each script to its fault, such as `missing` or `not executable`. A script
+   * without a fault maps to the empty string.
    */
   readonly scripts: ReadonlyMap<string, string>;
   /**
-   * The programs that the resources use. The value says why the program can not run. Empty if it
-   * can run. Absent if this was not checked.
+   * Maps each program that a resource uses to the reason why the program can not run, or to an
+   * empty string if it can. The map is absent if the programs were not checked.
    */
   readonly programs?: ReadonlyMap<string, string>;
   /**
-   * Maps the `launchKey` of each command to the reason why the command can not start. Empty if it
-   * can start. Absent if this was not checked.
+   * Maps the `launchKey` of each command to the reason why the command can not start. The reason is
+   * an empty string if the command can start. The map is absent if the commands were not checked.
    */
   readonly launches?: ReadonlyMap<string, string>;
   /**
-   * Problems with the files from which resources read environment variables, by `storedKey`. Absent
-   * if this was not checked.
+   * Problems with the files from which resources read environment variables. The keys of the map
+   * come from the function `storedKey`. Absent if the files were not checked.
    */
   readonly stored?: ReadonlyMap<string, StoredFact>;
   /** Resource agents by `PROVIDER/NAME`. Absent: not checked. */

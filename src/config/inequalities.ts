@@ -180,10 +180,11 @@ export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number
 }
 
 /**
- * Returns how many ms before its peers' last heartbeat acknowledgements expire a node must begin to
- * stop a service. An acknowledgement is a peer's promise not to take over for `promisedMs`, so the
- * stop should be over by then. The result is `stopMs`, the time that the stop needs, but at most a
- * fifth of `promisedMs`.
+ * Returns the time reserved for stopping a service, in ms. A peer that acknowledges a heartbeat
+ * promises not to take over for `promisedMs`, and the stop should be over before that promise
+ * expires. A node must therefore begin the stop when only the reserved time is left of its peers'
+ * last promises. The result is `stopMs`, the time that the stop needs, but at most a fifth of
+ * `promisedMs`.
  */
 export function promiseReserveMs(stopMs: number, promisedMs: number): number {
   return Math.min(stopMs, promisedMs / 5);
@@ -212,9 +213,9 @@ export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): num
 
 /**
  * Returns how many ms a service can keep running after its active node has lost the right to run
- * it. After this time, the node has stopped the service, or its watchdog has reset it. A stop is
- * allowed half a lease time. `owner` has the lease time and watchdog timeout that the node
- * announced.
+ * it. This is the longer of two times: the time allowed for stopping the service, which is half a
+ * lease time, and the time until the watchdog resets the node. `owner` holds the lease time and
+ * watchdog timeout that the node announced.
  */
 export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {
   const {leaseMs, watchdogMs, clockErrorRatio} = owner;

@@ -104,8 +104,9 @@ function readLine(state: ReaderState, line: Line, report: Report): void {
 }
 
 /**
- * Saves a trailing `;` comment in the last entry, as `cut`. If the entry turns out to be a command,
- * a later check warns that the text after `;` is not run.
+ * If a `;` comment follows the value of the entry just read, saves that comment in the entry's
+ * field `cut`. If the value turns out to be a command, a later check warns that the text after `;`
+ * is not run.
  */
 function noteCut({section}: ReaderState, comment: string): void {
   const cut = comment.trim();

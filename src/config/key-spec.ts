@@ -15,8 +15,8 @@ interface KeyBase {
   /** True if `key@node` is allowed. */
   readonly scoped?: true;
   /**
-   * True if a resource does not inherit this key from [DEFAULT], because a key of that name means
-   * something else there or is not valid there.
+   * True if a resource does not inherit this key from [DEFAULT]. This is for keys whose name has
+   * another meaning in [DEFAULT], or is not valid in [DEFAULT].
    */
   readonly ownOnly?: true;
   /**
@@ -40,8 +40,8 @@ export interface DurationKey extends KeyBase {
   /** `m` if a number without a unit means minutes. By default it means seconds. */
   readonly bare?: 'm';
   /**
-   * True if a time that is above 0 but below `minMs` is not an error. It is raised to `minMs`, with
-   * a warning.
+   * If true, a time above 0 but below `minMs` is raised to `minMs` with a warning, instead of being
+   * rejected.
    */
   readonly isRaised?: true;
 }
@@ -103,7 +103,8 @@ interface TextKey extends KeyBase {
 interface CommandKey extends KeyBase {
   readonly type: 'command';
   /**
-   * True if the program must be given by absolute path, because the wrong one could cause damage.
+   * True if the program must be given by absolute path. This is set for keys such as a fence
+   * command, where running another program of the same name from PATH could cause damage.
    */
   readonly pathOnly?: true;
   /** True if a compound command such as `A && B` is allowed. It runs in a shell. */

@@ -129,8 +129,8 @@ export function defaultKeyFate(key: string, section = 'DEFAULT'): KeyFate {
 }
 
 /**
- * True for a key that every resource section accepts, with or without an effect. In `[ocf#N]` such
- * a key is never a parameter of the agent.
+ * True for a key that ha recognizes in every resource section, even if it ignores or refuses that
+ * key. In `[ocf#N]` such a key is never a parameter of the agent.
  */
 export function isResourceKey(key: string): boolean {
   const isCommon = Object.hasOwn(sharedKeys, key);
@@ -144,8 +144,9 @@ export function isResourceKey(key: string): boolean {
 }
 
 /**
- * Decides how to report a key that this resource type does not support. If the key is common to
- * resource sections in general, it is reported as having no effect here, not as unknown.
+ * Decides how to report a key that this resource type does not support. A key that resource
+ * sections generally accept, such as `restarts`, is reported as having no effect here instead of as
+ * unknown.
  */
 export function resourceKeyFate(key: string, section: string): KeyFate {
   const isCommon = key === 'restarts' || Object.hasOwn(sharedKeys, key);

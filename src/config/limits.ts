@@ -43,5 +43,5 @@ export const slotBlocksMax = limits.cluster.slotBlocks.most;
  * the number small enough for a heartbeat message, and the byte offset small enough for 64 bits.
  */
 export const slotBlockMax = limits.cluster.slot.most;
-/** Smallest size of `secret.key` in bytes that can hold a key of 256 bits in hexadecimal. */
+/** The minimum size of `secret.key` in bytes. A key of 256 bits takes 64 hexadecimal digits. */
 export const secretBytesMin = 64;

@@ -22,9 +22,9 @@ export interface OpenhaMediaOptions {
   readonly nodes: readonly string[];
   readonly report: Report;
   /**
-   * The timeout for one disk access, ms. It depends on the key `profile`. If a disk's TIMEOUT (its
-   * dead time) in the monitor file is too short for this value, the disk gets a lower one, but at
-   * least `ioMsMin`. See `ioPerDead`.
+   * The timeout for one disk access, ms. Its value depends on the key `profile`. A disk gets a
+   * shorter timeout if this one does not fit `ioPerDead` times into the disk's dead time (TIMEOUT
+   * in the monitor file). The timeout is never shortened below `ioMsMin`.
    */
   readonly ioMs: number;
   readonly clockErrorRatio: number;
@@ -73,9 +73,9 @@ function isKnownNode(line: MonitorLine, options: OpenhaMediaOptions): boolean {
 }
 
 /**
- * Groups the lines by the key that `keyOf` returns, with at most one line per node in each group.
- * If a node has a second line with the same key, that line goes into a second group. A group may
- * lack the lines of some nodes.
+ * Groups the lines of the monitor file by the key that `keyOf` returns. A group has at most one
+ * line from each node, and can have none from some nodes. If a node has a second line with the same
+ * key, that line goes into a second group.
  */
 function groupsByKey<Line extends MonitorLine>(
   lines: readonly Line[],
@@ -93,8 +93,8 @@ function groupsByKey<Line extends MonitorLine>(
 }
 
 /**
- * Groups the lines, and returns only the groups that have a line for every node. For an incomplete
- * group, the nodes without a line are reported.
+ * Groups the heartbeat lines of the OpenHA file by `keyOf`, and returns only the groups that have a
+ * line for every node. For each other group, it reports which nodes have no line.
  */
 function completeGroups<Line extends MonitorLine>(
   lines: readonly Line[],
@@ -111,8 +111,9 @@ function completeGroups<Line extends MonitorLine>(
 }
 
 /**
- * Groups network lines into heartbeats, with one line per node in each. Lines that name the same
- * interface are grouped first. The remaining lines are grouped by their order in the file.
+ * Groups the network lines of an OpenHA configuration into heartbeats. A heartbeat needs one line
+ * from each node. If every node has a line for the same interface name, those lines form a
+ * heartbeat. The remaining lines are grouped by their order in the file.
  */
 function netGroups(
   lines: readonly NetLine[],
@@ -246,8 +247,9 @@ function warnUneven(group: Group<NetLine>, report: Report): void {
 }
 
 /**
- * Creates a unicast heartbeat. A line only gives the address that its node sends to. So the address
- * on which a node listens is taken from the line of its peer.
+ * Creates a unicast heartbeat from OpenHA's configuration lines, one for each node. A node's line
+ * gives only the address that it sends to. So the address on which it listens is taken from its
+ * peer's line.
  */
 function unicastLink(group: Group<NetLine>, number: number): LinkDraft {
   const places = placesOf(group);

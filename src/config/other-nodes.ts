@@ -10,8 +10,9 @@ import type {Place} from './place.ts';
 
 export interface OtherNodes {
   /**
-   * The `Report` to use while reading the file for this node. It passes all findings on unchanged.
-   * Use it before `on`, so that this node's errors are not repeated as warnings about other nodes.
+   * The `Report` to use while reading the file for this node. It passes all findings on unchanged,
+   * and remembers them. Read the file for this node first, so that `on` can skip the errors that
+   * were already reported here.
    */
   readonly own: Report;
   /** Reports another node's errors as warnings, and drops its other findings. */

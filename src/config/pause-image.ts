@@ -9,12 +9,16 @@ import {unquote, type IniDocument, type IniSection} from './ini.ts';
 export const pauseImage = 'ghcr.io/opensvc/pause';
 
 /**
- * A container without `image` counts as a pause container only if it has no keys besides these. Any
- * other key suggests that the container should run a program, or that `image` is misspelt.
+ * A container without `image` gets `pauseImage`, which does nothing, only if all its keys are in
+ * this list. Any other key suggests that the container is meant to run a program, or that `image`
+ * is misspelt.
  */
 const plainKeys = ['type', 'name', 'hostname', 'netns', 'rm', 'comment'];
 
-/** Gives the default image of OpenSVC 3 to each container that has no image and nothing to run. */
+/**
+ * Sets `image` to `pauseImage`, the default of OpenSVC 3, in each container section that names
+ * neither an image nor anything to run.
+ */
 export function withPauseImages(document: IniDocument, report: Report): IniDocument {
   const defaults = document.sections.find(({name}) => name === 'DEFAULT');
   if (defaults?.entries.some(({key}) => key.endsWith('image')) === true) return document;

@@ -73,7 +73,11 @@ function promiseMsMin({beatMs, delayMs, stallMs}: TimedConfig['timing']): number
   return beatsTolerated * beatMs + 2 * delayMs + stallMs;
 }
 
-/** Returns the hint for a violation of I1 or I13. It suggests values that satisfy both rules. */
+/**
+ * Returns the hint for a dead time that is too short for timing rule I1 or I13. The hint suggests a
+ * longer `dead` and, if possible, a shorter `beat` as an alternative. Either value satisfies both
+ * rules.
+ */
 function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
   const {delayMs, stallMs} = timing;
   const longestBeatMs = Math.floor((deadMs - 2 * delayMs - stallMs) / beatsTolerated);
@@ -171,8 +175,10 @@ function slowestToStop({
 }
 
 /**
- * I8: a node that has lost its lease in the arbiter, or its majority, must have stopped its
- * services before another node starts them. I5 is the same rule for leases on disks.
+ * Rule I8: a node that has lost its lease in the arbiter, or its majority, must have stopped its
+ * services before another node starts them. Returns a row for each of these two cases that is
+ * configured. The row checks that the other nodes wait at least as long as the lease lasts, despite
+ * clock errors. Rule I5 covers leases on disks.
  */
 export function turnedDownRows({arbiter, quorum, timing, place}: TimedConfig): readonly Row[] {
   const ratio = timing.clockErrorRatio;

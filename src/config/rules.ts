@@ -35,8 +35,8 @@ export interface SafetyRule {
    */
   readonly duty: 'must' | 'should';
   /**
-   * Computes the rule for each link, disk, node or service. Empty if the rule does not apply to
-   * this configuration.
+   * Evaluates the formula with the values of this configuration. Returns one row for each link,
+   * disk, node or service that the rule applies to. Empty if there is none.
    */
   readonly rows: (config: TimedConfig) => readonly Row[];
   /** Returns the explanation that is printed if the rule is not computed for this configuration. */
@@ -44,8 +44,8 @@ export interface SafetyRule {
 }
 
 /**
- * A `rows` function that returns no rows, for rules that are never computed. Such a rule either
- * holds by design, or its formula needs values that are not known.
+ * The `rows` function of rules that are never computed, either because they hold by design, or
+ * because their formula needs values that are not known.
  */
 const none = (): readonly Row[] => [];
 const because = (why: string) => (): string => why;

@@ -32,8 +32,8 @@ export interface SectionContext {
    */
   readonly nodes: readonly string[];
   /**
-   * Decides whether a key that is not in the table is ignored, reported or refused. `section` is
-   * the name of the section.
+   * Decides how to treat a key that is not in the section's table of keys: ignore it, report it or
+   * refuse it. `section` is the name of the section.
    */
   readonly fate?: (key: string, section: string) => KeyFate;
   /**
@@ -175,7 +175,11 @@ function tellFate(
   report(code, entry, message, hint);
 }
 
-/** A value without references is checked once. A value with references is checked for each node. */
+/**
+ * Checks the value of an entry, and returns a function that gives this value for a node. A plain
+ * value is the same everywhere, so it is checked once. A value with references such as `{nodename}`
+ * is evaluated and checked for each node, if the key is allowed to differ between nodes.
+ */
 function valueReader(written: Written, context: SectionContext): Cell['valueOn'] {
   const {entry, spec} = written;
   // ha does not create storage, so commands for `provision` and `unprovision` are not checked.

@@ -107,8 +107,9 @@ export function readServiceFile(
   if (nodes.length === 0) return null;
   const hasOther = own.some(({neutral}) => !neutral);
   if (!hasOther && sections.unsupported === 0) {
-    // If a resource section could not be read, its error already explains why there is nothing to
-    // start. Do not report a second error.
+    // Report this error only if every resource section could be read, that is, if the two lengths
+    // are equal. An unreadable section has its own error, which already explains why there is
+    // nothing to start.
     if (opened.length === own.length)
       options.report('HA_CONF_NO_RESOURCE', wholeFile(source), nothingToStart(source, own));
     return null;
@@ -132,9 +133,9 @@ export function readServiceFile(
   reportWeakClass({serviceClass, place, hasData, nodeCount: nodes.length}, options.report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
-  // Compute the service's checksum from the resources in their order from `draftsOf`, not in their
-  // final start order. The final order (`withSourcesFirst`) puts each bind mount after its source.
-  // Version 0.1 lacks that step, and nodes of both versions must get the same checksum.
+  // Compute the service's checksum from the resources in the order that `draftsOf` returns, because
+  // nodes with version 0.1 must get the same checksum. The final start order can differ:
+  // `withSourcesFirst` moves each bind mount after its source, and version 0.1 does not do that.
   const variants = nodes.map((node) => ({
     node,
     resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
@@ -154,8 +155,9 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
 }
 
 /**
- * With `stonith = yes`, OpenSVC switches a silent node off before it takes the service over. Class
- * `data` asks for the same: proof that the node is off or was reset.
+ * Returns the class of the service. OpenSVC's `stonith = yes` switches a silent node off before a
+ * takeover. That setting therefore selects class `data`, which requires proof that the node is off
+ * or was reset.
  */
 function classOf(
   defaults: Defaults,

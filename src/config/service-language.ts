@@ -47,8 +47,8 @@ function defaultsOf({sections}: IniDocument): IniSection | null {
 }
 
 /**
- * Accepts another spelling of `[DEFAULT]`, such as `[default]`, if the file has only one such
- * section.
+ * Renames a section such as `[default]` or `[Default]` to `[DEFAULT]`. Changes nothing if several
+ * sections have this name, in any mix of upper and lower case.
  */
 function withDefaults(document: IniDocument): IniDocument {
   const found = document.sections.filter(({name}) => name.toUpperCase() === 'DEFAULT');

@@ -43,8 +43,8 @@ export interface SortedSections {
   /** True if a sync section was ignored because it copies nothing. */
   readonly hasIdleCopy: boolean;
   /**
-   * The number of unsupported sections (see `refused`). It is 1 higher if the service needs a
-   * container section but has none.
+   * The number of sections in `refused`, plus 1 if `mode` asks for a container or virtual machine
+   * that the file does not define.
    */
   readonly unsupported: number;
   /** Names of the sections whose family or type is not supported. */
@@ -134,9 +134,9 @@ function reservationBase(section: IniSection, {sections}: IniDocument): IniSecti
 }
 
 /**
- * Reports `scsireserv` in a section such as `[disk#1pr]`, which holds the SCSI reservation settings
- * for `[disk#1]`. The key does not turn the reservation on from that section. As in OpenSVC, it
- * must be in the disk's own section (`base`) or in [DEFAULT].
+ * Reports a `scsireserv` key that has no effect because it is in a section such as `[disk#1pr]`.
+ * That section holds the SCSI reservation settings for `[disk#1]`, but can not turn the reservation
+ * on. As in OpenSVC, `scsireserv` must be in the disk's own section (`base`) or in [DEFAULT].
  */
 function reportMisplaced(
   section: IniSection,

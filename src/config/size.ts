@@ -6,7 +6,10 @@
 
 const units = 'kmgtpe';
 
-/** Returns a number of bytes up to 2^53. Null if the text is not a size, or is ambiguous. */
+/**
+ * Converts a size such as `4k` to bytes. Returns null if the text is not a size, is ambiguous (such
+ * as `4kb`), or means 2^53 bytes or more.
+ */
 export function parseSize(text: string): number | null {
   const match = /^(\d{1,16}(?:[.,]\d{1,9})?)(?:([kmgtpe])(?:i|ib)?)?$/i.exec(text.trim());
   if (match === null) return null;

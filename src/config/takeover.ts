@@ -221,8 +221,9 @@ function isFenced({config, nodes, unfenced}: Question): boolean {
 }
 
 /**
- * Returns one list of waits for each node that could fail: the time from its failure until it has
- * been fenced. Fencing only begins when the node is silent on all network and disk links.
+ * For each node that could fail, lists the waits that add up to the time from its failure until it
+ * has been fenced. The first wait is there because fencing only begins once the node is silent on
+ * all network and disk links.
  */
 function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[])[] {
   const silenceMs = Math.max(
@@ -242,8 +243,8 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
 }
 
 /**
- * How long peers wait before they treat a lease on this disk as expired (W in timing rule I5). If
- * nodes have watchdogs, the wait also covers the longest watchdog timeout.
+ * How many ms peers wait before they treat a lease on this disk as expired. Timing rule I5 calls
+ * this time W. If nodes have watchdogs, the wait also covers the longest watchdog timeout.
  */
 export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
   const watchdogMs = watchdogMsMax(config);
@@ -260,9 +261,9 @@ export function rereadMs({renewMs, ioMs}: DiskConfig): number {
 }
 
 /**
- * Returns the waits for the leases on all disks and in the arbiter. When a disk lease seems to have
- * expired, the disk is read one last time, in case the silent node renewed the lease since the
- * previous read.
+ * Returns the steps that a takeover must wait for until the silent node's lease has expired: one
+ * list per disk, and one for the arbiter, if there is one. The last step for a disk is to read it
+ * once more, in case the silent node renewed the lease since the previous read.
  */
 function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   const onDisks = config.disks.map((disk) => {

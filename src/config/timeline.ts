@@ -31,8 +31,9 @@ export interface Timeline {
 }
 
 /**
- * Computes the grade and the takeover of one service. Only the main site counts, because the
- * disaster site starts the service only on an operator's command.
+ * Computes one service's grade (A to D: how well its data is protected) and the steps and duration
+ * of its takeover. Only the nodes of the main site count, because the disaster site starts the
+ * service only on an operator's command.
  */
 function gradeService(
   config: ClusterConfig,
@@ -49,8 +50,8 @@ function gradeService(
 }
 
 /**
- * Computes the grades, timing rules and takeover times of a configuration. `weak` lists the nodes
- * whose watchdog can not be relied on, such as virtual machines that may be paused.
+ * Computes the safety grades, timing rules and takeover times of a configuration. `weak` lists the
+ * nodes whose watchdog can not be relied on, such as virtual machines that could be paused.
  */
 export function timeline(config: ClusterConfig, weak: ReadonlySet<NodeName> = new Set()): Timeline {
   const timed = {...config, place: {file: 'cluster.conf', line: 0}};

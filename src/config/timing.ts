@@ -24,7 +24,8 @@ const profiles: Readonly<Record<'default' | 'fast', Profile>> = {
 const delayMsDefault = 50;
 const dampingMsDefault = 300_000;
 /**
- * The time that a node may need to boot, ms. Large servers test their memory for minutes before
+ * The default of `startup_fencing`: how long to wait for a node that might still be booting before
+ * it is fenced, ms. The time is long because large servers test their memory for minutes before
  * they boot.
  */
 const startupFencingMsDefault = 900_000;
@@ -49,7 +50,10 @@ export function defaultDeadMs(cluster: ClusterSection): number {
   return cluster.get('dead') ?? profileOf(cluster).deadMs;
 }
 
-/** The longest time for one disk access (D), if the disk heartbeat has no key `io`. */
+/**
+ * The longest time that one disk access is assumed to take, for a disk heartbeat that does not set
+ * the key `io`. docs/safety.md calls this time D.
+ */
 export function defaultIoMs(cluster: ClusterSection): number {
   return profileOf(cluster).ioMs;
 }

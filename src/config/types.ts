@@ -147,8 +147,9 @@ export interface WatchdogConfig {
   readonly mode: 'automatic' | 'required';
   readonly device: string;
   /**
-   * The watchdog resets the node if the daemon has not fed it for this long (T). The daemon
-   * requests this timeout from the driver, but the driver may choose another one.
+   * The watchdog resets the node if the daemon has not fed it for this long. docs/safety.md calls
+   * this time T. The daemon requests this timeout, but the watchdog's driver can choose a different
+   * one.
    */
   readonly timeoutMs: number;
   /**
@@ -206,9 +207,9 @@ export interface FenceConfig {
   /** The number of retries after fencing with this device has failed. */
   readonly retries: number;
   /**
-   * The fence delay, which keeps two nodes from fencing each other. `node` is the node that this
-   * device switches off. If a peer runs fewer services than `node`, the peer waits this long before
-   * it uses the device. Null if the delay is not configured; ha then computes it.
+   * How long a peer waits before it uses this device to switch off `node`. The delay keeps two
+   * nodes from fencing each other: only the one with fewer services waits (docs/safety.md has the
+   * exact rule). Null if the delay is not configured; ha then computes it.
    */
   readonly delayMs: number | null;
   readonly place: Place;

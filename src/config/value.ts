@@ -395,8 +395,9 @@ const usualWord =
   /^(?:-.*|\d+|start|stop|status|restart|reload|check|info|run|up|down|on|off|enable|disable)$/i;
 
 /**
- * Removes quotes around a whole command: `"/opt/web start"`. They are kept around a path that
- * contains a blank: `"/opt/my app/run"`, `"/opt/my app"`.
+ * Removes the quotes if they enclose a program with its arguments, as in `"/opt/web start"`. Keeps
+ * the quotes if the text looks like a single path with a blank in it, as in `"/opt/my app/run"` or
+ * `"/opt/my app"`.
  */
 function withoutQuotes(raw: string): string {
   const inner = unquote(raw);

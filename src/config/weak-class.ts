@@ -6,8 +6,8 @@ import type {ServiceClass} from './types.ts';
 
 export interface WrittenClass {
   /**
-   * The value of the key `class`. Null if the key is not set. Nothing is reported then, because a
-   * service with data gets class `data` by default.
+   * The value of the key `class`, or null if the key is not set. An unset class is never too weak,
+   * because a service with data gets class `data` by default.
    */
   readonly serviceClass: ServiceClass | null;
   readonly place: Place;
@@ -16,7 +16,10 @@ export interface WrittenClass {
   readonly nodeCount: number;
 }
 
-/** Reports a service that has data but not class `data`, unless it has only one node. */
+/**
+ * Reports a service that stores data, for example on a disk, but is configured with a class other
+ * than `data`. A service with only one node is not reported.
+ */
 export function reportWeakClass(written: WrittenClass, report: Report): void {
   const {serviceClass, place, hasData, nodeCount} = written;
   if (serviceClass === null || serviceClass === 'data' || !hasData || nodeCount < 2) return;

@@ -107,7 +107,10 @@ export class FieldReader {
     return found ?? words[0]!;
   }
 
-  /** Reads a field that is itself an object. An error in it also counts for this reader. */
+  /**
+   * Reads a field that is itself an object. An error inside that object also counts as an error of
+   * this reader.
+   */
   nested<Value>(key: string, read: (fields: FieldReader) => Value): Value {
     const fields = new FieldReader(this.#take(key), `${this.#where}.${key}`);
     const value = read(fields);

@@ -69,15 +69,15 @@ export type Request =
       readonly op: 'plan';
       readonly command: Command;
       /**
-       * Only used in the dry run of a move, where one node asks another how it would start a
-       * service. Lists the services that would move to the receiver of this request, in start
-       * order. `command` is the start of the last service in the list.
+       * The services that a move would hand to the node that receives this request, in start order.
+       * Only used in the dry run of a move, to ask the target node how it would start them.
+       * `command` is then a `start` command for the last service in the list.
        */
       readonly handed?: readonly ServiceName[];
     })
   /**
-   * Runs a command. The `end` line is sent when the command has finished. If `wait` is false, it is
-   * sent immediately, with exit code 75.
+   * Runs a command. The `end` line, which ends the response, is sent when the command has finished.
+   * If `wait` is false, that line is sent immediately, with exit code 75 ("still running").
    */
   | (RequestBase & {readonly op: 'command'; readonly command: Command; readonly wait: boolean})
   /**
@@ -187,8 +187,8 @@ export type Request =
   | (RequestBase & {readonly op: 'copy-lags'; readonly service: ServiceName | null})
   /**
    * Node A asks node B for the checksums of B's service files, one per service. `seen` is a digest
-   * of A's own checksums and alarms. If it has changed since A's last request, B schedules a new
-   * comparison of their files.
+   * of A's own checksums and alarms. If `seen` does not match what B last fetched from A, something
+   * has changed on A, so B schedules a new comparison of the files.
    */
   | (RequestBase & {readonly op: 'config-sums'; readonly seen: string})
   /** Returns the files of one service. Only used between daemons. */
@@ -210,8 +210,8 @@ export type Request =
       readonly waitMs: number;
     })
   /**
-   * Returns the public SSH keys of this node (`SshKeys`). The asking node needs them to give this
-   * node access.
+   * Asks a node for its public SSH keys (`SshKeys`). The asking node needs these keys to let that
+   * node log in.
    */
   | (RequestBase & {readonly op: 'ssh-keys'})
   /**
@@ -242,8 +242,9 @@ export type Request =
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & {readonly op: 'reload'})
   /**
-   * Confirms that a request is still wanted. This answers a line of the kind `still-asked`. Only
-   * used between daemons.
+   * Confirms that the earlier request with the id `request` is still wanted. A daemon sends this
+   * when the daemon that received that request asks for confirmation, with a response line of the
+   * kind `still-asked`. Only used between daemons.
    */
   | (RequestBase & {readonly op: 'still-asked'; readonly request: number})
   /** Tells the daemon to stop sending responses to an earlier request, whose id is `request`. */
@@ -257,8 +258,8 @@ export type ReplyLine =
       readonly text: string;
       /**
        * The fraction of the work that is done, from 0 to 1, or null if the total is unknown. If
-       * this field is present, the client shows the message in place of the previous progress
-       * message. If it is absent, the message stays on the screen.
+       * this field is present, the client shows `text` in place of the previous progress message.
+       * Without this field, `text` is an ordinary line that stays on the screen.
        */
       readonly share?: number | null;
     }
@@ -279,8 +280,9 @@ export type ReplyLine =
       /** The status, the plan or other data. Null if there is none. */
       readonly data: unknown;
       /**
-       * Set if the response was too long for one line: the number of `part` lines that were sent
-       * before this one. Joined and decompressed, they give the real `end` line.
+       * A response that is too long for one line is compressed and sent as several `part` lines.
+       * This `end` line is then only a placeholder, and `parts` is the number of those lines. The
+       * client joins and decompresses them to get the real `end` line.
        */
       readonly parts?: number;
     };

@@ -7,7 +7,8 @@ import type {ServiceView} from '../engine/state/view.ts';
 import type {DaemonView} from './daemon-view.ts';
 
 /**
- * Keeps one service with all its details. If `about` is null, keeps all services without details.
+ * Reduces the status to the service named `about`, with all its details. If `about` is null, the
+ * result has all services, but without their details.
  */
 export function narrowView(view: DaemonView, about: string | null, allAlarms = false): DaemonView {
   const part = partsOfView(view)(about);

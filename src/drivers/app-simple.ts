@@ -223,8 +223,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
   const within = withRest(context, sinceMs);
   const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
-  // The stop command never started, yet there is an exit code. So the code is from a wrapper such
-  // as env(1) or setpriv(1), which failed before it could run the command.
+  // An exit code from a stop command that never started must come from a wrapper such as env(1) or
+  // setpriv(1). The wrapper failed before it could run the command, so fall back to SIGTERM.
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
   return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;

@@ -180,10 +180,12 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};
-  // One of the check's environment variables, such as a password, could not be read, and the check
-  // ran without it. So its answer "down" can not be trusted, and the state is `unknown`. But then
-  // no stop could ever be confirmed. So after a successful stop, the resource is reported as one
-  // that can not be probed, and such a resource is assumed to be down after a stop.
+  // The check ran without one of its environment variables, such as a password, because the value
+  // could not be read. Its answer "down" can therefore not be trusted, and the state is `unknown`.
+  //
+  // There is one exception, without which no stop could be confirmed: after a successful stop,
+  // "down" is reported as "can not be probed". With that result, the successful stop is enough for
+  // the resource to count as stopped.
   return seen.state === 'down' && order.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);

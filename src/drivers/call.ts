@@ -92,8 +92,9 @@ const loggedCharsMax = 200;
  */
 const wordCharsMax = 1_024;
 /**
- * The timeout for recording an action on disk, ms. After a timeout, a start or a task is refused,
- * but a stop runs anyway.
+ * Before a command runs, a record of it is written to disk. These are the time limits for that
+ * write, in ms. If the write takes longer, a start or a task (`run`) is refused, but a stop runs
+ * anyway.
  */
 const entryMsMax = {start: 5_000, stop: 500, run: 5_000} as const;
 
@@ -162,8 +163,9 @@ async function callHere(order: Call): Promise<RunResult> {
 }
 
 /**
- * Records an action before its process starts, so that the next daemon can find the process. If the
- * record can not be written, a start or a task is refused, but a stop still runs.
+ * Records an action before its process starts, so that the daemon can find the process again after
+ * a daemon restart. If the record can not be written, a start or a task is refused, but a stop
+ * still runs.
  */
 async function enter(order: Call): Promise<ActionRecord | 'refused' | null> {
   const {host, action, resource, context} = order;

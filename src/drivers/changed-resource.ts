@@ -31,7 +31,11 @@ export class ChangedResources {
     this.#driverOf = driverOf;
   }
 
-  /** Wraps the driver so that it also probes and stops what was started with the old settings. */
+  /**
+   * Wraps the driver to handle a resource whose configuration was changed while it was up. The
+   * wrapper also probes and stops what was started with the old settings, such as the old IP
+   * address.
+   */
   watch(driver: Driver, {type, encap}: ResourceConfig): Driver {
     // `disk.scsireserv` is not watched, because it looks up its disks again at every start.
     if (!named.test(type) || type === 'disk.scsireserv' || encap) return driver;
@@ -82,8 +86,8 @@ export class ChangedResources {
   }
 
   /**
-   * Probes the resource with the settings from before a configuration change. Returns the state
-   * unknown if the old disk or address may still be up, otherwise null.
+   * Checks whether a configuration change has left the old disk or address up, by probing with the
+   * old settings. Returns null if nothing is left, otherwise an outcome with the state `unknown`.
    */
   async #leftOf(resource: ResourceConfig, context: DriverContext): Promise<ProbeOutcome | null> {
     const former = this.#formerOf(resource, context);
@@ -103,9 +107,9 @@ export class ChangedResources {
     const before = this.#up.get(keyOf(resource, context));
     if (before === undefined) return null;
     const text = this.#textOf(before);
-    // If any resource of the service has the old settings now, the old disk or address is still
-    // wanted and must not be cleaned up. This happens, for example, if a section was only
-    // renumbered from `fs#1` to `fs#2`.
+    // Check whether the old settings are still in use by any resource of the service, for example
+    // because `fs#1` was only renumbered to `fs#2`. In that case the old disk or address must not
+    // be cleaned up.
     const isThere = context.service.resources.some(
       (one) => one.type === before.type && this.#textOf(one) === text,
     );

@@ -89,8 +89,9 @@ class OcfAgents {
 
   async stop(order: Order): Promise<StepOutcome> {
     const outcome = await this.#act(order, 'stop');
-    // Remove the resource from `#up` only after a successful stop. After a failed stop it may still
-    // be running, so a probe must not take the exit code "not installed" to mean down.
+    // Remove the resource from `#up` only after a successful stop, because after a failed stop it
+    // may still be running. As long as it is in `#up`, a probe does not take the exit code "not
+    // installed" to mean down.
     if (outcome.kind === 'done') this.#up.delete(keyOf(order));
     return outcome;
   }
@@ -113,7 +114,8 @@ class OcfAgents {
    */
   async #hasRoles(order: Order): Promise<boolean> {
     const {resource, context: around} = order;
-    // A container has its own agents, so the same path may lead to another agent there.
+    // Build the cache key. For an agent inside a container (`encap`), it includes the service and
+    // the resource id, because the same path can be a different agent in each container.
     const place = resource.encap ? `${around.service.name}/${resource.rid}:` : '';
     const path = `${place}${this.pathOf(resource)}`;
     const known = this.#roles.get(path);
@@ -160,8 +162,9 @@ class OcfAgents {
   }
 
   /**
-   * Creates the folder in which agents store their state. In a container without systemd, nobody
-   * else creates it. If this fails, the agent reports what is missing.
+   * Creates the folder in which agents store their state, inside the container. Without systemd in
+   * the container, nothing else would create it. A failure is ignored here, because the agent will
+   * report what is missing.
    */
   async #makeStateFolderInside({resource, context}: Order): Promise<void> {
     const argv = ['mkdir', '-p', '-m', '1755', stateFolder];

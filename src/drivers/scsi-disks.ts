@@ -29,7 +29,10 @@ export interface DiskSearch {
 /** Thrown to abort the search for disks. The message says why no disk was found. */
 class NotFound extends Error {}
 
-/** Maximum number of layers below a device. More layers mean that the devices form a cycle. */
+/**
+ * Maximum number of layers of devices below a device. The search for the underlying disks gives up
+ * at this depth, assuming that the devices form a cycle.
+ */
 const layersMax = 16;
 
 /**
@@ -95,8 +98,8 @@ async function askedOf(
   if (source.kind === 'array') return parseMembers(await ask(membersCommand, search), source.uuid);
   const imported = parsePoolDisks(await ask(poolDisksCommand(source.name), search, [0, 1]));
   if (imported.length > 0) return imported;
-  // The pool is not imported, so the disks are searched for labels with its name. Exit code 2 means
-  // that none was found.
+  // The pool is not imported, so search the disks for labels with the pool's name. Exit code 2
+  // means that no disk has such a label.
   return parseTagged(await ask(taggedCommand(source.name), search, [0, 2]));
 }
 

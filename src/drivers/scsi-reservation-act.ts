@@ -20,9 +20,8 @@ export class Broken extends Error {
 }
 
 /**
- * Maximum number of commands for reserving one disk, as a guard against an endless loop. Normally
- * it takes about one command to remove each key that another node has registered, so this limit is
- * not reached.
+ * Maximum number of commands for reserving one disk, as a guard against an endless loop. A normal
+ * reservation needs far fewer: about one command for each key of another node that must be removed.
  */
 const roundsMax = 64;
 /**

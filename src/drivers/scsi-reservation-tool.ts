@@ -62,7 +62,10 @@ export interface Answer {
 
 const triesMax = 10;
 const pauseMs = 100;
-/** Timeout for one command, ms. It keeps a dead path from using up the time for the other paths. */
+/**
+ * Timeout for one command, ms. Without this limit, a command that hangs on a dead path to the disk
+ * would leave no time to try the other paths.
+ */
 const callMsMax = 10_000;
 
 export function wordsOf(tool: ToolName, order: Order, target: string): readonly string[] {

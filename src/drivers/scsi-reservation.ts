@@ -31,7 +31,7 @@ export function createScsiReservationDriver(
   host: DriverHost,
   tree: HostTree = hostTree,
 ): Driver<ScsiReservation> {
-  /** Caches the disks that were found below a volume group, array or pool, for each resource. */
+  /** Caches, for each resource, the disks that make up its volume group, array or pool. */
   const found = new WeakMap<ScsiReservation, readonly string[]>();
   const disksOf = async (
     resource: ScsiReservation,
@@ -240,9 +240,10 @@ async function sweep(
 }
 
 /**
- * Returns a temporary key for this node that differs from its leftover keys (`left`). Every key
- * encodes an epoch, and a start is refused if the disk has a key with a later epoch than its own.
- * So the temporary key uses an old epoch, in case it is left behind on the disk.
+ * Returns a temporary key for this node that differs from its leftover keys (`left`). The temporary
+ * key encodes an old epoch, so that it blocks no start if it is left behind on the disk. (Every key
+ * encodes an epoch, and a node refuses to start if the disk has a key with a later epoch than the
+ * node's key.)
  */
 function temporaryKey({scheme, node, epoch}: Self, left: readonly string[]): string {
   let earlier = epoch;

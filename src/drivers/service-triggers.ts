@@ -12,7 +12,10 @@ import {isStuck, runSide, type Around} from './triggers.ts';
 /** A placeholder resource id for the service's own commands, which belong to no resource. */
 export const serviceRid = resourceId('service');
 
-/** Runs the commands before or after a start or stop. Returns null if the action may continue. */
+/**
+ * Returns a function that runs the service's triggers before or after a start or stop. That
+ * function returns null if the start or stop can continue.
+ */
 export function serviceTriggers(
   host: DriverHost,
 ): (order: TriggerCall) => Promise<StepOutcome | null> {

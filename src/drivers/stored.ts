@@ -19,7 +19,10 @@ export interface StoredVariables {
 }
 
 const readMsMax = 5_000;
-/** The fraction of the time limit that reading may take, so that a stop still has time to run. */
+/**
+ * Reading the files is limited to this fraction of the action's time limit. If a read hangs, the
+ * action (a stop, for example) then still has time to run.
+ */
 const readShare = 1 / 4;
 
 /** Reads the variables from their files. Never rejects. */

@@ -12,8 +12,9 @@ const folderOf = (unit: string): string => `/run/systemd/system/${unit}.d`;
 const fileOf = (unit: string): string => `${folderOf(unit)}/50-understudy.conf`;
 
 /**
- * Writes the drop-in file. systemd uses it after its next reload. Returns an error message if the
- * write failed, else null.
+ * Writes the drop-in file that makes systemd stop the daemon (`ownUnit`) before `unit`. The file
+ * takes effect at the next `systemctl daemon-reload`. Returns an error message if the write failed,
+ * else null.
  */
 export async function holdUnit(unit: string, ownUnit: string): Promise<string | null> {
   try {

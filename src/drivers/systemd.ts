@@ -1,7 +1,8 @@
 /**
  * Starts, stops and probes a systemd unit. `systemctl start` and `systemctl stop` wait until
- * systemd has finished. After a timeout we can only kill `systemctl`, while systemd carries on, so
- * the result is unknown. The service is then stopped, which also cancels a pending start.
+ * systemd has finished. After a timeout we can only kill `systemctl`. systemd itself carries on, so
+ * the result is unknown. The daemon then stops the service, which also cancels a start that is
+ * still pending in systemd.
  */
 
 import type {SystemdResource} from '../config/resources/systemd.ts';
@@ -126,9 +127,9 @@ async function letGo(order: () => Order): Promise<readonly string[]> {
 }
 
 /**
- * Prepares the unit for a start. If a unit has failed too often (StartLimitBurst=), it must be
- * reset before it can start. A pending automatic restart must be cancelled. Errors of these
- * commands are ignored, because the start shows the result.
+ * Prepares the unit for a start. Resets a failed unit, because systemd refuses to start one that
+ * has failed too often (StartLimitBurst=). Also cancels a pending automatic restart. Errors of both
+ * commands are ignored: if the unit is still not ready, the start itself will fail.
  */
 async function makeReady(order: Order, unit: Unit): Promise<void> {
   if (unit.active === 'failed') await systemctl(order, 'reset-failed');

@@ -1,6 +1,7 @@
 /**
- * `[task#N]`: a command that runs on a schedule. A stop of the service first ends the running
- * command with all its processes. A task is not started with the service, and has no state.
+ * `[task#N]`: a command that runs on a schedule. A task is not started with the service, and has no
+ * up or down state. If the command is running when the service is told to stop, the command and all
+ * its processes are ended first.
  */
 
 import type {AnyTask} from '../config/resources/task.ts';

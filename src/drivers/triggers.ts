@@ -14,8 +14,8 @@ import {call, withRest, type DriverHost} from './call.ts';
 import {outcomeOf, refused, type Untimed} from './outcome.ts';
 
 /**
- * Describes an action on a resource, for running the triggers before and after it. `triggers` is
- * the resource's full list. It is not yet filtered by `action`.
+ * An action on a resource, with everything needed to run the triggers before and after that action.
+ * `triggers` holds all triggers of the resource, including those for other actions.
  */
 export interface Around {
   readonly host: DriverHost;

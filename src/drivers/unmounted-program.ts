@@ -15,8 +15,9 @@ import {inTime} from './host/in-time.ts';
 const linksMax = 8;
 
 /**
- * If the path is missing because a file system of its service is not mounted, returns the mount
- * point. Null if the path exists, or if it is missing for an unknown reason.
+ * Checks whether `path` is missing because one of the service's file systems is not mounted. If so,
+ * returns the mount point of that file system. Null if the path exists, or if it is missing for an
+ * unknown reason.
  */
 export function missingMount(
   path: string,
@@ -41,9 +42,9 @@ async function missingBelow(path: string, points: readonly string[]): Promise<st
   if (point === undefined) return null;
   const found = await lstat(place).catch((error: NodeJS.ErrnoException) => error.code ?? '');
   if (found !== 'ENOENT') return null;
-  // The missing file proves that the resource is down only if the file system is not mounted. If it
-  // is mounted, somebody has deleted the program file, and the program could still be running. In
-  // that case, return null.
+  // The program file is missing. If its file system is not mounted, this proves that the resource
+  // is down. If the file system is mounted, somebody has deleted the file and the program could
+  // still be running, so return null.
   const mounts = await readMounts();
   return typeof mounts !== 'string' && mountAt(mounts, point) === null ? point : null;
 }

@@ -127,8 +127,8 @@ function takeFrom(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
 
 /**
  * Returns the states of a service's resources, as far as they are known without a new probe.
- * Normally these are the last probe results. If the service has become started since that probe,
- * the resources are returned as up. If it has become stopped, they are returned as down.
+ * Normally these are the last probe results. If the service has finished a start since that probe,
+ * the resources are assumed to be up. If it has finished a stop, they are assumed to be down.
  */
 function lastSeen(service: ServiceRuntime): readonly ResourceProbe[] {
   const {probe, probeAtMs, sinceMs, state, config} = service;

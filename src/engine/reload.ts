@@ -50,8 +50,9 @@ export function reloadBarrier(
  */
 function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
   if (isOff(peer)) return true;
-  // No heartbeat of the peer has arrived since this daemon started. So use the saved `holder` of
-  // each service, which is the peer that was last known to run it.
+  // Incarnation 0 means that no heartbeat of the peer has arrived since this daemon started. In
+  // that case, rely on the saved `holder` of each service: the peer that was last known to run the
+  // service.
   if (peer.incarnation === 0) return services.every(({holder}) => holder !== peer.name);
   const shared = services.filter(({config}) => config.nodes.includes(peer.name));
   return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
@@ -158,8 +159,8 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
   for (const service of engine.services) {
     const next = wanted.get(service.config.name);
     if (next !== undefined) {
-      // A node that was removed from the service may not know this yet. So it stays in `nodes`
-      // until `former-nodes.ts` drops it.
+      // A node that was removed from the service's configuration might not know this yet, and might
+      // still run the service. So keep it in `nodes` for now. `former-nodes.ts` drops it later.
       const former = service.config.nodes.filter((node) => !next.nodes.includes(node));
       const nodes = former.length === 0 ? next.nodes : [...next.nodes, ...former];
       const before = service.config;

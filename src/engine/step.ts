@@ -1,6 +1,7 @@
 /**
- * One turn of the engine: it gets an input and returns decisions. The order is always the same: the
- * check for a stall, the input, the timers, the services that have changed, and the heartbeats.
+ * One turn of the engine: it gets an input and returns decisions. The order is always the same:
+ * check whether the daemon has stalled, handle the input, handle the timers, look at the services
+ * that have changed, and send the heartbeats.
  */
 
 import {exitCodes} from '../kernel/exit-codes.ts';
@@ -128,8 +129,9 @@ function deferCommand(engine: Engine, input: Input & {readonly type: 'command'})
 }
 
 /**
- * The part of a turn that may start actions. After a stall, it is skipped until all waiting packets
- * have been read.
+ * The part of an engine step that can start actions. After the daemon has stalled, this part is
+ * skipped until all waiting packets have been read, so that no action is based on outdated news of
+ * the peers.
  */
 function act(engine: Engine): void {
   const {nowMs} = engine;
@@ -195,8 +197,9 @@ function lookAtDirty(engine: Engine, reading: Reading): void {
   engine.reviewLeft = Math.max(0, engine.reviewLeft - looked.length);
   for (const service of looked) service.dirty = false;
   for (const service of looked) lookUntilCalm(engine, service, reading);
-  // Bring the next wake-up forward if a service needs it. The wake-up is never postponed here, so
-  // it may come too early. That is harmless: `markDueServices` then recomputes it.
+  // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
+  // is never moved later here, so the engine can wake when no service is due. That is harmless:
+  // `markDueServices` then recomputes the time.
   for (const service of looked) {
     service.dueMs = serviceDueMs(service, reading.rights);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);

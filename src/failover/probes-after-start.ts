@@ -41,8 +41,8 @@ export class ProbesAfterStart {
   }
 
   /**
-   * Call this when an action has changed the service. After a stall, call it without a name to
-   * remove all probes.
+   * Removes the stored probes of a service. Call this when an action has changed the service. After
+   * a stall of the daemon, call it without an argument to remove the probes of all services.
    */
   forget(service?: ServiceName): void {
     if (service === undefined) this.#kept.clear();

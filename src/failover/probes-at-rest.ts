@@ -1,7 +1,7 @@
 /**
  * Stores the result of the last regular probe of each service, until an action changes the service.
- * A start can use this result instead of a new probe. This saves much time when a thousand services
- * start at once.
+ * If that probe found a resource down, a start does not need to probe the resource again. This
+ * saves much time when a thousand services start at once.
  */
 
 import type {ServiceConfig} from '../config/types.ts';
@@ -43,8 +43,8 @@ export class ProbesAtRest {
    */
   down(service: ServiceConfig, rid: ResourceId, nowMs: number): ProbeOutcome | null {
     const seen = this.#seen.get(service.name);
-    // If the configuration was changed after this probe, the resource may have another script. So
-    // the probe is not valid any more.
+    // Ignore the stored result if it is too old, or if the configuration has changed since the
+    // probe: the resource may now have a different script.
     if (seen?.service !== service || nowMs - seen.sinceMs > countsMsMax) return null;
     const found = seen.probe?.resources.find((one) => one.rid === rid);
     const isDown = found?.state === 'down' && found.verifiable && found.adrift !== true;

@@ -12,9 +12,10 @@ interface End {
 }
 
 /**
- * Adds `refusedBy` to the result of an unsuccessful start if it counts as a refusal: the required
- * steps that did not succeed changed nothing, and the earlier steps were rolled back cleanly.
- * `ends` holds the step results of the last stage that ran.
+ * Adds `refusedBy` to the result of an unsuccessful start if the start was only refused. A start
+ * counts as refused if every unsuccessful step left its resource untouched, and the earlier steps
+ * were rolled back cleanly. Optional steps are ignored. `ends` holds the step results of the last
+ * stage that ran.
  */
 export function withRefusal<Ended extends Omit<PlanOutcome, 'durationMs'>>(
   ended: Ended,

@@ -98,8 +98,8 @@ const bySubset = (text: string | null): readonly Selector[] =>
   });
 
 /**
- * A word can be the id of the resource (`vg#1`), the part of the id before `#` (`vg`), the family
- * (`disk`) or the type (`disk.vg`).
+ * True if `word` names this resource: by its id (`vg#1`), the part of the id before `#` (`vg`), its
+ * family (`disk`) or its type (`disk.vg`).
  */
 function isNamed({rid, type}: Named, word: string): boolean {
   const name = word.toLowerCase();

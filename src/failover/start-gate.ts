@@ -13,8 +13,8 @@ export class StartGate {
   }
 
   /**
-   * Blocks all starts. Returns the function that allows starts again. That function does nothing if
-   * another stall has happened in the meantime.
+   * Blocks all starts after a stall, and returns a function that allows them again. The returned
+   * function does nothing if a later stall has called `shut` again.
    */
   shut(): () => void {
     this.#isShut = true;

@@ -26,8 +26,8 @@ export interface PlanStep {
    */
   readonly stage: number;
   /**
-   * True for a standby resource. It may be up on a node that does not run the service, so a failed
-   * start does not stop it.
+   * True for a standby resource, which stays up even on a node that does not run the service. If
+   * the start of the service fails, the rollback therefore does not stop this resource.
    */
   readonly standby: boolean;
   /**
@@ -37,7 +37,10 @@ export interface PlanStep {
   readonly requires: readonly StepCondition[];
 }
 
-/** A resource, the states that fulfil the condition, and the time limit of the probe, ms. */
+/**
+ * A condition for starting a step: the resource `rid` must be in one of `states`. A probe checks
+ * this, with a time limit of `probeMs`.
+ */
 export interface StepCondition {
   readonly rid: ResourceId;
   readonly states: readonly string[];
@@ -119,8 +122,9 @@ export interface PlanOutcome {
   readonly detail: string;
   readonly durationMs: number;
   /**
-   * The resources that refused to start because of an obstacle. Present only if the failed start
-   * was undone completely.
+   * The resources that refused to start because of an obstacle, such as an address that another
+   * machine uses. This field is set only if the rest of the failed start was rolled back
+   * completely.
    */
   readonly refusedBy?: readonly ResourceId[];
   /** True for a failed start that changed nothing. Absent if it may have changed something. */
@@ -169,8 +173,9 @@ export interface ProbeOutcome {
   /** True if the resource is up, but an operator should check it. `detail` says why. */
   readonly impaired?: true;
   /**
-   * True if the resource is down, but is not set up for the passive role. For example, a replica is
-   * not receiving the changes from the active node. Running the stop action sets up that role.
+   * True if the resource is down, but lacks the setup that it needs while another node runs the
+   * service. For example, a replica is not receiving the changes from the active node. Running the
+   * resource's stop action performs that setup.
    */
   readonly adrift?: true;
   /**
@@ -191,7 +196,7 @@ export interface ProbeOutcome {
    */
   readonly removal?: string;
   /**
-   * True if another node has taken the resource, or may take it. The service must then be stopped
+   * True if another node has taken the resource, or could take it. The service must then be stopped
    * here, and not restarted.
    */
   readonly lost?: boolean;

@@ -129,8 +129,9 @@ function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number
     const {waitMs, deadMs, stopMs} = peer.disks[index]!;
     const changeMs = seenMs(disk, phase);
     const ends = [changeMs + deadMs, changeMs + waitMs, ...silent.map((ms) => ms + stopMs)];
-    // The contender only notices that a disk timeout has expired when it next reads the disk. So
-    // for each timeout, also return the time of that read.
+    // The contender (the node that wants to take over) notices an expired disk timeout only at its
+    // next read of the disk. So return two times for each timeout: when it expires, and when that
+    // read happens.
     return ends.flatMap((ms) => [ms, ms + againMs(disk, phase)]);
   });
   return [...silent, ...changed];

@@ -33,15 +33,19 @@ export function heardMs({timing}: ClusterConfig, phase: Phase): number {
   return phase === 'late' ? timing.delayMs : -(timing.beatMs + timing.delayMs);
 }
 
-/** Returns when the failed node's last write to the shared disk was seen, relative to the fault. */
+/**
+ * Returns the time at which the takeover node saw the failed node's last write to the shared disk,
+ * in ms after the fault. A negative value means before the fault.
+ */
 export function seenMs({renewMs, ioMs}: DiskConfig, phase: Phase): number {
   return phase === 'late' ? renewMs + ioMs : -(renewMs + ioMs);
 }
 
 /**
- * Returns how many ms too late the takeover node notices that a disk timeout has expired. It only
- * notices this when it next reads the disk. The `late` case uses the longest time until that read
- * has finished, and the `early` case uses 0.
+ * Returns the delay in ms between the expiry of a disk timeout and the moment at which the takeover
+ * node notices it. The node only notices the expiry at its next read of the disk. In the `late`
+ * case that read takes as long as possible to come and finish. In the `early` case there is no
+ * delay.
  */
 export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
@@ -53,9 +57,10 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
  */
 export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
-  // A service of class `data` always arms the watchdog. If this service has another class, the
-  // watchdog may still have been armed for a different service on the same node. The `late` case
-  // assumes that it was, because the takeover must then also wait for the watchdog timeout.
+  // A service of class `data` always arms the watchdog. If this service has another class, a
+  // different service on the same node may have armed it. The takeover must then also wait for the
+  // watchdog timeout. The `late` case is the slowest takeover, so it always assumes an armed
+  // watchdog.
   const isArmed = service.serviceClass === 'data' || phase === 'late';
   return {
     leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
@@ -65,9 +70,10 @@ export function ownersNumbers({config, service, owner, weak}: Ground, phase: Pha
 }
 
 /**
- * Returns when another node can mark the failed node as dead in the arbiter, relative to the fault.
- * The failed node's lease must expire first. In the `early` case that lease was last renewed long
- * before the fault, and in the `late` case just before it.
+ * Returns how many ms after the fault another node can mark the failed node as dead in the arbiter.
+ * The failed node's lease must expire first. `early` gives the shortest time: the last renewal of
+ * the lease was as long before the fault as possible. `late` gives the longest time: the renewal
+ * was just before the fault.
  */
 export function markedMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, phase: Phase): number {
   if (phase === 'early') return ttlMs - renewMs - timeoutMs;

@@ -13,8 +13,9 @@ export interface Shot {
    */
   readonly turnMs: number;
   /**
-   * The time from the call of the agent until `status` reports "off". The longest time includes all
-   * retries.
+   * The time from calling the fence agent until its `status` action reports the node as off. This
+   * is 0 in the forecast of the earliest takeover. Otherwise it is the longest possible time,
+   * including all retries.
    */
   readonly agentMs: number;
 }

@@ -31,9 +31,9 @@ export interface OwnerForecast {
   /** How long before the end of the lease the node begins to stop the service, ms. */
   readonly reserveMs: number;
   /**
-   * Shows whether a slow stop could still be running when the other node takes over. If so, this is
-   * the longest time that the stop may take, in ms. Otherwise it is 0: the stop always ends within
-   * `reserveMs`, or a watchdog resets the node before the takeover.
+   * The longest time that the stop can take, in ms, if a slow stop could still be running when the
+   * other node takes over. 0 if there is no such risk, because the stop always ends within
+   * `reserveMs`, or because a watchdog resets the node before the takeover.
    */
   readonly overdueMs: number;
 }

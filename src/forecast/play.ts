@@ -1,8 +1,8 @@
 /**
- * Simulates each fault for one service, for `ha timeline` and `ha check`. One of the first two
- * nodes of the service runs it, and the other one may take it over. The times are valid if no stall
- * is longer than configured, every disk access ends within `io`, and the cluster was healthy before
- * the fault.
+ * Simulates each fault for one service, for `ha timeline` and `ha check`. The simulation uses the
+ * service's first two nodes: one runs the service, and the other is the candidate for a takeover.
+ * The computed times assume that no stall is longer than configured, that every disk access ends
+ * within its time limit (`io`), and that the cluster was healthy before the fault.
  */
 
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
@@ -148,10 +148,12 @@ function summaryOf(ground: Ground, played: Played): string {
 }
 
 /**
- * Returns advice on how to keep the service from running on both nodes. Without a `condition`, the
- * advice is to use class `data`. Adding fencing to a service of class `exclusive` would not be
- * enough: such a service is also taken over as soon as the lease has expired, even if the fencing
- * has not succeeded yet.
+ * Returns advice on how to keep the service from running on both nodes. `condition` is set if that
+ * happens only when a stop is slow. The advice is then to change the timing.
+ *
+ * Otherwise the advice is to use class `data`. Adding fencing to a service of class `exclusive`
+ * would not be enough: such a service is also taken over as soon as the lease has expired, even if
+ * the fencing has not succeeded yet.
  */
 export function closedBy({condition}: Pick<FaultForecast, 'condition'>): string {
   return condition === null
@@ -173,9 +175,9 @@ function staysText({owner}: Ground, {spec}: Played): string {
 function splitText({owner}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
-  // `condition` is a text such as "a stop takes longer than 10s". It is set if the active node's
-  // daemon still works and stops the service. The other node waits a fixed time for that stop, so
-  // the service only runs twice if the stop takes longer than the wait.
+  // `condition` is set if the active node's daemon still works and stops the service. The other
+  // node waits a fixed time for that stop, so the service runs twice only if the stop takes longer
+  // than this wait. `condition` says so in words, for example "a stop takes longer than 10s".
   if (condition !== null) {
     return `also runs on ${owner} if ${condition}. A stop may take up to ${time(overdueMs)}`;
   }

@@ -1,5 +1,6 @@
 /**
- * What happens to a service in a fault, with the earliest and the latest time of each event in ms.
+ * The types of a forecast. A forecast predicts what happens to a service after a fault, and gives
+ * the earliest and the latest time of each event, in ms.
  */
 
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
@@ -28,11 +29,14 @@ export interface Signs {
   readonly links: boolean;
   /** True if the node that runs the service still writes to its slot on the shared disk. */
   readonly disk: boolean;
-  /** True if the takeover node still hears enough other nodes to form a majority with them. */
+  /**
+   * True if the node that would take over the service can still hear enough other nodes to form a
+   * majority with them.
+   */
   readonly others?: true;
   /**
-   * True if the failed node may have lost its power in this fault. If its fence device can report
-   * the power state, the takeover node then sees "off" and skips the fencing delay.
+   * True if this fault might have cut the power of the failed node. If that node's fence device can
+   * report the power state, the takeover node sees "off" and skips the fencing delay.
    */
   readonly powerless?: true;
   /** True if the node that runs the service still renews its lease in the arbiter. */
@@ -67,8 +71,8 @@ export interface FaultForecast {
   readonly title: string;
   readonly outcome: Outcome;
   /**
-   * For `split`: the service only runs twice if this also happens, such as `a stop takes longer
-   * than 10s`. Null if there is no such condition.
+   * For the outcome `split`: what must happen in addition to the fault for the service to run
+   * twice, such as `a stop takes longer than 10s`. Null if there is no such condition.
    */
   readonly condition: string | null;
   /** Text that says what happens to the service. */

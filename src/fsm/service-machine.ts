@@ -83,8 +83,8 @@ export const serviceMachine = setup({
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
           // The probe gave no clear result, so fall back on the state that the previous daemon
-          // saved. If the service was both frozen and had failed to stop, STOP_FAILED must win,
-          // because FROZEN_START would hide the failure. So this rule comes first.
+          // saved. This rule comes before `frozenStart`, because a service can be frozen and also
+          // have a failed stop. FROZEN_START would then hide the failure.
           {guard: 'stopFailed', target: 'STOP_FAILED'},
           // A service that was frozen while running goes to FROZEN_START. One that was frozen while
           // stopped deliberately stays UNKNOWN, because FROZEN_STOP would tell the peers that it is

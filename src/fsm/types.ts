@@ -8,8 +8,9 @@ export type ServiceEvent =
   | {readonly type: 'yield'; readonly cause: Cause}
   | {readonly type: 'go'; readonly epoch: number; readonly cause: Cause}
   /**
-   * `failed`: resources have failed while the service was running. The service then goes to
-   * START_FAILED, so that another node starts it.
+   * Stops the service. `failed` is true if the reason is that resources have failed while the
+   * service was running. After the stop, the service then goes to START_FAILED, so that another
+   * node starts it.
    */
   | {readonly type: 'stop'; readonly failed: boolean; readonly cause: Cause}
   | {readonly type: 'plan.done'; readonly cause: Cause}

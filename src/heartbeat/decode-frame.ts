@@ -170,8 +170,8 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
 }
 
 /**
- * Reads the list of heard nodes into `heard`. Returns the position after the list, or null if a
- * length is invalid.
+ * Reads the part of a heartbeat that lists what its sender has heard from each node, and adds the
+ * entries to `into.heard`. Returns the position after the list, or null if a length is invalid.
  */
 function readHeard(
   view: DataView,
@@ -240,8 +240,9 @@ function readClaims(
 }
 
 /**
- * Reads one service's probe requests and responses from the extension `looks`. The number 0 marks
- * an empty entry.
+ * Reads one service's probe requests and responses from the heartbeat extension `looks`. Each row
+ * belongs to one node and holds one number per service. The number 0 marks an empty entry, which is
+ * skipped.
  */
 function readLooks(view: DataView, rows: readonly number[], index: number): readonly LookNumber[] {
   return rows.flatMap((rowAt) => {
@@ -250,12 +251,18 @@ function readLooks(view: DataView, rows: readonly number[], index: number): read
   });
 }
 
-/** Reads one bit for each service. The first service has the highest bit of the first byte. */
+/**
+ * True if the bit of service number `index` is set. The bitmap begins at `start` and has one bit
+ * for each service. The first service has the highest bit of the first byte.
+ */
 function hasBit(view: DataView, start: number, index: number): boolean {
   return (view.getUint8(start + (index >> 3)) & (0x80 >> (index & 7))) !== 0;
 }
 
-/** Reads two bits for each service. The first service has the highest bits of the first byte. */
+/**
+ * Returns the `Reach` of the service at position `index`. Each service takes two bits, and the
+ * first service has the highest two bits of the byte at `start`.
+ */
 function readReach(view: DataView, start: number, index: number): Reach {
   return reachWords[(view.getUint8(start + (index >> 2)) >> (6 - 2 * (index & 3))) & 3]!;
 }
@@ -295,7 +302,10 @@ function readExtensions(
   return mandatory ? 'unknown-mandatory-field' : {unableAt, reachAt, looksAt, load};
 }
 
-/** Returns the byte offset of each row of the extension `looks`. An incomplete row is ignored. */
+/**
+ * Returns the byte offset of each row in the heartbeat extension `looks`, which carries probe
+ * requests and responses. An incomplete row is ignored.
+ */
 function rowsOf(start: number, bytes: number, claimsCount: number): readonly number[] {
   const rowBytes = layout.lookHeadBytes + claimsCount * layout.lookBytes;
   const count = Math.min(nodesMax, Math.floor(bytes / rowBytes));

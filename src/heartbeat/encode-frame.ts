@@ -64,7 +64,10 @@ export function encodeFrame(frame: Frame, options: EncodeOptions): EncodedFrame 
   return {bytes, claimsWritten};
 }
 
-/** Writes the heartbeat into a buffer of the caller. The bytes after it are not changed. */
+/**
+ * Writes the heartbeat into `target`, starting at `position`. The rest of `target` is not changed.
+ * Returns the number of claims that were written.
+ */
 export function encodeFrameInto(
   target: Uint8Array,
   position: number,

@@ -15,8 +15,8 @@ export interface ChecksumKey {
 }
 
 /**
- * New heartbeats are signed with the first key. All keys are accepted. Only for the simulator and
- * tests.
+ * Returns an `Authenticator` for the simulator and tests only. It signs heartbeats with the first
+ * of `keys`, and accepts a signature made with any of them.
  */
 export function keyedChecksum(clusterName: string, keys: readonly ChecksumKey[]): Authenticator {
   const signing = keys[0];

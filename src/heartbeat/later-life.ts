@@ -1,9 +1,9 @@
 /**
  * Detects that this daemon's incarnation (the number of a daemon start) is too low. This happens if
- * the node has lost its state directory and its clock is behind.
- * The other nodes then report a higher incarnation for this node. If the daemon with that
- * incarnation has ended, this daemon takes the next number above it. If it still runs, another
- * machine uses this node's name.
+ * the node has lost its state directory and its clock is behind. The other nodes then report a
+ * higher incarnation for this node. If the daemon with the higher incarnation has ended, this
+ * daemon takes the next number above that incarnation. If that other daemon is still running, then
+ * a second machine is using this node's name.
  */
 
 import type {Frame} from './types.ts';
@@ -16,13 +16,14 @@ export interface OwnLife {
 
 export class LaterLife {
   /**
-   * The daemon with the higher incarnation is assumed to have exited if no node has heard it for
-   * this many ms.
+   * Other nodes can report a second daemon with our node name and a higher incarnation than ours.
+   * If no node has heard that daemon for this many ms, we assume that it has exited.
    */
   readonly #silenceMs: number;
   /**
-   * Other nodes report a daemon with our node name and a higher incarnation than ours. For each of
-   * these nodes: the sequence number of the last heartbeat that it received from that daemon.
+   * Has an entry for each node that reports a daemon with our node name and a higher incarnation
+   * than ours. The value is the sequence number of the last heartbeat that the node received from
+   * that daemon.
    */
   readonly #heard = new Map<number, number>();
   #incarnation = 0;
@@ -51,11 +52,11 @@ export class LaterLife {
     if (incarnation > this.#incarnation) this.#heard.clear();
     this.#incarnation = incarnation;
     this.#namedMs = nowMs;
-    // Decide whether this report is a sign of life of the daemon with the higher incarnation.
-    // `sequence` is the number of the last heartbeat that the peer has received from that daemon.
-    // If it is unchanged, the peer has heard nothing new. But a peer reports 0 instead of the real
-    // number while it suspects that two machines use our name, so 0 always counts as a sign of
-    // life.
+    // Another daemon with our node name and a higher incarnation might still be running. It counts
+    // as alive if the peer has received a new heartbeat from it, that is, if `sequence` has changed
+    // since the peer's last report. A `sequence` of 0 always counts as a sign of life, because a
+    // peer reports 0 instead of the real number as long as it suspects that two machines use our
+    // name.
     if (sequence !== 0 && this.#heard.get(sender) === sequence) return;
     this.#heard.set(sender, sequence);
     this.#aliveMs = nowMs;
@@ -71,9 +72,10 @@ export class LaterLife {
   }
 
   /**
-   * Returns the incarnation that this daemon must take: one more than the higher incarnation that
-   * other nodes report. Null if they report none, or if the daemon with that higher incarnation may
-   * still run.
+   * Returns a new incarnation for this daemon if its own is too low. That is the case if other
+   * nodes report a higher incarnation for our node name. The result is the reported number plus
+   * one. Returns null if no higher number was reported, or if the daemon with that number might
+   * still be running.
    */
   next({incarnation}: OwnLife): number | null {
     if (this.#incarnation <= incarnation) return null;

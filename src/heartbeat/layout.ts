@@ -37,8 +37,8 @@ export const extensionHeadBytes = 4;
 /** If this bit of the type is set, a reader that does not know the extension skips it. */
 export const extensionOptionalBit = 0x8000;
 /**
- * Extension `unable`: one bit for each service in the heartbeat. `ServiceClaim.unable` says what it
- * means. The first service has the highest bit. Older versions skip this.
+ * Extension `unable`: the flag `ServiceClaim.unable` of each service in the heartbeat, one bit per
+ * service. The first service has the highest bit. Older versions skip this extension.
  */
 export const extensionUnable = 0x8001;
 /** Extension `load`: the load of the sender. It is only sent if a service needs it. */
@@ -49,8 +49,9 @@ export const extensionLoad = 0x8002;
  */
 export const loadBytes = 3;
 /**
- * Extension `looks`: probe requests and responses. After a freeze, a node asks the others to probe
- * a service again. The request has a number, and a node responds by echoing that number.
+ * Extension `looks`: probe requests and responses. When a freeze ends, a node asks the others to
+ * probe the service again, because an operator might have moved it by hand. The request has a
+ * number, and a node responds by echoing that number.
  *
  * The extension is a table with one row per requesting node, and one column per service in the
  * heartbeat. The row for the sender holds the sender's requests. The row for any other node holds
@@ -63,8 +64,10 @@ export const lookBytes = 2;
 /**
  * Extension `reach`: for each service in the heartbeat, whether clients can reach the service on
  * the sending node. Each service has two bits, which are an index into `reachWords`. The first
- * service has the highest bits. Older versions skip this extension and do not send it. A service
- * that clients can not reach is only moved to a node that does send it.
+ * service has the highest bits.
+ *
+ * Older versions neither read nor send this extension. A service that clients can not reach is only
+ * moved to a node whose heartbeats contain the extension.
  */
 export const extensionReach = 0x8004;
 export const reachPerByte = 4;

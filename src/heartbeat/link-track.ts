@@ -73,9 +73,9 @@ const beatsToRise = 3;
  */
 const gapBeatsMax = {link: 2, disk: 3} as const;
 /**
- * A peer does not count as silent if at least this many of its heartbeats within the dead time had
- * a bad signature or could not be decoded. Such a peer is still sending, so it is alive. It may
- * just use a different cluster key.
+ * The number of unreadable heartbeats within the dead time that keeps a peer from counting as
+ * silent. A heartbeat is unreadable if it has a bad signature or can not be decoded. Such a peer is
+ * still sending, so it is alive. It might just use a different cluster key.
  */
 const unreadableMax = 3;
 /**
@@ -84,7 +84,9 @@ const unreadableMax = 3;
  */
 const flapsMax = 32;
 
-/** Returns the earlier one of two times. `instantMs` is ignored if it is not in the future. */
+/**
+ * Returns `instantMs` if it is in the future and earlier than `dueMs`. Otherwise returns `dueMs`.
+ */
 export function sooner(nowMs: number, dueMs: number, instantMs: number): number {
   return instantMs > nowMs && instantMs < dueMs ? instantMs : dueMs;
 }
@@ -235,9 +237,9 @@ export class LinkTrack {
   }
 
   /**
-   * Returns the time of the peer's last heartbeat on this link plus `beats` heartbeat intervals. If
-   * no heartbeat has arrived by then, the peer's daemon has probably exited. For a disk the result
-   * is `never` (minus infinity): a disk is only polled, so a missed heartbeat means nothing.
+   * Returns the time at which the peer will have missed `beats` heartbeats in a row on this link.
+   * If no new heartbeat has arrived by then, the peer's daemon has probably exited. A disk is only
+   * polled, so a missed heartbeat means nothing there, and the result is `never` (minus infinity).
    */
   freshUntilMs(beats: number): number {
     return this.medium.kind === 'link' ? this.#lastMs + beats * this.medium.beatMs : never;
@@ -318,8 +320,9 @@ export class LinkTrack {
     const deadMs = this.medium.deadMs;
     const silentSinceMs = Math.max(this.#lastMs, this.#baseMs);
     if (this.medium.kind === 'link') return nowMs - silentSinceMs < deadMs ? 'unknown' : 'down';
-    // For a disk, the peer only counts as down if a recent read has shown that its slot has not
-    // changed for a dead time. If we can not read the disk, the peer's state is unknown.
+    // On a disk, the peer counts as down only if our last read is recent, and the peer's slot had
+    // been unchanged for the dead time at that read. If we can not read the disk, the peer's state
+    // is unknown.
     const looked = nowMs - this.#readMs < deadMs && this.#readMs - silentSinceMs >= deadMs;
     return looked ? 'down' : 'unknown';
   }
@@ -356,10 +359,12 @@ export class LinkTrack {
   }
 
   /**
-   * Returns when the link went down (`LinkHealth.lostMs`). If a heartbeat has arrived on another
-   * link after that time, the link has failed and not the peer. A faulty slot or bad signatures are
-   * never caused by a crash of the peer. So for these faults the result is `never` (minus
-   * infinity), and every heartbeat on another link counts as later.
+   * Returns when the link went down (`LinkHealth.lostMs`). This time tells a failed link from a
+   * crashed peer: if a heartbeat has arrived on another link since then, only the link has failed.
+   *
+   * A crash of the peer never causes a faulty disk slot or bad signatures. For these faults the
+   * result is `never` (minus infinity), so that any heartbeat on another link is enough to blame
+   * this link.
    */
   #lostMs(state: LinkState): number | null {
     const {deadMs} = this.medium;

@@ -3,20 +3,22 @@
 import {assert} from '../kernel/assert.ts';
 
 /**
- * If the clock is behind, `nextIncarnation` raises the previous incarnation by a pseudo-random
- * step. This is the largest such step.
+ * The largest step by which `nextIncarnation` raises the previous incarnation if the clock is
+ * behind. The actual step is pseudo-random.
  */
 const stepMax = 1_000_003;
 
 /**
- * Returns the incarnation for a new daemon. `stored` is that of the previous daemon.
+ * Returns the incarnation for a new daemon. `stored` is the saved incarnation of the previous
+ * daemon.
  *
  * Normally the result is the current time in seconds, but at least `stored` + 1. So with a correct
  * clock, the incarnation grows even if the saved number was lost.
  *
- * If the clock is behind `stored`, the time does not help. The state directory may have been
- * restored from a backup, so that `stored` + 1 was already used. To make a collision unlikely, a
- * pseudo-random number is added to `stored`, derived from the clock's milliseconds.
+ * If the clock is behind `stored`, the result is `stored` plus a pseudo-random step, derived from
+ * the clock's milliseconds. A step of 1 would not be enough: if the state directory was restored
+ * from a backup, an earlier daemon could already have used `stored` + 1. The pseudo-random step
+ * makes such a collision unlikely.
  */
 export function nextIncarnation(stored: number, wallMs: number): number {
   const date = Math.floor(wallMs / 1_000);

@@ -49,8 +49,9 @@ export class PeerTrack {
    */
   readonly garbled: number[];
   /**
-   * The peer's latest heartbeat that we had saved in our state directory. The peer's slot on a
-   * shared disk must hold this heartbeat or a newer one. An older record is rejected as outdated.
+   * The oldest heartbeat that we accept from the peer's slot on a shared disk. It is the last
+   * heartbeat of this peer that we had saved in our state directory. Anything older is rejected as
+   * outdated.
    */
   floor: KnownLife;
   /**
@@ -124,9 +125,10 @@ export class PeerTrack {
     // exit, begin at once. Otherwise it may still run on another machine, so wait until it has
     // missed `beatsToFallSilent` heartbeats on every link.
     this.youngUntilMs = this.hasLeft ? never : nowMs + Math.max(0, ...restMs);
-    // The nonce is a random number that a daemon chooses at its start, and keeps even if it raises
-    // its incarnation. If the suspected second machine (the "stranger") had this same nonce, it was
-    // just this daemon before the raise. So drop the suspicion.
+    // Drop a false suspicion that a second machine (a "stranger") uses the name of the node. A
+    // daemon chooses a random nonce at its start, and keeps that nonce even if it later raises its
+    // incarnation number. So if the nonces are equal, the stranger's heartbeats came from this same
+    // daemon, under its old number.
     if (life.nonce === this.#strangerNonce) this.strangerMs = never;
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;

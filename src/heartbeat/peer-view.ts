@@ -109,14 +109,16 @@ export class PeerView {
   }
 
   /**
-   * The list of heard nodes for our own heartbeats. The next call changes the same array, so the
-   * caller must encode it at once.
+   * Returns the acknowledgements that we send in our own heartbeats, to tell the peers that we hear
+   * them. The array is reused, and the next call overwrites it, so the caller must encode it at
+   * once.
    */
   heardList(nowMs: number): readonly Heard[] {
     for (const peer of this.#peers) {
-      // An acknowledgement lets the peer keep running its services for a limited time. So send none
-      // while two machines may be using the peer's name. Resume once the peer has been silent for
-      // the dead time: the acknowledged heartbeat is then so old that this time is already over.
+      // An acknowledgement gives the peer a limited time in which it can keep running its services.
+      // So send none while two machines might be using the peer's name. Acknowledging is safe again
+      // once the peer has been silent for the dead time: the granted time counts from the peer's
+      // last heartbeat, and has run out by then.
       const isHeard = nowMs - peer.committedMs < this.#silenceMs;
       peer.echo(nowMs < peer.youngUntilMs || (isHeard && this.hasStranger(peer.node, nowMs)));
     }
@@ -164,16 +166,19 @@ export class PeerView {
   }
 
   /**
-   * Returns a new incarnation for this daemon if the peers remember a higher one for this node.
-   * Null if they do not, or if the daemon with that higher incarnation may still be running.
+   * An incarnation is a number that grows with each daemon start on a node. If the peers remember a
+   * higher incarnation for this node than our own, returns the number that this daemon must switch
+   * to: the remembered one plus 1. Null if they remember no higher one, or if the daemon that used
+   * it could still be running.
    */
   lifeToTake(): number | null {
     return this.#own.later.next(this.#own);
   }
 
   /**
-   * Gives this daemon a new incarnation. Acknowledgements of heartbeats with the previous
-   * incarnation no longer count.
+   * Gives this daemon a higher incarnation (the number that identifies one run of a daemon). If a
+   * peer acknowledges a heartbeat that we sent under the old number, that acknowledgement no longer
+   * counts.
    */
   takeLife(incarnation: number): void {
     assert(
@@ -197,17 +202,18 @@ export class PeerView {
   }
 
   /**
-   * Returns for how many more ms the previous daemon of `node` may still be running, or 0. A new
-   * daemon under that name does not prove that the previous one has exited, because the two may be
-   * on different machines.
+   * Returns how many ms remain until the previous daemon of `node` can be assumed to have exited,
+   * or 0 if there is nothing to wait for. Hearing a new daemon with the same node name does not
+   * prove the exit, because the two daemons could be on different machines.
    */
   youngMs(node: NodeName, nowMs: number): number {
     return Math.max(0, this.#peerOf(node).youngUntilMs - nowMs);
   }
 
   /**
-   * Call this after a stall of this daemon. A node that was alive when the stall began only counts
-   * as silent if it is not heard for another dead time.
+   * Call this after a stall of this daemon, during which it could not read heartbeats. Each node
+   * that was alive at the start of the stall gets a full dead time, from now, before it counts as
+   * silent.
    */
   restartTimers(stall: {readonly sinceMs: number; readonly nowMs: number}): void {
     this.#dueMs = never;
@@ -222,7 +228,8 @@ export class PeerView {
    * if no timeout is pending.
    */
   nextDueMs(nowMs: number): number | null {
-    // `#dueMs` caches the next timeout. Only a heartbeat or a stall changes it, and both reset it.
+    // `#dueMs` caches the time of the next timeout. Only a heartbeat or a stall can move that time,
+    // and both reset the cache. So the cached time is valid until it is reached.
     if (nowMs >= this.#dueMs) this.#dueMs = this.#findDueMs(nowMs);
     return this.#dueMs === Infinity ? null : this.#dueMs;
   }

@@ -43,7 +43,11 @@ export function peekLiveness(
   return header.medium === expected.disk ? header : 'wrong-medium';
 }
 
-/** Decodes the pages (the records after the first one). Also returns why any page was ignored. */
+/**
+ * Decodes the pages of a slot, which are all its records after the first one. `liveness` is the
+ * header of the first record. Returns the valid pages in `frames`, and the reason for each rejected
+ * page in `dropped`.
+ */
 export function readPages(
   liveness: FrameHeader,
   slot: Uint8Array,
@@ -63,8 +67,9 @@ export function readPages(
 }
 
 /**
- * Reads one page. The page is ignored if it does not come from the same write as the first record.
- * This happens if a write was interrupted.
+ * Decodes one page of a slot, or returns why the page is ignored. The page must come from the same
+ * disk write as the slot's first record (`liveness`). An interrupted write can leave pages of
+ * different writes in one slot.
  */
 function readPage(
   liveness: FrameHeader,

@@ -25,13 +25,14 @@ interface Accepted {
   readonly kind: 'accepted';
   readonly node: NodeName;
   /**
-   * True for the first heartbeat after a restart of the other daemon. All earlier data about it is
-   * invalid.
+   * True for the first heartbeat after a restart of the other daemon. Everything known about that
+   * daemon from before its restart is invalid.
    */
   readonly firstOfLife: boolean;
   /**
-   * It was already on the heartbeat disk when we first read the sender's slot, and nothing shows
-   * that it is new: it does not acknowledge a recent heartbeat of ours.
+   * True if the heartbeat proves that its sender is alive. False if it was queued during a stall of
+   * this daemon. Also false if it was already on the heartbeat disk when we first read the sender's
+   * slot, unless it acknowledges a recent heartbeat of ours.
    */
   readonly fresh: boolean;
 }

@@ -91,8 +91,9 @@ export class Receiver {
     const header = peekHeader(bytes);
     const auth = this.#auth;
     if (header === 'bad-version') {
-      // A heartbeat with another format version can not be verified. But its sender is probably
-      // alive, so it does not count as silent.
+      // A heartbeat with another format version can not be verified, so it is dropped. Its sender
+      // is probably alive, though. Find the sender and note the heartbeat as unreadable, so that
+      // the sender does not count as silent.
       const peer = this.#peerByHash.get(senderOfOtherVersion(bytes, auth) ?? this.#own.hash);
       peer?.tracks[mediumIndex]!.noteUnreadable(nowMs);
       return this.#drop(header, peer?.node ?? null);
@@ -127,8 +128,8 @@ export class Receiver {
   }
 
   /**
-   * Handles a slot that was just read from a shared disk: first the record with the heartbeat, then
-   * the further pages.
+   * Handles a peer's slot that was just read from a shared disk. Decodes the first record, which
+   * holds the heartbeat, and then the records with further service states (the "pages").
    */
   receiveSlot(seat: Seat, bytes: Uint8Array, options: ReceiveOptions): ReceivedSlot {
     const {peer, mediumIndex, nowMs} = seat;
@@ -227,9 +228,9 @@ export class Receiver {
   }
 
   /**
-   * True if `frame` was certainly sent after this daemon started. The proof is indirect: for each
-   * peer, we know from which sequence number on its heartbeats were sent after our start
-   * (`provenSequence`). A frame that acknowledges one of those heartbeats was sent later still.
+   * True if `frame` was certainly sent after this daemon started. The proof is indirect. A peer's
+   * heartbeats with a sequence number of `provenSequence` or higher are known to have been sent
+   * after our start. If `frame` acknowledges such a heartbeat, `frame` was sent even later.
    */
   #isOfOurTime(frame: Frame): boolean {
     return frame.heard.some((entry) => {
@@ -241,8 +242,9 @@ export class Receiver {
 
   /**
    * Drops a heartbeat that uses the peer's name but comes from an old daemon or a second machine.
-   * If that sender seems to be alive, the heartbeat is also counted as unreadable. Several such
-   * heartbeats keep the peer from counting as silent on this link.
+   * If that sender seems to be alive, the peer must not count as silent on this link. The heartbeat
+   * is then recorded as unreadable, because a link with several unreadable heartbeats does not
+   * count as silent.
    */
   #receiveStranger(seat: Seat, header: FrameHeader, bytes: Uint8Array): Dropped {
     const {peer, mediumIndex, nowMs} = seat;
@@ -254,8 +256,9 @@ export class Receiver {
       if (sameLife) track.noteUnreadable(nowMs);
       return this.#drop(sameLife ? frame : 'older-life', peer.node);
     }
-    // The heartbeat may just be a delayed one from the peer's old daemon. That daemon is only known
-    // to be alive if it acknowledges a heartbeat that we sent after the new daemon appeared.
+    // Decide whether the sender is still running, because this heartbeat could be a late one from a
+    // daemon that has since ended. The sender counts as alive only if it acknowledges a recent
+    // heartbeat of ours, which we sent after the peer's current daemon appeared.
     const echoedMs = this.#readEchoes(frame, null);
     const alive = echoedMs > peer.lifeSinceMs && nowMs - echoedMs < track.medium.deadMs;
     if (alive || sameLife) {

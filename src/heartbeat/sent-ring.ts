@@ -10,8 +10,9 @@ import {assert} from '../kernel/assert.ts';
 export const never = -Infinity;
 
 /**
- * The number of entries in the ring buffer. The interval between two entries is at least `spanMs`
- * divided by half this number. So a full buffer reaches back at least twice `spanMs`.
+ * The number of entries in the ring buffer. Entries are spaced so that half of them cover at least
+ * `spanMs`, the time for which they must be kept. So a full buffer reaches back at least twice as
+ * far as needed.
  */
 const entriesMax = 1_024;
 
@@ -23,8 +24,8 @@ export class SentRing {
   #lastSequence = 0;
 
   /**
-   * `spanMs`: for how long the times must be kept. This is the longest dead time of all links and
-   * disks.
+   * `spanMs` is how long the send time of a heartbeat must be remembered. Pass the longest dead
+   * time of all links and disks.
    */
   constructor(spanMs: number) {
     this.#spacingMs = spanMs / (entriesMax / 2);

@@ -21,8 +21,8 @@ export interface FrameFlags {
   /** The node is drained and takes no services over. */
   readonly drained: boolean;
   /**
-   * The sender lacks the state of some of the receiver's services. The receiver then sends all its
-   * states at once, in several heartbeats if necessary.
+   * Asks the receiver to send the states of all its services, because the sender lacks some of
+   * them. The receiver sends them immediately, in several heartbeats if necessary.
    */
   readonly wantAll: boolean;
   /**
@@ -55,7 +55,10 @@ export interface ServiceClaim {
   /** hashName of the service. */
   readonly service: number;
   readonly state: ServiceState;
-  /** A number that grows with each start of the service: the latest that the sender knows. */
+  /**
+   * The latest epoch of the service that the sender knows. The epoch is a number that grows with
+   * each start of the service.
+   */
   readonly epoch: number;
   /**
    * True if the sender, as far as it knows, was the last node to start the service. `epoch` is then
@@ -118,8 +121,9 @@ export interface Frame {
   readonly sequence: number;
   readonly flags: FrameFlags;
   /**
-   * How long the sender's engine was overdue for its next scheduled run when it built this
-   * heartbeat, in ms from 0 to 65,535. A high value means that its event loop was blocked.
+   * How late the sender's engine was running when it built this heartbeat: the ms since its
+   * scheduled wake-up, from 0 to 65,535. A high value means that the sender's event loop was
+   * blocked.
    */
   readonly decisionAgeMs: number;
   /** A checksum of the configuration: 16 hexadecimal digits. */

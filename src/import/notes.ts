@@ -13,7 +13,10 @@ export class Notes {
   readonly #changed = new Set<string>();
   /** For each message, the places in the old files that it is about. */
   readonly #missing = new Map<string, Place[]>();
-  /** For each reason, the settings that are not needed, and their places in the old files. */
+  /**
+   * The old settings that are not needed, grouped by the reason why. Each inner map leads from the
+   * name of a setting to its places in the old files.
+   */
   readonly #needless = new Map<string, Map<string, Place[]>>();
 
   changed(text: string): void {

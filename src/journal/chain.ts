@@ -11,8 +11,8 @@ import type {JournalEntry, JournalRecord} from './types.ts';
 export type HashText = (text: string) => string;
 
 /**
- * The end of the journal. The next line has the sequence number `seq` + 1, and its checksum
- * includes `hash`.
+ * The sequence number and the checksum of the journal's last line. The next line continues the
+ * chain: it gets the number `seq` + 1, and `hash` goes into the computation of its checksum.
  */
 export interface ChainPoint {
   readonly seq: number;

@@ -40,8 +40,8 @@ export interface DatasetLag {
 }
 
 /**
- * Returns the name of the oldest dataset, which determines the replica's age. Null if all known
- * datasets have the same age.
+ * Returns the name of the dataset with the oldest data. The replica counts as being as old as that
+ * data. Null if no datasets are listed, or if all have the same age.
  */
 export function oldestOf({datasets = []}: CopyLag): string | null {
   const [oldest] = datasets;

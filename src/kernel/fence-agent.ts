@@ -98,8 +98,8 @@ const elsewhere = 'it only acts on OpenStack instances, and does not power off t
 
 /**
  * The fence agents in Debian that can not prove that a node is powered off, each with the reason.
- * An agent's metadata does not always reveal this. A hard-coded list also makes every node judge an
- * agent in the same way, whichever version of it is installed.
+ * The list is hard-coded because an agent's metadata does not always reveal this shortcoming. That
+ * way, all nodes also judge an agent alike, whichever version they have installed.
  */
 const unfit: Readonly<Record<string, string>> = {
   fence_ack_manual: 'it only asks a person for confirmation; use "ha confirm-dead" for that',
@@ -120,7 +120,9 @@ const unfit: Readonly<Record<string, string>> = {
 };
 
 /**
- * Agent parameters that, if enabled, let `off` succeed without proof that the node is powered off.
+ * Parameters that make a fence agent unsafe. If one of them is enabled, the action `off` can
+ * succeed without proof that the node is powered off. Each value is the explanation for the error
+ * message.
  */
 const unfitParameters: Readonly<Record<string, string>> = {
   missing_as_off:
@@ -147,8 +149,8 @@ export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>)
 }
 
 /**
- * Checks by metadata whether a fence agent can prove that a node is powered off. Returns an error
- * message if it can not, or null if no problem was found.
+ * Uses a fence agent's metadata to check whether the agent can prove that a node is powered off.
+ * Returns an error message if it can not, or null if no problem was found.
  */
 export function whyNoPower(agent: string, {actions, unfences}: FenceMetadata): string | null {
   const says = (why: string): string =>

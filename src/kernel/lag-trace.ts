@@ -1,14 +1,14 @@
 /**
  * Keeps an hourly history of a replica's age (its replication lag) for the last few days. Two
- * values are stored per hour: the peak age, and the timestamp of the newest replicated data. The
- * age at any time without an update follows from that timestamp, so nothing more is needed for a
- * plot.
+ * values are stored per hour: the peak age, and the timestamp of the newest replicated data. That
+ * is enough for a plot: until the next update, the age is simply the time that has passed since
+ * this timestamp.
  */
 
 const hourMs = 3_600_000;
 /**
- * Maximum number of recorded hours: a week, if the replica is updated every hour. Hours without an
- * update are not recorded.
+ * Maximum number of hourly entries in the history. They cover a week if the replica is updated
+ * every hour. Otherwise they cover a longer time, because an hour without an update gets no entry.
  */
 export const lagHoursMax = 168;
 

@@ -39,13 +39,14 @@ export const ordersMax = limits.running.orders.most;
 export const plansParallelMax = limits.running.plans.most;
 /**
  * Journal records about takeover decisions are rate-limited with a token bucket, one for each peer
- * and service class. This is the size of the bucket: so many changes of the decision can be
- * recorded in quick succession. After that, one is recorded per `judgedEveryMs`.
+ * and service class. This is the size of the bucket: the number of decision changes that can be
+ * recorded in quick succession. Once the bucket is empty, one change is recorded per
+ * `judgedEveryMs`.
  */
 export const judgedBurst = 12;
 /**
- * The interval at which the token bucket of `judgedBurst` gains one token, ms. Each token allows
- * one more journal record.
+ * Part of the rate limit for journal records about takeover decisions (see `judgedBurst`). The
+ * token bucket gains one token at this interval, ms. Each token allows one more record.
  */
 export const judgedEveryMs = 60_000;
 /**

@@ -34,8 +34,8 @@ const words: Readonly<Record<string, Period>> = {
 };
 
 /**
- * Maximum number of periods in a rule. With more snapshots than this, every command on the pool
- * becomes slow.
+ * Maximum number of periods in a rule. A rule keeps a snapshot for each period, and more snapshots
+ * than this make every command on the pool slow.
  */
 const countMax = 10_000;
 
@@ -80,8 +80,8 @@ function grid(text: string): Rules {
   const parts = text.split('|');
   const rules = steps(parts, 'minutes');
   if (typeof rules === 'string') return rules;
-  // Second reading: parse the grid again with `m` meaning months. Stop before the first interval
-  // that is not plausible as months, such as `15m`.
+  // Parse the grid a second time, with `m` meaning months instead of minutes. Stop before the first
+  // interval that is not plausible as months, such as `15m`.
   const end = parts.findIndex((part) => {
     const [, span] = /x(\d+m)\b/.exec(part.replaceAll(' ', '')) ?? [];
     return span !== undefined && !mayBeMonths(span);
@@ -102,8 +102,8 @@ const spanMs = ({period}: KeepRule): number => (period.unit === 'span' ? period.
 
 /**
  * True if the rule `one` is redundant, because the rule `other` already keeps every snapshot that
- * `one` would keep. Two identical rules would make each other redundant, and both would be dropped.
- * `isFirst` breaks that tie: it is true if `other` comes earlier in the list.
+ * `one` would keep. Of two identical rules, only the later one counts as redundant, so that they
+ * are not both dropped. `isFirst` is true if `other` comes before `one` in the list.
  */
 const isIn = (one: KeepRule, other: KeepRule, isFirst: boolean): boolean =>
   spanMs(one) === spanMs(other) &&
@@ -133,9 +133,10 @@ function steps(parts: readonly string[], meaning: 'minutes' | 'months'): Rules {
     endMs += Number(times) * ms;
     const needed = Math.ceil(endMs / ms);
     // In zrepl, a step begins where the previous one ends, but our rules all count back from now.
-    // So the rule must also span the earlier steps, which takes `needed` periods. With periods of
-    // minutes, that can exceed `countMax` even for a valid grid. The count is then capped at
-    // `countMax`, but never below the count that the user wrote for this step.
+    // So the rule must also span the earlier steps: after `1x1d`, the step `24x1h` needs 48
+    // periods, not 24. With periods of minutes, `needed` can exceed `countMax` even for a valid
+    // grid. It is then capped at `countMax`, or at the count that the user wrote for this step if
+    // that is higher.
     const count = isMinutes ? Math.min(needed, Math.max(Number(times), countMax)) : needed;
     const name = meaning === 'months' ? span.replace(/m$/, 'mon') : span;
     return {text: `${count} of ${name}`, period: {unit: 'span', ms}, count, all: keep === 'all'};

@@ -45,8 +45,9 @@ export const isPath = (value: string): boolean => value.startsWith('/');
 export function hideSecretWords(text: string, instead: string): string {
   const hide = (word: string, name: string, between: string, value: string): string =>
     isHiddenName(name) && !isPath(value) ? `${name}${between}${instead}` : word;
-  // Masks the value in a pair that is quoted as a whole, such as `"PASSWORD=a b"`. The regular
-  // expression that finds these pairs limits the length of the name, to keep the search fast.
+  // Masks the value if the quotes enclose both name and value, as in `"PASSWORD=a b"`. The last
+  // `replaceAll` below finds these pairs; it limits the name to 100 characters to keep the search
+  // fast.
   const hideWhole = (word: string, quote: string, name: string): string =>
     isHiddenName(name) ? `${quote}${name}=${instead}${quote}` : word;
   // Matches NAME=VALUE. A comma or semicolon ends an unquoted value only if another `NAME=`

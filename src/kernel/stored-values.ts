@@ -76,7 +76,11 @@ export function fitsPattern(key: string, pattern: string): boolean {
 export const storedPath = ({folder, key}: Pick<StoredValue, 'folder' | 'key'>): string =>
   `${folder}/${key}`;
 
-/** Variables that change how a program is loaded, or that the daemon or the system sets. */
+/**
+ * Environment variables that neither a stored value nor the key `environment` is allowed to set.
+ * Some of them change how a program is loaded, such as `LD_PRELOAD`. The others are set by the
+ * daemon or the system.
+ */
 export const reservedNames = /^(?:LD_|HA_|OPENSVC_|PATH$|IFS$|BASH_ENV$|ENV$)/;
 /**
  * More reserved variables. A stored value must not set them, because they would affect the C

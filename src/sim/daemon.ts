@@ -237,10 +237,10 @@ export class Daemon implements ShellProcess {
       return;
     }
     observer.onEffects(turn);
-    // After a pause, the engine emits `drain`, a request to read all queued packets. No service
-    // must start until they are read, because they may show that a peer has taken over. Block
-    // starts in the script runner, because a start that was decided before the pause may already be
-    // waiting in the runner's queue.
+    // After a pause, the engine emits `drain`, a request to read all queued packets. Block all
+    // starts until the packets are read, because they could show that a peer has taken over. The
+    // block is in the script runner, because a start that was decided before the pause could
+    // already be waiting in the runner's queue.
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#shell.runner.hold();
     this.#executor.submit(effects, done);
     for (const effect of effects) {

@@ -77,9 +77,10 @@ const state: FaultKind = (draw) => {
 };
 
 /**
- * F18: the ways in which one node's configuration can differ from that of the other nodes in a
- * random run. The service class never differs: the exceptions to rule S1 depend on the class, so
- * its check needs all nodes to agree on it.
+ * Fault F18 gives one node a different configuration from the other nodes. These are the kinds of
+ * difference that a random run chooses from. The service class is left out, because the check of
+ * rule S1 (a service is not active on two nodes at once) depends on the class, and needs it to be
+ * the same on all nodes.
  */
 const skewsDrawn = skewKinds.filter((kind) => kind !== 'class');
 
@@ -132,8 +133,9 @@ const appear: FaultKind = (draw) => {
  */
 const moveByHand: FaultKind = (draw) => {
   const {chance, atMs} = draw;
-  // Pick a service that is probed regularly. Without such probes, a node that was off during the
-  // freeze would never notice the manually started instance.
+  // Pick a service that is probed regularly, because the fault below starts it manually on the node
+  // `to`. If that node is off at the time of the freeze, only a regular probe lets its daemon
+  // notice that the service runs there.
   const service = draw.shape.services.find((one) => one.probe && one.monitorMs > 0);
   if (service === undefined) return [];
   const {name, nodes} = service;

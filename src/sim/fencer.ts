@@ -39,9 +39,9 @@ export class SimFencer {
   }
 
   /**
-   * Starts fencing `node`. A fence device is trusted only if it has reported the node as "on"
-   * before, because it might otherwise control the wrong machine. Pass `known` if the node's first
-   * fence device already gave such a report before this daemon started.
+   * Starts fencing `node`. A fence device is trusted only after it has reported the node as "on" at
+   * least once. Without such a report, the device might be controlling the wrong machine. Set
+   * `known` to true if the node's first fence device reported "on" before this daemon started.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     const {life} = this.#ports;

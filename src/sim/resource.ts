@@ -169,16 +169,16 @@ export class Resource {
   }
 
   /**
-   * The daemon records each script when it starts, and removes the record when it exits. True if
-   * one of the recorded scripts is still running.
+   * True if a script that a daemon has recorded is still running. A script is recorded when it
+   * starts, and its record is removed when the script exits.
    */
   get mayBeLeft(): boolean {
     return this.#entered.some((one) => this.#processes.has(one.process));
   }
 
   /**
-   * True if a previous daemon has left a script running that its successor can not kill, because
-   * the script is stuck in the kernel or its pid was never saved.
+   * True if a script of an earlier daemon is still running, and a new daemon can not kill it. That
+   * happens if the script is stuck in the kernel, or if its pid was never saved.
    */
   get lingers(): boolean {
     return this.#entered.some((one) => this.#isBeyondReach(one));

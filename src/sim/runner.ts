@@ -50,8 +50,8 @@ export class SimRunner {
   }
 
   /**
-   * Call this after a pause of the daemon. Nothing is started until the returned function is
-   * called.
+   * Holds back starts until the returned function is called. Call this when the daemon resumes
+   * after a pause, because a peer could have taken over in the meantime.
    */
   hold(): () => void {
     return this.#gate.shut();
@@ -67,7 +67,8 @@ export class SimRunner {
   }
 
   /**
-   * Probes the first resource of a start early, while the start's record is still being written.
+   * Saves time before a start: probes the first resource already while the decision to start is
+   * still being written to disk.
    */
   lookAhead(plan: ActionPlan, service: ServiceConfig): void {
     const [step] = plan.steps;
@@ -167,8 +168,9 @@ export class SimRunner {
   }
 
   /**
-   * Runs a start or stop, but first waits for the attempt to kill the previous daemon's leftover
-   * scripts. Two scripts running on the same resource would interfere with each other.
+   * Runs a start or stop. If the previous daemon has left scripts of this service running, this
+   * daemon tries to kill them. Wait until that attempt is over, because two scripts on the same
+   * resource would interfere with each other.
    */
   *#runSettled(job: Job): Work<Ended> {
     yield* this.#ports.leftovers.settled(job.service.name);

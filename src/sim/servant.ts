@@ -16,7 +16,10 @@ export interface SlotNews {
   readonly from: NodeName;
   readonly sentMs: number;
   readonly order: number;
-  /** False on the first read of a slot, because the heartbeat in it may be stale. */
+  /**
+   * True if the heartbeat is known to be recent, because the slot has changed since an earlier
+   * read. False for the first heartbeat read from a slot, which could have been written long ago.
+   */
   readonly isNews: boolean;
 }
 
@@ -102,9 +105,10 @@ export class Servant {
 
   #write(round: Round, bytes: Uint8Array): void {
     const {disk, node, life, chance, nowMs, isPowered} = this.#ports;
-    // Simulate a race in half of the writes. The real helper process checks that the write's
-    // deadline has not passed, and then writes. If the disk hangs after that check, the data still
-    // reaches the disk, no matter how late. So if `isInside` is true, the deadline is ignored.
+    // The real helper process first checks that the write's deadline has not passed, and then
+    // writes. If the disk hangs after that check, the data still reaches the disk, no matter how
+    // late. `isInside` simulates this race: half of the writes count as already past the check, and
+    // ignore the deadline.
     const isInside = chance.percent(50);
     const work = (): string | null => {
       if (!isPowered()) return 'no power';

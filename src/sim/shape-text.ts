@@ -1,6 +1,6 @@
 /**
- * Writes and reads the lines `cluster` and `service` of a scenario, which describe a cluster.
- * Default values are left out.
+ * Writes and reads the `cluster` and `service` lines of a scenario. These lines describe the
+ * simulated cluster. Default values are not written.
  */
 
 import {formatDuration, parseDuration} from '../kernel/duration.ts';

@@ -152,8 +152,8 @@ export const defaultShape: ClusterShape = {
 const place: Place = {file: 'simulated', line: 0};
 const probeLimitMs = 5_000;
 /**
- * After its start, a resource has this many ms until its probe must report "up". This must be
- * shorter than the start timeout.
+ * The probe of a resource must report "up" within this many ms after the resource has started. Keep
+ * this limit shorter than the start timeout.
  */
 const settleLimitMs = 5_000;
 /** Time limit of one attempt to fence a node, ms. */

@@ -149,8 +149,8 @@ function drawShape(chance: Chance, options: SwarmOptions): ClusterShape {
     dampingMs: chance.pick([0, 30_000, 300_000]),
     services,
   } as const;
-  // Do not move the `chance` calls out of the conditions below. They would then draw random numbers
-  // in runs that draw none here today, and existing seeds would give different runs.
+  // Each `chance` call below runs only if its condition requires it. Keep it that way: an extra
+  // call would shift all later random numbers, and existing seeds would give different runs.
   const withEtcd =
     options.etcd === true || chance.percent(20)
       ? {...shape, etcd: true as const, disks: chance.percent(75) ? 0 : shape.disks}

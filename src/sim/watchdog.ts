@@ -34,7 +34,10 @@ export class SimWatchdog {
   #isOpen = false;
   #timeoutMs = 0;
   #dueMs = 0;
-  /** How much time was left when the machine was suspended. Null if it is not suspended. */
+  /**
+   * The time that was left until the watchdog's timeout at the moment the machine was suspended.
+   * Null if the machine is not suspended.
+   */
   #leftMs: number | null = null;
 
   constructor(ports: SimWatchdogPorts) {

@@ -71,12 +71,12 @@ function clusterItems(view: DaemonView): readonly Item[] {
 }
 
 /**
- * Returns the first words of the UNPROTECTED warning, such as `web, mail would not`. The caller
- * appends "be taken over automatically". The warning names the services that could not fail over,
- * for lack of proof that the failed node is off.
+ * The UNPROTECTED warning names the services that could not fail over, for lack of proof that the
+ * failed node is off. This function returns its first words, such as `web, mail would not`, and the
+ * caller appends "be taken over automatically".
  *
- * Returns null if there are no such services. Also returns null if a freeze, a drain or the lack of
- * a live peer blocks takeovers anyway, because these conditions have separate warnings.
+ * Returns null if there are no such services. Also returns null if takeovers are blocked anyway by
+ * a freeze, by a drain, or because no peer is alive. Those conditions have their own warnings.
  */
 function unprovenServices(view: DaemonView): string | null {
   const own = view.nodes.find((node) => node.local);

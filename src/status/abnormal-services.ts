@@ -196,9 +196,10 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
 }
 
 /**
- * Returns the peer that blocks the start of a service, so that messages can name it. For each peer,
- * this node records why it may or may not take over from it. The result is the peer whose recorded
- * reason is `waiting.reason`. If there is none, it is the first silent or dead node, or null.
+ * Returns the peer that blocks the start of a service, so that messages can name it.
+ * `local.verdicts` says for each peer why a takeover from that peer is allowed or refused. The
+ * blocking peer is the one whose verdict has the same reason as `waiting`. If no verdict matches,
+ * returns the first silent or dead node, or else null.
  */
 export function peerOf(
   local: LocalInstanceView,
@@ -206,9 +207,9 @@ export function peerOf(
   view: Pick<DaemonView, 'nodes'>,
 ): string | null {
   const judged = local.verdicts.find((entry) => entry.verdict.cause.reason === waiting.reason);
-  // The reason `other-site` means that the service waits for a move between the main site and the
-  // disaster site. A silent node can block such a move, but a node that is proven dead can not. So
-  // dead nodes are not named for this reason.
+  // Normally a silent or a dead node can be named as the blocker. The exception is the reason
+  // `other-site`: the service waits for a move between the main site and the disaster site. A node
+  // that is proven dead can not block such a move, so only silent nodes count in that case.
   const isOut = ({state}: DaemonView['nodes'][number]): boolean =>
     state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
   const silent = view.nodes.find(isOut);

@@ -78,9 +78,9 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
 }
 
 /**
- * Returns the alarms that say that the daemon does not use the configuration files on disk,
- * typically because it has rejected them. They are appended to the headline even if it reports a
- * worse fault. Otherwise a rejected file often goes unnoticed until the next start fails.
+ * Returns the alarms about configuration files that the daemon does not use, typically because it
+ * has rejected them. These alarms are appended to the headline even if the headline reports a worse
+ * fault. Otherwise a rejected file often goes unnoticed until the next start fails.
  */
 function filesFault({alarms}: DaemonView): readonly string[] {
   const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER'];
@@ -269,9 +269,8 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 /**
- * The status warns if a node has been up for this many ms, and its fence device has still not
- * reported it as "on". This is usually long enough to ask the device for the power status three
- * times.
+ * How many ms a node can be up before the status warns that its fence device has never reported it
+ * as "on". This is usually long enough to ask the device for the power status three times.
  */
 const fenceAskedMs = 300_000;
 

@@ -70,7 +70,8 @@ export function withoutRepeats(items: readonly Item[]): readonly Item[] {
 }
 
 /**
- * Wraps the title, and puts the age after the last word. An age is never split between two lines.
+ * Wraps the title, and appends the item's age, such as `(4 min)`. The age is never split between
+ * two lines.
  */
 function titleLines(item: Item): readonly Line[] {
   if (item.ageMs === null) return wrap(item.title, pageWidth - 3).map((line) => [strong(line)]);

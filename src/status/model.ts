@@ -1,5 +1,7 @@
 /**
- * Helpers for reading a daemon's view, shared by all outputs. The view may be current or stored.
+ * Helpers that all status outputs use to read a daemon's view, which is its report of the cluster's
+ * state. The view comes from the running daemon, or from a saved copy if the daemon does not
+ * respond.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
@@ -130,7 +132,10 @@ export function formatWait(waitMs: number): string {
 export interface LinkCount {
   readonly up: number;
   readonly total: number;
-  /** The number of working links to the live peer that has the fewest. Null if no peer is alive. */
+  /**
+   * The working links are counted for each live peer, and this is the lowest count. Null if no peer
+   * is alive.
+   */
   readonly left: number | null;
 }
 

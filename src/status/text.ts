@@ -62,7 +62,10 @@ export function clipMiddle(text: string, width: number): string {
   return head.join('') + dots + tail.toReversed().join('');
 }
 
-/** Breaks a text at blanks into lines of at most `width` columns. A longer word is cut. */
+/**
+ * Breaks a text at blanks into lines of at most `width` columns. A word that is longer than a line
+ * is split over several lines.
+ */
 export function wrap(text: string, width: number): readonly string[] {
   const room = Math.max(8, width);
   const lines: string[] = [];

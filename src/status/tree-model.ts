@@ -39,8 +39,8 @@ export interface ServiceTree {
 }
 
 /**
- * Resource families in the order in which OpenSVC lists them. Families not named here come before
- * `app`.
+ * Resource families in the order in which OpenSVC lists them. `lateOrder` continues the list. A
+ * family that is in neither list gets the place of `other`, just before `app`.
  */
 const printOrder = ['container', 'drbd', 'loop', 'disk', 'pr', 'vg', 'lv', 'pool', 'share', 'fs'];
 const lateOrder = ['ip', 'other', 'app', 'task'];

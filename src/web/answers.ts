@@ -58,7 +58,7 @@ function isFrozen({nodes}: DaemonView): boolean {
 
 /**
  * Answers a health check about this node. The HTTP status is 200 if the node can run services.
- * Otherwise the body is a word that says why it can not.
+ * Otherwise it is 503, and the body gives the reason in one word, such as `DRAINED`.
  */
 export function nodeAnswer(view: DaemonView): Answer {
   const why = nodeFault(view);

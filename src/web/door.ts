@@ -47,14 +47,17 @@ export class Door {
     return this.#requests.knock(address, nowMs);
   }
 
-  /** Counts a health check of a service or node. Health checks have their own rate limit. */
+  /**
+   * Counts a client's request for the health of a service or node. These requests have their own
+   * rate limit.
+   */
   check(address: string, nowMs: number): Verdict {
     return this.#checks.knock(address, nowMs);
   }
 
   /**
-   * Counts a request with a wrong token. Returns `first` when the address first exceeds its limit,
-   * so that the caller logs this only once.
+   * Counts a request with a wrong token. The verdict is `first` for the request that takes the
+   * address over its limit. This lets the caller log that one request, and not all that follow.
    */
   wrongToken(address: string, nowMs: number): Verdict {
     return this.#wrongTokens.knock(address, nowMs);

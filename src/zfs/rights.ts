@@ -22,8 +22,8 @@ export const makerRights = ['create', 'mount', 'receive'] as const;
 export interface Grants {
   readonly dataset: string;
   /**
-   * `local`: rights on the dataset itself. `below`: rights on the datasets below it, and on its
-   * snapshots.
+   * `local` holds the rights on `dataset` itself. `below` holds the rights on the descendants and
+   * snapshots of `dataset`.
    */
   readonly local: ReadonlySet<string>;
   readonly below: ReadonlySet<string>;

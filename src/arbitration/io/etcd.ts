@@ -199,8 +199,8 @@ export class EtcdArbiter {
         this.#favourite = index;
         return asked;
       }
-      // If all members fail, report the first error other than `unreachable`. Those errors need an
-      // operator, whereas an unreachable member may recover by itself.
+      // If all members fail, report the first error that is not `unreachable`, if there is one.
+      // Such an error needs an operator, whereas an unreachable member might recover by itself.
       if (worst.fault === 'unreachable') worst = asked;
     }
     this.#favourite = (this.#favourite + 1) % Math.max(1, endpoints.length);

@@ -57,8 +57,9 @@ export class Watchdog {
   }
 
   /**
-   * Called once at daemon startup. Reports if the watchdog is already armed, for example by the
-   * previous daemon. Such a watchdog will reset this node unless it is fed.
+   * Called once at daemon startup, to find a watchdog that was left armed, for example by the
+   * previous daemon. Reports the state `counting` for such a watchdog, because it will reset this
+   * node unless it is fed.
    */
   async lookForLeft(order: WatchdogOrder | undefined): Promise<void> {
     const isLeft = order !== undefined && (await isCounting(order.device).catch(() => false));
@@ -116,10 +117,10 @@ export class Watchdog {
   }
 
   /**
-   * Called at daemon shutdown. Waits until the device is no longer being opened or released. If it
-   * is still being opened, it is released right afterwards, because opening arms the watchdog and
-   * nobody would feed it. A watchdog that was already armed stays armed, unless the engine has
-   * called `release`.
+   * Called at daemon shutdown. Waits for a pending `arm` or `release` to finish. If `arm` is still
+   * opening the device, the watchdog is disarmed right afterwards, because opening arms it and
+   * nobody would feed it. A watchdog that was armed before the shutdown stays armed, unless the
+   * engine has called `release`.
    */
   async close(): Promise<void> {
     this.#isEnding = true;
@@ -133,9 +134,9 @@ export class Watchdog {
     const {timeoutMs, identity} = device;
     const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, order);
     const mayRelease = device.nowayout !== true;
-    // An unsuitable watchdog is disarmed and closed. The exception is a driver with `nowayout`,
-    // which can not be disarmed and would reset the node after a close. We keep feeding such a
-    // watchdog until the daemon shuts down, but peers can not count on it as proof of a reset.
+    // Disarm and close an unsuitable watchdog, unless its driver has `nowayout`. Such a watchdog
+    // can not be disarmed, and closing it would reset the node. So we keep feeding it until the
+    // daemon shuts down, although peers can not count on it as proof of a reset.
     if (unfit !== null && (mayRelease || this.#isEnding)) {
       await within(device.release(), callMsMax);
       return {state: 'failed', detail: unfit};

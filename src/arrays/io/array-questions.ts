@@ -37,9 +37,9 @@ export interface ArrayQuestions {
 interface Kept {
   readonly sinceMs: number;
   /**
-   * The abort signal of the caller that started this query. Other callers share the response, so an
-   * abort by the first caller would make them fail too. They check this signal to detect that case,
-   * and then send a new query.
+   * The abort signal of the caller that started this query. Later callers wait for the same
+   * response. If the query fails, they look at this signal to see whether the first caller aborted
+   * it, and if so, they ask again.
    */
   readonly signal: AbortSignal;
   readonly answer: Promise<Answer<readonly CopyGroup[]>>;

@@ -87,9 +87,9 @@ export async function reconcile(task: Reconciliation): Promise<Reconciled> {
 }
 
 /**
- * Reads the arrays' state and decides the next step. Also returns `other`, the counterpart of the
- * local group on the array that it replicates to. The counterpart is looked up by that array's
- * name, not by the group's name, because groups on several arrays can have the same name.
+ * Reads the arrays' state and decides the next step. Also returns `other`, the remote group that
+ * the local group replicates to. It is looked up by the name of the remote array, because groups on
+ * different arrays can have the same name.
  */
 async function decideNow(
   task: Reconciliation,

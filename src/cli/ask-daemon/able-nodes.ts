@@ -1,6 +1,6 @@
 /**
- * Finds the nodes that may start a service. Also describes what happens to a service after `ha stop
- * --node`.
+ * Finds the nodes that are able to start a service. Also builds the message that tells the user
+ * what happens to a service after `ha stop --node`.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';

@@ -33,7 +33,8 @@ export interface Step {
    */
   readonly duty: 'needed' | 'wanted' | 'each' | 'finally';
   /**
-   * True if the step shuts the daemon down, so that the connection may close without a response.
+   * True if the step shuts the daemon down. If the connection then closes without a response, the
+   * step counts as successful.
    */
   readonly endsDaemon?: boolean;
   /**
@@ -173,8 +174,8 @@ async function runStep(
 }
 
 /**
- * Suggests `ha explain` after a refusal or failure, because the right command depends on the state
- * of the nodes.
+ * After a refusal or failure, suggests `ha explain`. No command that fixes the problem is suggested
+ * here, because the right one depends on the state of the nodes.
  */
 function hintsAfter(
   {command}: Step,

@@ -9,8 +9,8 @@ import {options} from './options.ts';
 import type {OptionName} from './options.ts';
 
 /**
- * The options of a command line, by name. An option that takes no value is `true`. An omitted
- * optional value is an empty string.
+ * The options of a command line, by name. An option that never takes a value is stored as `true`.
+ * An option whose value is optional is stored as an empty string if it was typed without a value.
  */
 export type Flags = Readonly<Record<string, string | boolean | readonly string[] | undefined>>;
 

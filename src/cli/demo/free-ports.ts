@@ -42,8 +42,8 @@ function close(server: Server): Promise<void> {
 }
 
 /**
- * Returns the UDP ports that are in use. Only Linux lists them. On other systems the result is
- * empty, and the daemon reports a port that is already in use.
+ * Returns the UDP ports that are in use. Only Linux lists them, so on other systems the result is
+ * empty. There the demo might pick a port that is in use, and the daemon then reports the conflict.
  */
 async function boundUdpPorts(): Promise<ReadonlySet<number>> {
   const ports = new Set<number>();

@@ -93,8 +93,8 @@ export class World {
 
   /** Starts both daemons so that the service starts on neither node. */
   async startFrozen(): Promise<void> {
-    // It is early enough to freeze node1 after its daemon has started. node1 does not start the
-    // service until it hears node2, or has proof that node2 is down.
+    // Start the daemon of node1 first, and then freeze the service there. The service can not start
+    // in between, because node1 waits until it hears node2 or has proof that node2 is down.
     await this.startDaemon('node1');
     await this.#nodes.node1.freezeStop('the demo begins');
     // node2 would start the service as soon as it hears that node1 does not run it. So node2 is

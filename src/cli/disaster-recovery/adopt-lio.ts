@@ -32,7 +32,9 @@ interface Saved {
  */
 const anyAddress = /^(?:0\.0\.0\.0|\[?::0?\]?)$/;
 
-/** Returns a section for each disk in the file. Null if the text is not a saveconfig.json. */
+/**
+ * Returns the disks that the file exports over iSCSI. Null if the text is not a saveconfig.json.
+ */
 export function disksOfLio(text: string): readonly ServedDisk[] | null {
   let saved: Partial<Saved>;
   try {

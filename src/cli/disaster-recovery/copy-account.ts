@@ -59,9 +59,10 @@ export function receiverScript(senders: readonly Keyed[], platform: string): rea
 }
 
 /**
- * Returns shell commands that replace the content of an SSH key file with `lines`. A node that did
- * not report its keys is missing from `lines`, and would lose access. So its lines are copied from
- * the old file. `silent` has one grep pattern per such node, which finds those lines.
+ * Returns shell commands that replace the content of an SSH key file with `lines`. If a node did
+ * not report its keys, they are missing from `lines`. They are then copied from the old file, so
+ * that the node does not lose access. `silent` has one grep pattern for each such node, which finds
+ * its keys in the old file.
  */
 function replaced(
   path: string,

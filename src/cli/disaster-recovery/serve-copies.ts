@@ -1,7 +1,8 @@
 /**
  * `ha dr serve DATASET[,DATASET]` runs on a host that receives ZFS replicas. sshd starts it as the
- * forced command of the sender's key. It runs only the ZFS commands that replication needs. When
- * the sender runs `ha dr check-user`, it reports which rights the account lacks.
+ * forced command of the sender's key. `serve` lets the sender run only the ZFS commands that
+ * replication needs. It also answers the sender's `ha dr check-user`, by listing the rights that
+ * the receiving account lacks.
  */
 
 import {userInfo} from 'node:os';

@@ -29,8 +29,8 @@ export interface Setting {
   /** The longest time to keep watching the cluster after the fault has ended, in ms. */
   readonly afterMs: number;
   /**
-   * Stops watching the cluster early. This does not cancel the fault, which ends at its planned
-   * time.
+   * When this signal is aborted, the drill stops watching the cluster. The fault is not cancelled:
+   * it still ends at its planned time.
    */
   readonly signal?: AbortSignal;
 }
@@ -41,8 +41,8 @@ async function pause(forMs: number, signal?: AbortSignal): Promise<void> {
 }
 
 /**
- * Returns what happened to each service. If the fault could not be caused, prints the reason and
- * returns an exit code.
+ * Injects the fault of a drill, watches the services, and returns what happened to each. If the
+ * fault could not be injected, prints the reason and returns an exit code instead.
  */
 export async function carryOut(
   invocation: Invocation,

@@ -1,7 +1,7 @@
 /**
- * `ha drill --all` causes one fault after the other. Each fault is simulated first. It is skipped
- * if it would leave a service down or running on two nodes. After each fault it waits until the
- * cluster has recovered. If a result differs from the simulation, the drill ends.
+ * `ha drill --all` causes one fault after the other. It simulates each fault first, and skips those
+ * that would leave a service down or running on two nodes. After each real fault, the drill waits
+ * until the cluster has recovered. If a result differs from the simulation, the drill ends.
  */
 
 import {performance} from 'node:perf_hooks';
@@ -166,8 +166,9 @@ interface Series {
 }
 
 /**
- * Causes one fault after the other, except those that are left out. Returns an entry for every
- * fault. `stopped` says why the series ended early, or is null.
+ * Injects the faults of the drill one after the other. A fault is skipped if its preview has left
+ * it out. Returns a report entry for every fault, skipped or not. `stopped` says why the series
+ * ended early, or is null.
  */
 async function series(
   invocation: Invocation,

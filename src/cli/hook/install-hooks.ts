@@ -53,8 +53,8 @@ export async function installHooks(
 }
 
 /**
- * Returns what was done with the file, or would be done with `--dry-run`. Null if nothing had to be
- * done.
+ * Installs or removes one hook file. Returns the text for the operator, such as "written", or
+ * "would be written" with `--dry-run`. Returns null if there is nothing to do.
  */
 async function settle(
   hook: InstalledHook,

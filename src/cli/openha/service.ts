@@ -58,7 +58,10 @@ const actions: Readonly<Record<string, CommandOf>> = {
   'force-start': (service) => ({verb: 'declare', service, running: true}),
 };
 
-/** `service -A` acts on this node. If the name is null, it acts on every service of this node. */
+/**
+ * Implements `service -A`: runs an action, such as `start`, for the named service on this node. If
+ * `order.name` is null, runs it for every service of this node.
+ */
 export async function act(
   line: OpenhaLine,
   order: {readonly name: string | null; readonly action: string},

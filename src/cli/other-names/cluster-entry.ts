@@ -24,9 +24,9 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
   }
   const paths = pathsOf(world, {});
   if (world.env['HA_SERVICE'] === name) {
-    // The daemon sets `HA_SERVICE` when it runs a script of a service. The variable names this very
-    // service, so the daemon has called this program as the service's script, and is waiting for it
-    // to exit. Asking the daemon to start or stop the service now would deadlock.
+    // Refuse, to avoid a deadlock. `HA_SERVICE` shows that the daemon is running this program as
+    // the script of this very service. If we now asked the daemon to start or stop the service,
+    // each would wait for the other.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
       `${program} can not be the script of a service: it calls the daemon, which is waiting ` +

@@ -60,9 +60,9 @@ function mayRun(one: InstanceView): boolean {
 }
 
 /**
- * True if it is safe to start the service locally even though the named node was last reported to
- * run it. This holds for the local node itself, for a node that is known to be off, and for a
- * silent node, because this command will fence it.
+ * The named node was last reported to run the service. Returns true if a local start is safe
+ * anyway: that node is the local node, is known to be off, or is silent. A silent node counts as
+ * safe because this command will fence it.
  */
 function isSettled({nodes}: EngineView, name: string): boolean {
   const node = nodes.find((one) => one.name === name);

@@ -98,7 +98,7 @@ function decidedText({decision, proof, reason, clauses}: Decided): string {
 
 /**
  * Explains a decision that was not confirmed: what the current code decides instead, or why the
- * decision cannot be repeated.
+ * decision can not be repeated.
  */
 function oddLines({record, replayed}: ReplayRow): readonly Line[] {
   const head = `${record.at} ${servicesText(record)}`;

@@ -1,6 +1,6 @@
 /**
- * Formats the output of `ha timeline`: a table of each fault's effect on a service, and the steps
- * that follow a single fault.
+ * Formats the two views of `ha timeline`: a table that shows how each fault would affect a service,
+ * and the sequence of events after one chosen fault.
  */
 
 import type {Takeover} from '../../config/takeover.ts';

@@ -27,7 +27,10 @@ const askMs = 1_000;
 const ifconfigMs = 5_000;
 
 interface Watch {
-  /** Returns a line for each change, or an error message if the watch can not continue. */
+  /**
+   * Checks for changes since the last call, and returns one line of output for each. Returns an
+   * error message instead if watching is no longer possible.
+   */
   readonly look: (nowMs: number) => Promise<readonly string[] | string>;
   readonly pauseMs: number;
   /** Returns the final summary, and whether a fault was seen. */

@@ -27,7 +27,8 @@ import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 
 /**
- * How long to wait for the local daemon, in ms. The check of the files does not need its answer.
+ * How long to wait for the local daemon to report what it knows about the other nodes, in ms. The
+ * wait can be short, because the files can be checked without that answer.
  */
 const askMs = 1_000;
 

@@ -1,6 +1,6 @@
 /**
- * `ha init` creates the secret and a commented cluster.conf. It never changes existing files,
- * because a second key would cut this node off from the others.
+ * `ha init` creates the cluster key (secret.key) and a cluster.conf with comments. It never changes
+ * an existing file: with a new key, this node could no longer talk to the other nodes.
  */
 
 import {randomBytes} from 'node:crypto';

@@ -135,9 +135,9 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
   // Reload the daemon only if the join succeeded. After a failed join, a reload would leave the
   // nodes with different configurations, which disables automatic takeover.
   //
-  // Print the commands that copy the changed files to the other nodes even if the join failed. The
-  // failed attempt may already have added the new node to the local files. A second attempt would
-  // then change no file, and so would not print these commands.
+  // Whether or not the join succeeded, print the commands that copy the changed files to the other
+  // nodes. A failed attempt may already have added the new node to the local files. A second
+  // attempt would then change no file, and so would not print these commands.
   const hasJoined = 'node' in joined;
   if (hasJoined) await tellDaemon(invocation);
   if (added !== null && added.others.length > 0) {

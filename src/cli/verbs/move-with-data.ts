@@ -62,8 +62,8 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
     return exitCodes.noProof;
   }
   if (owner === null || !isThere(owner)) {
-    // The service runs on no reachable node, so its latest changes can not be copied. `ha start`
-    // shows which data would be lost, and asks for confirmation.
+    // No reachable node runs the service, so its latest changes can not be copied. Continue as a
+    // forced `ha start`, which shows what data would be lost and asks for confirmation.
     return start(as(invocation, [name], {node, force: true}));
   }
   const {world} = invocation;

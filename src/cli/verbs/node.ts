@@ -102,8 +102,8 @@ export async function confirmDead(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Asks one daemon to fence the node: the local daemon, or the one on `--node`. Two daemons that
- * fence at once would interfere with each other.
+ * `ha fence NODE`. The request goes to only one daemon, because two daemons that fence at once
+ * would interfere with each other. That is the local daemon, unless `--node` names another.
  */
 export async function fence(invocation: Invocation): Promise<number> {
   const name = invocation.operands[0]! as NodeName;

@@ -48,9 +48,9 @@ export async function checkProxied(
 }
 
 /**
- * Returns the remote copy (replication) groups that the services have on this array. The groups of
- * the other nodes are included, because this node also sends commands for them: it must stop their
- * replication before it can start the service.
+ * Returns the remote copy (replication) groups that the services have on this array, including the
+ * groups that are configured for other nodes. This node sends commands for those groups too: before
+ * it can start a service, it must stop their replication.
  */
 function groupsOn(services: ClusterConfig['services'], array: string): readonly Asked[] {
   return services.flatMap(({name, resources}) =>

@@ -1,6 +1,7 @@
 /**
- * `ha proxy` forwards commands to storage arrays for hosts that may not reach them. It runs in the
- * foreground, started by systemd or by a service. It needs no daemon and no cluster.conf.
+ * `ha proxy` forwards commands to storage arrays, on behalf of hosts that have no direct access to
+ * the arrays. It runs in the foreground, started by systemd or by a service. It needs no daemon and
+ * no cluster.conf.
  */
 
 import {resolve} from 'node:path';

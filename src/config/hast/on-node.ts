@@ -1,6 +1,6 @@
 /**
- * The settings of hast.conf that apply to one node. A setting for one node overrides that of its
- * resource, and a setting of a resource overrides that of the whole file.
+ * Works out which settings of hast.conf apply to one node. A setting for the node overrides the
+ * same setting for the resource, which in turn overrides the global setting.
  */
 
 import type {HastFault} from './tokens.ts';

@@ -10,9 +10,9 @@ export interface Token {
   readonly text: string;
   readonly line: number;
   /**
-   * True for a word that follows `#`, but that hastd still reads as a setting. hastd only
-   * recognizes a comment that ends with a newline. So this happens on the last line of a file that
-   * has no final newline.
+   * True for a word that follows `#`, but that hastd still reads as a setting. This happens on the
+   * last line of a file without a final newline, because hastd only recognizes a comment that ends
+   * with a newline.
    */
   readonly inComment?: true;
 }

@@ -3,8 +3,8 @@
 import {run} from '../../drivers/host/run.ts';
 
 /**
- * Returns the settings of a resource. Undefined if drbdadm does not know the resource, or is not
- * installed. Then nothing is checked.
+ * Returns the settings of a resource. Undefined if drbdadm is not installed or does not know the
+ * resource. The configuration check then skips this resource's DRBD settings.
  */
 export async function drbdFact(name: string, deadlineMs: number): Promise<string | undefined> {
   const result = await run({argv: ['drbdadm', 'dump', name], deadlineMs});

@@ -1,10 +1,11 @@
 /**
  * Replaces the files of a service with files that another node sent, in a way that survives a
  * crash. First the new files are written to a staging folder. Then an "intent file" is written,
- * which lists what will be replaced. From that point on the installation is always completed, after
- * a crash by `finishInstalls`.
+ * which lists what will be replaced. From that point on the installation is always completed: if a
+ * crash interrupts it, `finishInstalls` does the rest.
  *
- * A launcher is replaced by a rename, so whoever runs it meanwhile finds the old or the new one.
+ * Each launcher is replaced by an atomic rename, so a process that runs it meanwhile gets either
+ * the old or the new launcher.
  */
 
 import {constants} from 'node:fs';
@@ -147,8 +148,9 @@ async function writeNew(root: string, {entries}: Bundle): Promise<void> {
 }
 
 /**
- * Writes the intent file to disk. After that, the installation or its rollback is always completed,
- * even if this process crashes.
+ * Writes the intent file, which lists what will be replaced, to disk. Once it is written, the
+ * installation or its rollback is always completed. If this process crashes, `finishInstalls`
+ * completes it later.
  */
 async function writeIntent({path, directory}: Stage, intent: Intent): Promise<void> {
   const beside = `${path}/${intentName}.new`;
@@ -246,8 +248,9 @@ async function putAside(stage: string, directory: string, path: string): Promise
 }
 
 /**
- * Backs up a file in the folder `old` before the new file is renamed over it. The backup is usually
- * a hard link.
+ * Saves a backup of a file that is about to be replaced. The backup goes into the folder `old`
+ * below `stage`. It is a hard link to the file, or a copy of the link if the file is a symbolic
+ * link.
  */
 async function keepCopy(stage: string, directory: string, path: string): Promise<void> {
   const old = `${stage}/old/${path}`;

@@ -9,8 +9,9 @@ import {mapBounded} from './bounded.ts';
 const askedMax = 2;
 
 /**
- * Maps each `launchKey` to an error message that says why the command can not start, or to '' if it
- * can. Each command is checked only once.
+ * Checks whether each command can be started with its user, directory and limits. The result maps
+ * the command's `launchKey` to an error message, or to '' if the command can start. Commands with
+ * the same key are checked only once.
  */
 export async function launchFacts(
   launches: readonly Launch[],

@@ -158,7 +158,10 @@ function isLauncherPath(path: string): boolean {
   return more === undefined && isMeantAsLauncher(name);
 }
 
-/** Returns what is wrong with a script that another node sent, in the same form as `scriptFact`. */
+/**
+ * Checks a script that another node sent. Like `scriptFact`, returns what is wrong with it, such as
+ * `not executable`, or '' if nothing is wrong.
+ */
 async function comingFault(
   path: string,
   {mode, content}: {readonly mode: number; readonly content: string},
@@ -240,13 +243,13 @@ async function listNames(path: string, deadlineMs: number): Promise<readonly str
 
 interface Folders {
   /**
-   * The launcher folders and their files, as keys: `NAME.d/` and `NAME.d/LAUNCHER`. Only the names
-   * matter, so all values are empty.
+   * Has one key for each launcher folder (`NAME.d/`) and one for each launcher in it
+   * (`NAME.d/LAUNCHER`). Only the names matter, so all values are empty.
    */
   readonly texts: ReadonlyMap<string, string>;
   /**
-   * Folders that exist but can not be read, for example because their file system is not mounted
-   * here.
+   * The launcher folders that are listed in the configuration directory, but can not be read. For
+   * example, `NAME.d` can be a link to a file system that is not mounted on this node.
    */
   readonly lost: readonly string[];
 }
@@ -271,7 +274,8 @@ async function readFolders(reader: Reader, files: ReadonlyMap<string, string>): 
 }
 
 /**
- * Returns the sorted launcher names. Keeps one more than the limit, so that the parser can report
+ * Returns the sorted names of the launchers (a service's start and stop scripts). If there are more
+ * than `launchersMax`, the list is cut to `launchersMax + 1`, so that the parser can still report
  * that there are too many.
  */
 function launchersOf(names: readonly string[]): readonly string[] {

@@ -87,9 +87,9 @@ function withNewKeys(
   const stays = ({key, scope}: IniEntry): boolean => {
     const {unless = [], unlessInherited, here} = known?.get(key) ?? {};
     const own = section.entries.filter((other) => unless.includes(other.key));
-    // An entry in [DEFAULT] can override this alias only if it uses the canonical key name (the
-    // variable `here`). Aliases do not apply in [DEFAULT]: for example, `name` stands for `ipname`
-    // only inside `[ip#N]`.
+    // An alias marked `unlessInherited` is not renamed if an entry in [DEFAULT] overrides it. Look
+    // for such entries only under the key's canonical name (the variable `here`), because aliases
+    // do not apply in [DEFAULT]. For example, `name` stands for `ipname` only inside `[ip#N]`.
     const inherited =
       unlessInherited === true ? defaults.filter((other) => other.key === here) : [];
     return (

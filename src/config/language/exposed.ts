@@ -28,9 +28,10 @@ interface Disk {
   /** The value of a key in the section. Null if the section does not have the key. */
   readonly get: (key: string) => string | null;
   /**
-   * True if the path is for a resource whose driver can find the real device by itself: a file
-   * system or an encrypted disk. The path of an image file or of a DRBD resource can then be
-   * returned in place of the device, which is not known yet.
+   * True if the resource that refers to this disk is a file system or an encrypted disk. The
+   * drivers of these resources can find a device from the path of its image file or of its DRBD
+   * resource. `exposedDevices` can then return that path, although the device itself is not known
+   * until the disk is up.
    */
   readonly isSought: boolean;
 }
@@ -59,14 +60,19 @@ export function exposedDevices({service, section, get, isSought}: Disk): string 
       return resource === null || !isSought ? null : drbdPath(resource);
     }
     case 'loop':
-      // The loop device has no name until it is up. Some drivers can find it by its image file.
+      // The path of a loop device is not known until the device is up. Return the path of its image
+      // file instead, but only for a resource whose driver can find the device from that file
+      // (`isSought`).
       return isSought ? get('file') : null;
     default:
       return null;
   }
 }
 
-/** Returns the hint for a reference to devices that are not known until the disk is up. */
+/**
+ * Returns the hint for a reference such as `{disk#1.exposed_devs[0]}` that can not be resolved,
+ * because the devices are not known until the disk is up.
+ */
 export function devicesHint(type: string | null): string {
   if (type === 'drbd') {
     return 'Use the device path that "drbdadm sh-dev RESOURCE" prints, such as /dev/drbd0.';

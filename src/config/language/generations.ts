@@ -11,8 +11,8 @@ type Generations = readonly Generation[];
 const all: Generations = [1, 2, 3];
 
 /**
- * A kind of section in older versions of OpenSVC that is now a type of another kind. For example,
- * `[vg#0]` is now `[disk#0]` with `type = vg`.
+ * A section name from older versions of OpenSVC, with the family and type that replace it. For
+ * example, `[vg#0]` is now `[disk#0]` with `type = vg`.
  */
 export interface OldSection {
   readonly old: string;
@@ -81,9 +81,11 @@ const added = (...row: Parameters<typeof named>): OtherName => {
 };
 
 /**
- * Like `added`, but ha's own key wins over the alias even if the own key is only set in [DEFAULT],
- * as it did in ha 0.1. The alias `max_delay` uses `added` instead, because OpenSVC 3 lets
- * `max_delay` in a section override `sync_max_delay` in [DEFAULT].
+ * Defines an alias like `added`, with one more rule: ha's own key also wins if it is set in
+ * [DEFAULT] and the alias is set in a section. This keeps the behaviour of ha 0.1.
+ *
+ * Do not use this for the alias `max_delay`: in OpenSVC 3, `max_delay` in a section overrides
+ * `sync_max_delay` in [DEFAULT].
  */
 const addedLast = (...row: Parameters<typeof named>): OtherName => ({
   ...added(...row),
@@ -209,7 +211,10 @@ export interface LeftKeys {
   readonly family: string;
   readonly keys: readonly string[];
   readonly generations: Generations;
-  /** The reason why the keys are not used, as part of a sentence. Empty if there is only a hint. */
+  /**
+   * Why the keys have no effect, worded as a clause for the note: "ha neither creates nor removes
+   * storage". Empty if the note gives only the hint.
+   */
   readonly why: string;
   readonly hint: string;
 }

@@ -132,8 +132,8 @@ export class Language {
   }
 
   /**
-   * Splits the value of an entry into text, references and expressions. This is done once for all
-   * nodes.
+   * Splits the value of an entry into text, references and expressions. The result is the same for
+   * every node, so it is cached.
    */
   #partsOf(entry: IniEntry): readonly Part[] {
     const known = this.#parts.get(entry);
@@ -167,8 +167,9 @@ export class Language {
     }
     const result = evaluateExpression(pieces);
     if (result.ok) return result;
-    // Text such as `$(date)` is a shell command, not an expression, so it stays in the value. If
-    // the key does not allow shell syntax, the value is refused later, when the key is read.
+    // A `$(...)` that is not a valid expression, such as `$(date)`, is taken for a shell command
+    // and stays in the value. If the key does not allow shell syntax, the value is refused later,
+    // when the key is read.
     if (result.error.kind === 'syntax') {
       return ok(`$(${pieces.map(({text}) => text).join('')})`);
     }
@@ -252,9 +253,10 @@ export class Language {
   }
 
   /**
-   * True if the reference being evaluated is only used as the key `dev` of a file system or an
-   * encrypted disk. `chain` lists the keys that led to the reference. The drivers of these two
-   * types can find the real device themselves, so the value may be, for example, an image file.
+   * True if the reference being evaluated is only used in the key `dev` of a file system or an
+   * encrypted disk. Their drivers can find the real device themselves, so the reference does not
+   * have to resolve to a device: an image file, for example, is enough. `chain` lists the keys that
+   * led to the reference.
    */
   #isSought(chain: readonly Link[]): boolean {
     return chain.every(({entry, section}) => {
@@ -276,8 +278,9 @@ export class Language {
     const scopes = this.scopesOn(where.node);
     for (const section of places) {
       const entries = this.#sections.get(section)?.entries ?? [];
-      // Look for the key under the name used in the reference, and only then under its canonical
-      // name. An alias keeps its own name in a section that also has the canonical key.
+      // Look for the key as the reference spells it, and only then under its canonical name.
+      // Aliases have normally been renamed by now, but one can remain if the section also sets the
+      // canonical key.
       const has = entries.some((one) => one.key === key);
       const canonical = has ? key : this.#options.keyOf(section, key);
       const entry = inForce(
@@ -320,8 +323,8 @@ export class Language {
 }
 
 /**
- * The entry that is being evaluated, the section and node for which this happens, and the chain of
- * references that led to it.
+ * The current position in an evaluation: the entry, the section and node for which it is evaluated,
+ * and the chain of references that led to the entry.
  */
 interface At {
   readonly entry: IniEntry;
@@ -339,9 +342,9 @@ function failure(
 }
 
 /**
- * If `next` is already in the chain of references, returns an error that shows the cycle. The cycle
- * is always shown from its first line in the file. So each cycle gives only one message, wherever
- * the evaluation began.
+ * If `next` is already in the chain of references, returns an error that shows the cycle. The
+ * message always begins with the cycle's entry that has the lowest line number. This way, a cycle
+ * gives the same message wherever the evaluation began.
  */
 function circleOf(chain: readonly Link[], next: Link): LanguageFailure | null {
   const start = chain.findIndex((link) => link.entry === next.entry && sameSection(link, next));

@@ -9,7 +9,10 @@ const byName = (rows: readonly LeftKeys[]): ReadonlyMap<string, LeftKeys> =>
 const left = byName(leftKeys);
 const unsupported = byName(unsupportedKeys);
 
-/** Returns why a key has no effect here. Null if the key has an effect, or is not known. */
+/**
+ * Looks up an OpenSVC key that has no effect in ha, and returns the entry that explains why. Null
+ * if the key has an effect, or is not known.
+ */
 export function leftKey(key: string, section: string): LeftKeys | null {
   return left.get(`${familyOfSection(section)} ${key}`) ?? null;
 }

@@ -63,16 +63,15 @@ export const knownNames: readonly string[] = [
 const agentFolder = '/var/lib/opensvc';
 
 /**
- * The value of the reference `{svcmgr}`: a command that runs ha in place of OpenSVC's `svcmgr`. A
- * path such as /usr/bin/svcmgr is not used, because it would only work if it were a symbolic link
- * to ha. If it were OpenSVC's own program, that would start and stop resources behind the daemon's
- * back.
+ * The value of the reference `{svcmgr}`: a command that runs ha in place of OpenSVC's `svcmgr`. The
+ * path /usr/bin/svcmgr would only work where that file is a symbolic link to ha. Where the file is
+ * still OpenSVC's own program, it would start and stop resources behind the daemon's back.
  */
 const asSvcmgr = '/usr/bin/env HA_PROGRAM=svcmgr ha';
 
 /**
- * True if the value of a name differs between nodes. Keys that must be the same on all nodes can
- * not use such a name.
+ * True if the reference `{name}` has a different value on each node, as `{nodename}` does. Keys
+ * that must be the same on all nodes can not use such a reference.
  */
 export function differsByNode(name: string): boolean {
   return perNode.includes(name);

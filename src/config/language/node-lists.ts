@@ -43,9 +43,9 @@ function withScopes(
     if (entry === undefined || text === null) continue;
     const {key, value} = nodeLists[list];
     const named = namesOf(text, members);
-    // A list also decides for the nodes that it does not name. For example, `monitor_on = node1`
-    // sets `monitor = false` on all other nodes, and `optional_on` does the same for `optional`.
-    // `disable_on` and `enable_on` leave the other nodes unchanged.
+    // `monitor_on` and `optional_on` also affect the nodes that they do not name. For example,
+    // `monitor_on = node1` sets `monitor = false` on all other nodes. `disable_on` and `enable_on`
+    // affect only the nodes that they name.
     const others = key === 'disable' ? [] : [...members.nodes, ...members.drpnodes];
     const values = new Map([
       ...others.map((node) => [node.toLowerCase(), 'false'] as const),

@@ -9,9 +9,10 @@ import type {IniEntry} from '../ini.ts';
 const quotedOrEscaped = /\\.|'[^']*'|"(?:[^"\\]|\\.)*"/g;
 
 /**
- * Returns the first shell operator that joins two commands, such as `&&`. Null if there is none, or
- * if OpenSVC 2 and 3 would interpret the line differently. So only the forms that version 2 also
- * knows are accepted: `&&`, `||` and `|` with blanks on both sides, and `;` at the end of a word.
+ * Returns the first shell operator that joins two commands. Only the forms that both OpenSVC 2 and
+ * 3 know count as operators: `&&`, `||` and `|` with blanks on both sides, and `;` at the end of a
+ * word. Returns null if there is no operator, or if the two versions would interpret the line
+ * differently.
  */
 export function shellOperator({raw, cut, isContinued}: IniEntry): string | null {
   // Give up in two ambiguous cases. If the line has " ;" (`cut`), some versions of OpenSVC run the

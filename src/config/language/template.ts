@@ -64,7 +64,8 @@ interface Found {
 }
 
 /**
- * The characters that a reference can contain. The first one must be a letter, a digit, `_` or `#`.
+ * The characters that are allowed between the braces of a reference such as `{nodename}`.
+ * `referenceAt` is stricter about the first character: that must be a letter, a digit, `_` or `#`.
  */
 const nameChar = /[\w#.[\]:/+-]/;
 
@@ -93,8 +94,8 @@ function referenceAt(raw: string, start: number, depth: number): Found | null {
 }
 
 /**
- * Reads the text from `$(` to the closing parenthesis. Only its evaluation shows whether the text
- * is an expression or a command for a shell.
+ * Reads the text from `$(` to the matching `)`. The text can be an expression or a shell command.
+ * Both are returned as an expression here, and are told apart later, during evaluation.
  */
 function expressionAt(raw: string, start: number): Found | null {
   if (raw[start] !== '$' || raw[start + 1] !== '(' || raw[start - 1] === '\\') return null;

@@ -62,9 +62,10 @@ function referenceOf(words: readonly string[]): StoreReference | null {
 }
 
 /**
- * Parses a variable that is read from the store. `place` is `FOLDER/KEY`. A `*` in the variable's
- * name is replaced by KEY: `DB_*` with the key `USER` gives `DB_USER`. KEY can be a wildcard
- * pattern only if the name contains `*`, so that each matching key gets its own variable.
+ * Parses a variable whose value is read from a file. `place` names that file as `FOLDER/KEY`. A `*`
+ * in the variable's name is replaced by KEY: `DB_*` with the key `USER` gives `DB_USER`. KEY can be
+ * a wildcard pattern only if the name contains `*`, so that each matching key gets its own
+ * variable.
  */
 function wordOf(name: string, place: string): StoredWord | null {
   if (!isVariableName(name.replaceAll('*', 'x'))) return null;

@@ -101,8 +101,9 @@ export function triggerKeysOf(actions: readonly TriggerAction[]): Pick<ActionKey
 export const serviceTriggerKeys = triggerKeysOf(serviceActions);
 
 /**
- * Returns the keys of all actions. The keys of an action that the resource does not support are
- * marked `unused`.
+ * Returns the trigger and condition keys of every action, such as `pre_start` and `start_requires`.
+ * `actions` lists the actions that the resource supports; the keys of the others are marked
+ * `unused`.
  */
 export function actionKeysOf(actions: readonly ActionName[]): ActionKeys {
   const fateOf = (action: ActionName): Pick<KeySpec, 'fate'> =>

@@ -1,6 +1,7 @@
 /**
- * `[app#N]`: commands for start, stop and check, or a folder of launchers. `S10web` is a launcher
- * for the start, `K90web` for the stop, and `C10web` for the check.
+ * `[app#N]`: an application, given either as commands for start, stop and check, or as a folder of
+ * scripts called launchers. The first letter of a launcher's name says when it runs: `S10web` for a
+ * start, `K90web` for a stop, and `C10web` for a check.
  */
 
 import type {RunAs} from '../../kernel/run-as.ts';
@@ -278,9 +279,10 @@ function isUseful(values: AppValues, resource: AppResource, options: ReadOptions
 }
 
 /**
- * Handles an application that has only a `check` command, and returns true if it is allowed. With
- * `monitor = yes` it is an error, because ha could not stop the application after a failed check.
- * Otherwise a finding just tells the user that a failed check has no effect.
+ * Returns true if this application, which has only a `check` command, is allowed. With `monitor =
+ * yes` it is not, and an error is reported, because ha could not stop the application after a
+ * failed check. Without `monitor = yes` it is allowed, and a finding tells the user that a failed
+ * check has no effect.
  */
 function mayOnlyCheck(values: AppValues, resource: AppResource, {report}: ReadOptions): boolean {
   const what = `[${values.name}] has only "check"`;
@@ -328,7 +330,11 @@ export function namesOf(
   return [...new Set(words)].filter((program) => !isPath(program));
 }
 
-/** Absolute paths of the programs that the resource calls, or of its launchers and their folder. */
+/**
+ * Returns the absolute paths of the programs in the start, stop and check commands. If the resource
+ * uses launchers (the scripts in `SERVICE.d`) instead, returns the paths of that folder and of each
+ * launcher.
+ */
 function scriptsOf(resource: AppResource, files: ConfigFiles): readonly string[] {
   if (resource.launchers === null) {
     const commands = [resource.start, resource.stop, resource.check];

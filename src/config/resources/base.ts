@@ -71,8 +71,8 @@ export interface ResourceBase {
   /** True if the resource runs inside a container of its service (OpenSVC's `encap`). */
   readonly encap: boolean;
   /**
-   * The container in which the resource runs, if `encap` names one. This is optional if the service
-   * has only one container.
+   * The container in which the resource runs, if the key `encap` names one. A service with only one
+   * container does not have to name it: `encap = true` is enough, and this field is then absent.
    */
   readonly inside?: ResourceId;
   /**

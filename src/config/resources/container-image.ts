@@ -34,8 +34,8 @@ export interface ImageContainer extends ResourceBase, WithStored {
   /** True if the container is removed when it stops. */
   readonly remove: boolean;
   /**
-   * True if the container shares the network namespace of another container. It then starts after
-   * the `[ip#N]` resources that add addresses to containers.
+   * True if this container uses the network namespace of another container. In that case, this
+   * container starts only after the `[ip#N]` resources that add addresses to containers.
    */
   readonly joins?: true;
 }
@@ -148,9 +148,9 @@ function readImage(
 }
 
 /**
- * Reads the keys that service containers and task containers share. `detach` and `remove` get the
- * values for a task: wait until the container exits, then remove it. Returns null if an error was
- * reported.
+ * Reads the keys that service containers and task containers share. Returns null if an error was
+ * reported. In the result, `detach` and `remove` are set as a task needs them: wait until the
+ * container exits, then remove it. For a service container, the caller overrides both.
  */
 export function containerOf(
   values: RunValues,
@@ -252,9 +252,9 @@ function wordsOf(
 }
 
 /**
- * Returns the words of `environment` that have the plain form `NAME=VALUE`. The other words refer
- * to values in files. `readStored` parses those and reports their errors, so a malformed one only
- * makes this function return null.
+ * Returns the words of `environment` that have the plain form `NAME=VALUE`, and leaves out those
+ * that refer to values in files. Returns null if a word is malformed. The error is reported by
+ * `readStored`, not here.
  */
 function plainOf(words: readonly string[]): readonly string[] | null {
   const variables = splitVariables(words);

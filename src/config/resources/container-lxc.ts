@@ -47,9 +47,11 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
-    // The configuration file can name commands that LXC runs on the host. Listing it here makes ha
-    // check that other users can not change it. A file at the default location is not listed. LXC
-    // gives that folder to the container's root user, who can be another user on the host.
+    // Makes ha check that other users can not change the configuration file, because it can name
+    // commands that LXC runs on the host.
+    //
+    // Only a file set with `cf` is checked. The default file could fail the check: LXC makes the
+    // container's root user the owner of its folder, and on the host that user is not always root.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
   digest: ({name}) => [name],

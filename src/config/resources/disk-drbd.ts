@@ -19,8 +19,8 @@ export interface DrbdDisk extends ResourceBase {
 }
 
 /**
- * The default of `connect_timeout`, ms. DRBD needs 10 s to notice that its peer has lost power, and
- * retries the connection every 10 s.
+ * The default of `connect_timeout`, ms. It leaves room for two delays: DRBD needs 10 s to notice
+ * that its peer has lost power, and retries the connection only every 10 s.
  */
 const connectMsDefault = 30_000;
 

@@ -30,8 +30,8 @@ const workerMsDefault = 25_000;
 const workerMsMax = 600_000;
 const namesMax = limits.service.hastResources.most;
 /**
- * The start order of a HAST disk. Disks with a number start before disks without one, so HAST
- * starts before them. This is needed because those disks may be built on a HAST device.
+ * The `startOrder` of a HAST disk. Disks that have a `startOrder` start before disks that have
+ * none. HAST must start first, because those other disks may be built on a HAST device.
  */
 const beforeOthers = 0;
 

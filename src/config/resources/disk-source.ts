@@ -24,8 +24,9 @@ export type OnDisk =
   | {readonly type: 'disk.raw'; readonly devices: readonly string[]};
 
 /**
- * Returns the storage from which the physical disks of a resource can be found. For a logical
- * volume this is the whole volume group, because a SCSI reservation can only cover whole disks.
+ * Returns what a resource is stored on: devices, a volume group, a pool or an array. The physical
+ * disks are looked up from there. For a logical volume, returns the whole volume group, because a
+ * SCSI reservation can only cover whole disks.
  */
 export function sourcesOf(resource: OnDisk): readonly DiskSource[] {
   switch (resource.type) {

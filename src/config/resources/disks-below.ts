@@ -37,9 +37,9 @@ export function settleReservations(
 }
 
 /**
- * Replaces a device that the service itself creates, such as an encrypted volume, with the storage
- * that the device is built on. Such a device can not be reserved, because it does not exist before
- * the service starts. Any other source is returned unchanged.
+ * Returns the storage that must be reserved for `source`. Usually that is `source` itself. But a
+ * device that the service creates, such as an encrypted volume, does not exist before the start and
+ * can not be reserved. For such a device, returns the storage that it is built on.
  */
 function lowest(source: DiskSource, resources: readonly ResourceConfig[]): readonly DiskSource[] {
   let found: readonly DiskSource[] = [source];

@@ -83,9 +83,9 @@ function isSettings(resource: ResourceConfig): resource is ScsiReservation {
  * Returns the resources that are added automatically and have no section, such as the SCSI
  * reservation that `scsireserv = yes` adds to a disk.
  *
- * If two reservations cover the same storage, only the first one keeps it. So the reservations of
- * volume groups, md arrays and pools are sorted before those of single devices. A file system on a
- * reserved volume group then gets no second reservation.
+ * If two reservations name the same storage, that storage is removed from the later one. The
+ * reservations of volume groups, md arrays and pools are sorted before those of single devices, so
+ * that a file system on a reserved volume group gets no second reservation.
  */
 function impliedBy(
   drafts: readonly Draft[],

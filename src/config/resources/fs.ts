@@ -80,8 +80,9 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
       ? 'btrfs and ZFS must be mounted on the host. To use the mount in the container, add a ' +
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
-  // Only file systems without a local disk may be standby resources. A disk-based file system must
-  // never be mounted on two nodes at once.
+  // A standby resource stays up on nodes that do not run the service. That is allowed only for file
+  // systems without a local disk, because a disk-based one must never be mounted on two nodes at
+  // once.
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });

@@ -29,9 +29,9 @@ export interface ReadOptions {
   /** The node for which the keys are read. */
   readonly node: string;
   /**
-   * A resource inside a container takes its `key@NAME` values from the container's node name, not
-   * from the host's. This is that name: the first one in the key `encapnodes`. If it is null, the
-   * host's name (`node`) is used.
+   * The container's node name: the first name in the key `encapnodes`. For a resource inside a
+   * container, this name selects the `key@NAME` values. If it is null, the host's name (`node`)
+   * selects them.
    */
   readonly encapNode: string | null;
   readonly service: string;
@@ -60,8 +60,8 @@ export interface ResourceDraft<Config extends AnyResource = AnyResource> {
    */
   readonly startOrder: number | string | null;
   /**
-   * The number from `stop = N`. It has no effect, because resources always stop in reverse start
-   * order. It is only kept for a warning when the numbers ask for a different order.
+   * The number from `stop = N`. It does not change the stop order: resources always stop in reverse
+   * start order. It is kept only to warn the user if the numbers ask for a different order.
    */
   readonly stopOrder: number | null;
   /**

@@ -32,8 +32,9 @@ export interface OcfResource extends ResourceBase {
   /** The value of OCF_CHECK_LEVEL for the monitor action. 0 is the fastest check. */
   readonly checkLevel: number;
   /**
-   * True if the user allows an agent with a `promote` action (a promotable clone in Pacemaker). ha
-   * only starts such an agent and never promotes it, so it is refused by default.
+   * True if the user allows an agent with a `promote` action (a promotable clone in Pacemaker). By
+   * default such an agent is refused: ha never calls `promote`, and the resource might not work
+   * without that call.
    */
   readonly unpromoted: boolean;
 }

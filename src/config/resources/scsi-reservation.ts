@@ -20,8 +20,8 @@ export interface ScsiReservation extends ResourceBase {
   /** The configured disks: their paths on this node, without duplicates. */
   readonly devices: readonly string[];
   /**
-   * The volume groups, md arrays, pools or devices to protect. The physical disks behind them are
-   * looked up anew for each action, and reserved. Empty if `devices` lists the disks directly.
+   * The volume groups, md arrays, pools or devices to protect. Each start looks up the physical
+   * disks behind them anew, and reserves those disks. Empty if `devices` lists the disks directly.
    */
   readonly below: readonly DiskSource[];
   /** The reservation keys that the nodes register on the disks. */

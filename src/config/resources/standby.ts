@@ -37,8 +37,9 @@ export function checkStandby(
 }
 
 /**
- * True if the resource provides the backing disk of a DRBD device. Such a resource may be standby:
- * the disk is local, and DRBD needs it on the passive node too, to store the replica.
+ * True if the resource provides the backing disk of a DRBD device. `standby = yes` is allowed for
+ * such a resource: the disk is local, and DRBD needs it on the passive node too, to store the
+ * replica.
  */
 function isBelowDrbd(resource: ResourceConfig, resources: readonly ResourceConfig[]): boolean {
   return resources.some((one) => {

@@ -35,8 +35,8 @@ type Reader = StoredValue['reader'];
 type WithEnvironment = Values<typeof storedKeys & Pick<typeof runAsKeys, 'environment'>>;
 
 /**
- * Reads the file-based variables from `environment`, `configs_environment` and
- * `secrets_environment`. Returns null if an error was reported.
+ * Reads the keys `environment`, `configs_environment` and `secrets_environment`, and returns the
+ * variables whose values come from files. Returns null if an error was reported.
  */
 export function readStored(
   values: WithEnvironment,

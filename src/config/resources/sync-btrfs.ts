@@ -123,10 +123,10 @@ function readBtrfsCopy(
     after: values.get('postsnap_trigger'),
   };
   const draft = {resource, startOrder: null, stopOrder: null};
-  // If the service can fail over to a replica, it needs an extra resource that promotes the replica
-  // on start and demotes it on stop. There is one exception: only the disaster site gets replicas,
-  // and the main site has several nodes. The main nodes might then share one disk, and a stop on
-  // one main node must not demote the data that the others use.
+  // If the service can fail over to a replica, add a resource (`implied`) that promotes the replica
+  // on start and demotes it on stop. If only the disaster site gets replicas, add this resource
+  // only if the main site has a single node (`isPair`). Several main nodes might share one disk,
+  // and a stop on one of them must not demote the data that the others use.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -149,8 +149,8 @@ function subvolumeOf(
 
 /**
  * The resource that lets a service run on a btrfs replica. It is added automatically for a
- * `[sync#N]`. When the service starts on a node, it promotes that node's replica to the original.
- * When the service stops, it sends the last changes to the other nodes.
+ * `[sync#N]`. Starting this resource promotes the local replica to be the original. Stopping it
+ * sends the last changes to the other nodes.
  */
 export interface SubvolumeOriginResource extends ResourceBase {
   readonly type: 'fs.subvolume';

@@ -139,9 +139,11 @@ function readZfsCopy(
   };
   const draft = {resource, startOrder: null, stopOrder: null};
   // If the service can fail over to a replica, it needs an extra resource that promotes the replica
-  // on start and demotes it on stop. There is one exception: only the disaster site gets replicas,
-  // and the main site has several nodes. The main nodes might then share one pool, and a stop on
-  // one main node must not demote the data that the others use.
+  // on start and demotes it on stop. This resource is left out if only the disaster site
+  // (`drpnodes`) gets replicas and the main site has several nodes. Those main nodes might share
+  // one pool, and a stop on one of them must not demote the data that the others use.
+  //
+  // `isPair` is true if there is a disaster site and exactly one main node.
   const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
   const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
   if (!mayRunOnCopy) return draft;
@@ -181,9 +183,9 @@ export interface ZfsOriginResource extends ResourceBase {
 }
 
 /**
- * Creates the resource that promotes the local replica when the service starts. The new resource
- * takes its timeouts from `base`. The timeouts of the sync resource (`copy`) would not fit, because
- * they are meant for transfers, not for a start or a stop.
+ * Creates the resource that promotes the local replica when the service starts. It takes its
+ * timeouts from `base` and not from the sync resource (`copy`), whose timeouts are meant for
+ * transfers rather than for a start or a stop.
  */
 export function originOf(
   copy: ZfsCopyResource,

@@ -39,14 +39,15 @@ export interface ContainerTaskResource extends TaskBase {
 export type AnyTask = TaskResource | ContainerTaskResource;
 
 /**
- * A task's start timeout, ms. The start timeout of a service is the sum of those of its resources.
- * A task is not run when the service starts, so it should add almost nothing to this sum.
+ * A token start timeout for a task, ms. A task is not run when the service starts, and so needs no
+ * time then. The value is tiny because it is added to the start timeout of the whole service.
  */
 const neverMs = 1;
 const runMsDefault = 3_600_000;
 /**
- * The time limit for ending a running command when the service stops, ms. A command that ignores
- * SIGTERM gets SIGKILL after some seconds. Then its container is removed.
+ * The default time limit for ending a task's command if it is still running when the service stops,
+ * ms. The limit must cover SIGTERM, a SIGKILL some seconds later if the command ignores SIGTERM,
+ * and the removal of the task's container if it has one.
  */
 const stopMsDefault = 30_000;
 /**

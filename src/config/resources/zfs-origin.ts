@@ -1,8 +1,8 @@
 /**
  * The resource that lets a service run on a ZFS replica. It is added automatically for a `[sync#N]`
- * with `type = zfs`, if the service may run on the replicas. When the service starts on a node, it
- * promotes that node's replica to the original. When the service stops, it sends the last changes
- * to the other nodes. It starts before all file systems and stops after them.
+ * with `type = zfs`, if the service can fail over to a replica. Starting this resource promotes the
+ * local replica to be the original. Stopping it sends the last changes to the other nodes. The
+ * resource starts before all file systems and stops after them.
  */
 
 import {defineKind} from './kind.ts';

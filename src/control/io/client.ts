@@ -53,8 +53,9 @@ export function call(options: CallOptions): Promise<Result<CallEnd>> {
       finish({ok: false, error: {code, message}});
     };
     let sent = false;
-    // Ignore an abort until the request has been sent. After an abort, the user is told that the
-    // command continues. That would be untrue if the daemon had never received the request.
+    // An abort, such as Ctrl-C, ends the wait and tells the user that the command continues. That
+    // is only true if the daemon has received the request. So an earlier abort is put off until the
+    // request has been sent.
     const detach = (): void => {
       if (sent) fail('HA_DETACHED', 'stopped waiting; the command continues');
     };

@@ -28,7 +28,10 @@ export interface Refusal {
   readonly why: string;
 }
 
-/** Returns the texts of the `part` lines, or the reason why the response can not be sent. */
+/**
+ * Compresses the response and splits it into strings, one for each `part` line of the protocol.
+ * Returns these strings, or the reason why the response can not be sent.
+ */
 export async function packAnswer(pieces: Iterable<string>): Promise<readonly string[] | Refusal> {
   if (underWay >= packingsMax) {
     const why = `the daemon is already sending ${packingsMax} large responses: try again soon`;

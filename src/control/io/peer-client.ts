@@ -68,8 +68,8 @@ interface Open {
   readonly listener: Listener;
   readonly isWanted: () => boolean;
   /**
-   * True once this client has confirmed the request to the peer. From then on, the peer may have
-   * run the command.
+   * Before the peer runs a command, it asks this client whether the command is still wanted. True
+   * once this client has said yes. From then on, the peer might have run the command.
    */
   isConfirmed: boolean;
 }

@@ -64,8 +64,8 @@ export interface SessionOptions {
 }
 
 /**
- * If too much output is queued for all clients together, the server disconnects clients. It spares
- * those that have at most this many bytes queued.
+ * If the output queued for all clients together exceeds its limit, a client is disconnected only if
+ * its own queue holds more than this many bytes.
  */
 const queueBytesSmall = 256 * 1_024;
 /**

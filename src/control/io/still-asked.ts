@@ -34,8 +34,9 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
 const withinMs = 3_000;
 
 /**
- * Creates the handler for one connection. If a request changes something, it is passed to `wanted`
- * only after the other node has confirmed it.
+ * Creates the handler for one connection. Read-only requests go straight to the handler `wanted`.
+ * Any other request is passed on only after the sending node has confirmed that it still wants the
+ * request to run.
  */
 export function whatIsStillAsked(wanted: RequestHandler): RequestHandler {
   const handler = answering(wanted);

@@ -53,8 +53,8 @@ export class FilesWatch {
    */
   #print: string | null = null;
   /**
-   * Incremented after each full check and each refused reload. If it changes while a check is
-   * running, the result of that check is stale.
+   * Counts the calls of `told` (a full check of the files) and `askAgain` (a refused reload). If
+   * the count changes while `#look` is reading the files, `#look` discards its result as stale.
    */
   #answers = 0;
   #timer: NodeJS.Timeout | null = null;

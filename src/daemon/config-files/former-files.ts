@@ -35,8 +35,8 @@ export interface Former {
 
 export interface StartConf extends Conf {
   /**
-   * Describes the last accepted configuration, if the daemon uses it. Null if the daemon uses the
-   * files on disk.
+   * Set if the daemon has refused the files on disk and has fallen back to the last configuration
+   * that it accepted. Null if it uses the files on disk.
    */
   readonly former: Former | null;
 }

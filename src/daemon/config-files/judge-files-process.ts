@@ -1,7 +1,7 @@
 /**
  * A child process that checks the configuration files once, and prints the result as one line. Its
- * argument is JSON with the options and the cluster name. It does not exit by itself, which could
- * cut off its output, but waits for the parent to kill it.
+ * argument is JSON with the options and the cluster name. After printing, it waits for the parent
+ * to kill it, because exiting by itself could cut off the output.
  */
 
 import {setPriority} from 'node:os';

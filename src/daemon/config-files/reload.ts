@@ -1,7 +1,8 @@
 /**
- * Reloads the configuration. Either all new files are used, or none of them. If a part of the
- * daemon can not apply the new configuration, the answer names this part. The next reload tries
- * again.
+ * Reloads the configuration. The files are accepted or refused as a whole: after an error in one
+ * file, the daemon keeps the old configuration. Once the files are accepted, a component of the
+ * daemon can still fail to apply them. The answer then names that component, and the next reload
+ * tries again.
  */
 
 import type {Finding} from '../../config/place.ts';

@@ -107,7 +107,10 @@ export class Executor {
     this.#retryTimer = null;
   }
 
-  /** Carries out the decisions that do not need to wait. Returns the others in their order. */
+  /**
+   * Carries out the decisions that do not need to wait for a journal write. Returns the other
+   * decisions in their original order.
+   */
   #passDirectly(effects: readonly Effect[]): readonly Effect[] {
     if (effects.some(isDurable)) return this.#withoutDrain(effects);
     if (this.#waiting.length === 0) {
@@ -139,9 +142,9 @@ export class Executor {
   }
 
   /**
-   * True if the decision may overtake earlier decisions that are still waiting for the disk.
-   * Starts, stops, replies and `exit` never may. A cancellation may, unless the start or stop that
-   * it cancels is still in the queue.
+   * True if the decision can be carried out ahead of earlier decisions that are still waiting for a
+   * disk write. Starts, stops, replies and `exit` always keep their order. A cancellation keeps its
+   * order only if the start or stop that it cancels is still in the queue.
    */
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
@@ -156,8 +159,8 @@ export class Executor {
   }
 
   /**
-   * Carries out the decisions of a batch in their order. Returns false if the next one must wait
-   * for a record.
+   * Carries out the effects of a batch in their order. Returns false if it has to pause until a
+   * journal record or saved state has been written to disk.
    */
   #advance(batch: Batch): boolean {
     for (; batch.next < batch.effects.length; batch.next += 1) {
@@ -310,9 +313,9 @@ export class Executor {
       'internal error: a record for the state directory reached code that can not save it',
     );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
-    // While writes to the state directory fail, the command that this reply answers might not have
-    // been carried out. So pass the reply to `dropped` instead of `perform`. `dropped` tells the
-    // client about the storage error if necessary.
+    // If the state directory is not writable at the moment, the command that this reply answers
+    // might not have been carried out or saved. So pass the reply to `dropped` instead of
+    // `perform`. `dropped` still answers the client, and reports the storage error if necessary.
     if (effect.type === 'reply' && this.#failure !== null) {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);

@@ -15,9 +15,9 @@ import {LagMeter} from './lag.ts';
 import type {LoopLag} from './lag.ts';
 
 /**
- * The capacity of the input queue. There is always room for action results and commands. Their
- * number is limited elsewhere, and heartbeats can not crowd them out, because heartbeats are
- * dropped once the queue is longer than `packetsMax`.
+ * The capacity of the input queue. Action results and commands always fit, because their number is
+ * limited elsewhere. Heartbeats can not fill the queue, because they are dropped once it is longer
+ * than `packetsMax`.
  */
 const inputsMax = 8_192;
 /**
@@ -91,8 +91,8 @@ export class Loop {
   }
 
   /**
-   * Adds an input. If the queue is full, drops the input and returns false. `done` is called when
-   * the decisions from this input were carried out or dropped.
+   * Queues an input for the engine. If the queue is full, drops the input and returns false. `done`
+   * is called once the engine's decisions on this input have been carried out or discarded.
    */
   give(input: Input, done?: () => void): boolean {
     this.#givenCount += 1;

@@ -31,9 +31,9 @@ export class Fencer {
    * be powered on again. A running power query is cancelled first, because some devices accept only
    * one connection.
    *
-   * A device that reports "off" is only believed if it has reported "on" at some earlier time. Pass
-   * `known` = true if the node's first fence device has ever reported "on", even to an earlier run
-   * of the daemon.
+   * The answer "off" is believed only from a device that has reported "on" before. Set `known` to
+   * true if the first of the node's fence devices has ever reported "on", even before this daemon
+   * was started.
    */
   begin(node: NodeName, attempt: number, known = false): void {
     this.#looks.get(node)?.abort();
@@ -90,8 +90,9 @@ export class Fencer {
   }
 
   /**
-   * Queries the node's other fence devices too, while the node is presumably still on. This
-   * prepares them for use: a device's "off" is only believed if it has reported "on" before.
+   * A fence device's "off" is only believed if the device has reported "on" before. To get that
+   * report in time, this queries the node's other fence devices while the node is presumably still
+   * on. `#look` queries only one device.
    */
   async #lookFurther(node: NodeName, signal: AbortSignal): Promise<void> {
     const config = this.#ports.config();

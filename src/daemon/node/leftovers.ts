@@ -18,9 +18,9 @@ export interface LeftoversOptions {
   readonly records: Pick<ActionRecords, 'forget'>;
   readonly found: readonly FoundAction[];
   /**
-   * The services that were starting or stopping when the previous daemon exited. If the record of a
-   * leftover action is corrupt, its service is unknown. Each of these services is then treated as
-   * if the action were its own.
+   * The services that were starting or stopping when the previous daemon exited. They are needed if
+   * an entry of `found` is corrupt and names no service: that action is then assigned to every
+   * service in this list.
    */
   readonly underWay: readonly ServiceName[];
   readonly give: (input: Input) => void;

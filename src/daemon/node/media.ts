@@ -31,9 +31,9 @@ interface OpenDisk {
   readonly disk: DiskClient;
   readonly slotBytes: number;
   /**
-   * The two times show whether a write to the disk is still running. `handedMs` is when the latest
-   * write was requested. When a write finishes, the time at which it was requested is copied to
-   * `endedMs`. So the two values are equal once the latest write has finished.
+   * `handedMs` is when the latest write to the disk was requested. `endedMs` is also a time of
+   * request: that of the last write that has finished. So a write is still running as long as
+   * `endedMs` is less than `handedMs`.
    */
   handedMs: number;
   endedMs: number;
@@ -121,8 +121,8 @@ export class Media {
   }
 
   /**
-   * Begins a drill. `note` writes to the journal, so that nobody mistakes the drill for a real
-   * fault.
+   * Begins a drill: a deliberate fault, such as a cut link or a paused daemon. `note` records the
+   * drill in the journal, so that nobody mistakes it for a real fault.
    */
   drill(
     order: DrillOrder,

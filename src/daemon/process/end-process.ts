@@ -34,8 +34,8 @@ function hasFileCalls(): boolean {
  */
 function endAtOnce(code: number): void {
   const signal = code === exitCodes.done ? 'SIGTERM' : 'SIGKILL';
-  // Listeners run in the order they were added, so the log is flushed before this one sends the
-  // signal.
+  // Send the signal from an `exit` listener, so that the log is flushed first. The log's own `exit`
+  // listener was added earlier, and listeners run in the order they were added.
   process.on('exit', () => {
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);

@@ -75,8 +75,9 @@ export class CommandRequests {
   }
 
   /**
-   * Relays the service's log lines from the peers to the client too. If the command moves the
-   * service, the start happens on a peer. Returns a function that stops the relaying.
+   * Relays the service's log lines from the peers to the client. This is needed because a command
+   * can move the service, and the start is then logged on a peer. Returns a function that stops the
+   * relaying.
    */
   #followOthers(name: ServiceName, exchange: Exchange): () => Promise<void> {
     const {node: own} = this.#ports;

@@ -1,6 +1,6 @@
 /**
- * Adds the user and the start and end times to a freeze request, which only has a duration. The
- * times come from the daemon's clocks, because the client's clock may be wrong.
+ * A freeze request from a client gives only a duration. This module adds the user and the start and
+ * end times. The times come from the daemon's clocks, because the client's clock could be wrong.
  */
 
 import type {FreezeInfo} from '../../engine/state/saved-state.ts';

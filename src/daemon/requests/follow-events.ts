@@ -73,8 +73,8 @@ export class EventFeed {
   }
 
   /**
-   * Subscribes the client to new records. These are buffered until all stored records have been
-   * sent.
+   * Subscribes the client to new journal records. To keep the order, new records are held back
+   * until the client has been sent the older ones from the journal.
    */
   #follow(request: EventsRequest, exchange: Exchange): Follower {
     this.#followerCount += 1;

@@ -224,8 +224,8 @@ export class FactsStore {
       if (isAppend) await this.#append(log, change);
       else await this.#replace();
     } catch (cause) {
-      // The log may now end with an incomplete line, so nothing more is added to it. The next
-      // snapshot contains everything.
+      // Stop appending to the log, because the failed write could have left an incomplete line at
+      // its end. Nothing is lost: the next write saves a full snapshot instead.
       await this.#giveUpLog();
       return err(storageError('write', path, cause));
     }
@@ -273,7 +273,8 @@ export class FactsStore {
   /** Removes the previous log, and an older one that may be left after a crash. */
   async #removeOld(generation: number): Promise<void> {
     for (const old of [generation - 1, generation - 2]) {
-      // If this fails, the old log stays. It belongs to no snapshot, so it is ignored.
+      // A failure to remove the old log does no harm. The current snapshot uses a newer log, so the
+      // old one is never read again.
       await unlink(join(this.#directory, logFileName(old))).catch(() => undefined);
     }
   }

@@ -1,6 +1,6 @@
 /**
  * Protects the directories of the daemon. The daemon runs as root, so other users must not be able
- * to write there. If it can not ensure this, it does not start.
+ * to write to them. The daemon refuses to start if it can not make them private.
  */
 
 import {chmod, mkdir, readdir, stat} from 'node:fs/promises';

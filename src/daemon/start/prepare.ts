@@ -155,10 +155,10 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
-  // Continue the snapshot numbering even if the saved state is corrupt. A log file is named after
-  // its snapshot's number, so reusing a number could replace the corrupt log with an empty one. If
-  // writing the new snapshot then failed, the old snapshot would be left with an empty log. The
-  // next start would find no damage, although the logged changes are lost.
+  // Continue the snapshot numbering even if the saved state is corrupt, so that the corrupt log of
+  // changes is not overwritten. A log is named after its snapshot's number, so a reused number
+  // could replace it with an empty log. If writing the new snapshot then failed, the next daemon
+  // would read the old snapshot and the empty log, and would not notice that changes were lost.
   const generation = reading.kind === 'missing' ? 0 : reading.generation;
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();

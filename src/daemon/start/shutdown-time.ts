@@ -1,5 +1,5 @@
 /**
- * Computes how long a shutdown of the daemon may take. After this time, the daemon ends even if
+ * Computes the time limit for a shutdown of the daemon. After this time, the daemon ends even if
  * some services still run.
  */
 

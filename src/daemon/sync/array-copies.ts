@@ -19,7 +19,10 @@ import type {TimedCopy} from './timetable.ts';
 export interface ArrayPorts extends Pick<SyncPorts, 'mayRun' | 'isUp' | 'log' | 'node'>, WorkPorts {
   readonly run: (resource: ArrayCopy, context: DriverContext, how: CopyRun) => Promise<StepOutcome>;
   readonly epochOf: (service: ServiceName) => number;
-  /** Returns a node on which the service may still run, or null if it is stopped on all nodes. */
+  /**
+   * Returns a node on which the service might still be running, or null if the service is stopped
+   * on all nodes.
+   */
   readonly restless: (service: ServiceName) => NodeName | null;
 }
 

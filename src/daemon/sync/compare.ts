@@ -57,8 +57,9 @@ const everyMs = 60_000;
 const gatherMs = 200;
 const askMs = 5_000;
 /**
- * Checksums are cached, to limit the time spent reading files. They stay valid for this many times
- * as long as it took to compute them, but at most for `everyMs`.
+ * Checksums are cached, to limit the time spent reading files. The cache time is the time that the
+ * computation took, multiplied by this factor, but at most `everyMs`. For example, checksums that
+ * took 2 s are cached for 20 s.
  */
 const keepFactor = 10;
 /** Maximum number of services whose files are read at the same time. */
@@ -181,8 +182,8 @@ export class Compare {
   }
 
   /**
-   * Call this when another node can be reached again. If the last request to that node failed, the
-   * nodes are compared again soon.
+   * Call this when another node can be reached again. If the last request for that node's checksums
+   * failed, or none was made yet, this schedules a new comparison.
    */
   reached(node: NodeName): void {
     if (this.sumsOf(node).fault !== '') this.#later(gatherMs);

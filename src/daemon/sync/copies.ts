@@ -206,8 +206,8 @@ export class Copies {
   }
 
   /**
-   * Returns the status of the sync resources. If `about` names a service, the row for configuration
-   * files (`sync#i0`) is built for that service only. Everything else covers all services.
+   * Returns the status of the sync resources. `about` limits the rows for configuration files
+   * (`sync#i0`) to one service. It does not filter the rest of the result.
    */
   shown(about?: ServiceName): {
     readonly copies: readonly CopyView[];
@@ -348,10 +348,10 @@ export class Copies {
       const failed = (text: string): End => ({exit: exitCodes.failed, text});
       ends.push(await settled(`a copy of ${service.name}`, () => one.run(), failed));
     }
-    // On a passive node, the sync of a storage array can succeed while the sending of the
-    // configuration files is refused, because the active node has the authoritative files. The
-    // command should then still succeed. So a passive node ignores the exit code for the files,
-    // unless they are the only selected item.
+    // A passive node is not allowed to send the configuration files, because the active node has
+    // the authoritative ones. This refusal must not fail a command that has synced something else,
+    // such as a storage array. So on a passive node, the exit code for the files counts only if
+    // nothing else was selected.
     const isUp = this.#ports.isUp(service.name);
     const counted = ends.filter((_end, at) => isUp || meant.length === 1 || !meant[at]!.isFiles);
     return {

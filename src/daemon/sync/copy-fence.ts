@@ -54,10 +54,12 @@ const answerMs = 7_000;
 /** States of a service in which this node writes to its DRBD replica, or will do so soon. */
 const writing: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'];
 /**
- * DRBD calls fence-peer when a primary loses its peer, and also when a disconnected node is
- * promoted to primary. In these service states, the call comes from a promotion. If the daemon can
- * not show at once that the peer is off or outdated, it refuses the promotion instead of waiting.
- * That is harmless: no application is writing yet, and the start can be retried.
+ * States of a service in which a call of fence-peer means that DRBD is promoting this node to
+ * primary while it is disconnected. (DRBD also calls fence-peer when a primary loses its peer.)
+ *
+ * If the daemon can not show at once that the peer is off or outdated, it refuses the promotion
+ * instead of waiting. That is harmless: no application is writing yet, and the start can be
+ * retried.
  */
 const promoting: readonly ServiceState[] = [
   'STARTING',
@@ -225,9 +227,9 @@ export class CopyFence {
   }
 
   /**
-   * Tries to make it safe for DRBD to continue. First looks for proof that the service does not run
-   * on the peer, which also works if the peer is dead. Without proof, asks the peer to mark its
-   * replica as outdated.
+   * Tries to make it safe for DRBD to continue without its peer. First looks for proof that the
+   * service does not run on the peer; this needs no answer from the peer. Without proof, asks the
+   * peer to mark its replica as outdated, but only if this node is the writer.
    */
   async #ask(cut: Cut): Promise<{fate: CopyFate | null; why: string}> {
     const {disk, service, other} = cut;
@@ -236,7 +238,8 @@ export class CopyFence {
     const vouched = await this.#ports.command(question, 'hook drbd');
     if (vouched.exit === exitCodes.done) return {fate: 'off', why: vouched.text};
     const client = this.#ports.peer(other);
-    // Only the node that is writing may ask its peer to mark the peer's replica as outdated.
+    // Do not ask the peer to mark its replica as outdated unless we are connected to the peer and
+    // this node is the one that writes the data.
     if (client?.connected !== true || !writes) {
       return {fate: null, why: vouched.text};
     }

@@ -80,10 +80,10 @@ export class DataCopies {
   }
 
   /**
-   * Records, for each service that runs here, that this node has the current data. If a ZFS or
-   * btrfs source has no epoch stored with it yet, the service's epoch is stored. The epoch is
-   * missing if replication was configured while the service was running. Without it, another node
-   * could start the service on different data.
+   * Records, for each service that runs here, that this node has the current data. For ZFS and
+   * btrfs, this stores the service's epoch with the source data, if no epoch is stored there yet.
+   * That is the case if replication was configured while the service was running. Without a stored
+   * epoch, another node could start the service on different data.
    *
    * Call this after a service has started or the configuration has changed.
    */
@@ -105,7 +105,10 @@ export class DataCopies {
     }
   }
 
-  /** Returns the nodes that get data from a command. A null entry stands for a local replica. */
+  /**
+   * Returns the nodes to which the `ha sync` command `verb` would send the data of `copy`. A null
+   * entry stands for a replica on this node.
+   */
   targetsOf(copy: DataCopy, verb: SyncVerb): readonly (NodeName | null)[] {
     return copyTargets(copy, verb, this.#ports.node);
   }
@@ -203,8 +206,8 @@ export class DataCopies {
   }
 
   /**
-   * Reports which data would be lost if the service started on this node. A transfer needs a
-   * running service, but this check also works while the service is stopped on all nodes.
+   * Reports which data would be lost if the service started on this node. Unlike a transfer, this
+   * check also works while the service is stopped on all nodes.
    */
   async #verify({service, resource}: DataCopy): Promise<End> {
     const context = {
@@ -312,9 +315,8 @@ export class DataCopies {
       })
       .finally(() => this.#status.noteProgress(key, null));
     this.#ports.news.take({...about, text: detail, phase: kind === 'done' ? 'done' : 'failed'});
-    // Record the point in time that the replica's data is from. A failed transfer may still have
-    // delivered some newer data, so this is also done after a failure, if the driver reports a
-    // time.
+    // Record how recent the replica's data is. Do this even after a failed transfer, if the driver
+    // reports a time, because some newer data might have arrived before the failure.
     const isAsOfMs = kind === 'done' ? (asOfMs ?? begunMs) : (asOfMs ?? null);
     if (isAsOfMs !== null) this.#status.note(key, {asOfMs: isAsOfMs, detail});
     if (datasets !== undefined) this.#status.noteDatasets(key, datasets);

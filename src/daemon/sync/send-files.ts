@@ -37,7 +37,10 @@ export interface SendContext {
   readonly progress: (text: string) => void;
 }
 
-/** Returns the nodes that get the files, or null if `sync#i0` does not support the command. */
+/**
+ * Returns the nodes to which `ha sync VERB` copies the service's configuration files. Null if the
+ * resource that copies these files (`sync#i0`) does not support this verb.
+ */
 export function filesTargets(
   service: ServiceConfig,
   verb: SyncVerb,

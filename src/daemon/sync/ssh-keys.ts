@@ -37,8 +37,8 @@ async function keysIn(folder: string, name: RegExp): Promise<readonly string[]> 
       if (key !== undefined) keys.push(key);
     }
   } catch {
-    // There are no keys, or they are in another folder. The requesting node then tells the operator
-    // how to copy them.
+    // Ignore the error: this host may have no ssh keys, or keep them in another folder. If the node
+    // that asked for the keys gets none, it tells the operator how to copy them.
   }
   return keys;
 }

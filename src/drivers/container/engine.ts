@@ -37,10 +37,10 @@ export async function engineOf({
   };
   const isInDocker = await ask('docker');
   if (isInDocker !== null) return isInDocker ? 'docker' : 'podman';
-  // The docker daemon did not respond, so it is unknown whether docker has our container. With
-  // docker's option `live-restore`, detached containers keep running without the docker daemon. So
-  // choose docker if our container is a detached one, some docker container may still be running,
-  // and podman reports no container with this name.
+  // The docker daemon did not respond, but our container could still be running in docker: with
+  // docker's option `live-restore`, detached containers outlive the daemon. Choose docker if three
+  // things are true: our container is detached, /run/docker shows traces of a running container,
+  // and podman does not confirm that it has our container.
   const mayRun = resource.detach && (await hasContainers());
   return mayRun && (await ask('podman')) !== true ? 'docker' : 'podman';
 }

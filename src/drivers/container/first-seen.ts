@@ -25,7 +25,10 @@ export class FirstSeen {
     if (leader !== null) this.#seen.set(container, leader);
   }
 
-  /** The pid of the first process, if it still exists. Null if it has ended or was never seen. */
+  /**
+   * Returns the pid of the container's first process (init), if that process still exists. Null if
+   * it has ended, or if `learn` has not recorded it.
+   */
   async left(container: string): Promise<number | null> {
     const leader = this.#seen.get(container);
     if (leader === undefined) return null;

@@ -63,8 +63,9 @@ function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly 
 }
 
 /**
- * Returns the `run` command that creates the container. It lists only the `names` of the variables.
- * Docker or podman reads the values from its own environment, so ps(1) does not show them.
+ * Returns the `run` command that creates the container. To hide the values of environment variables
+ * from ps(1), the command lists only their `names`. Docker or podman reads the values from its own
+ * environment.
  */
 export function runCommand(
   resource: ImageContainer,
@@ -265,8 +266,8 @@ async function stop(order: Order): Promise<Untimed> {
   if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
   if ('fault' in seen) return {kind: 'failed', detail: seen.fault};
   if (seen.state !== 'down') {
-    // Podman can not stop a paused container, and signals do not reach the container. So the
-    // container is unpaused first.
+    // Unpause the container first. Podman can not stop a paused container, and signals do not reach
+    // a container while it is paused.
     if (seen.word === 'paused') await engineCall(order, 'stop', [engine, 'unpause', name]);
     const outcome = await act(order, 'stop', stopCommand(resource, context.deadlineMs));
     if (outcome.lingering === true) return outcome;

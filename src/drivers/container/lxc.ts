@@ -88,8 +88,9 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     return answer('up', said);
   }
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
-  // "Doesn't exist" is treated like STOPPED. The container's folder may be on a shared disk that is
-  // not mounted here. This is safe, because LXC finds a running container even without its folder.
+  // Treat "doesn't exist" like STOPPED, because the container's folder may be on a shared disk that
+  // is not mounted here. This can not hide a running container: LXC finds one even without its
+  // folder.
   const isMissing = result.kind === 'exited' && /doesn't exist\s*$/.test(result.stderr);
   if (state !== 'STOPPED' && !isMissing) {
     return answer(

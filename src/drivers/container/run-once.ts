@@ -52,7 +52,7 @@ export async function runContainer(order: Order): Promise<StepOutcome> {
 
 /**
  * Removes all containers of this task. Returns null once they are all gone, or an error message if
- * one may remain.
+ * a container might still exist.
  */
 export async function removeContainer({host, resource, context}: Order): Promise<string | null> {
   const engine = await engineOf({host, context, resource: resource.container});
@@ -69,8 +69,9 @@ export async function removeContainer({host, resource, context}: Order): Promise
     const ids = listed.stdout.split('\n').filter((line) => line !== '');
     if (isListed && ids.length === 0) return null;
     if (isListed) await ask('kill', ...ids);
-    // The result below is a fault even if `rm` succeeds, so that `untilAnswered` tries again. The
-    // removal counts as done only when a later attempt lists no container.
+    // A successful `rm` does not prove that the containers are gone: only an empty list from `ps`
+    // does. So this attempt returns a fault even if `rm` succeeds, which makes `untilAnswered` try
+    // again and run `ps` once more.
     const result = isListed ? await ask('rm', '--force', ...ids) : listed;
     const program = `${engine} ${isListed ? 'rm' : 'ps'}`;
     const fault = sentence({program, result, deadlineMs: rest.deadlineMs});

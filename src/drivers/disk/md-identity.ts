@@ -82,9 +82,10 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
-    // A member below /dev/md/ is itself a RAID array. A missing device means that this lower array
-    // is not running, so ours can not be running either. A missing ordinary disk proves nothing: a
-    // running array can keep using a disk whose device name has disappeared.
+    // The member's device does not exist. If its path is below /dev/md/, the member is itself a
+    // RAID array and is not running, so the array built on it can not be running either. If the
+    // member is an ordinary disk, this proves nothing: a running array can keep using a disk whose
+    // device name has disappeared.
     const isAbsent = member.startsWith('/dev/md/');
     return {uuid: null, fault: `${member}: no such device`, isAbsent};
   }

@@ -168,8 +168,8 @@ async function start(order: Order): Promise<Untimed> {
   const result = await call({...within(order), action: 'start', argv});
   const {deadlineMs} = order.context;
   const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
-  // Exit code 2 means that mdadm found no free disk with this UUID. Perhaps udev has just assembled
-  // the array.
+  // Exit code 2 means that mdadm found no free disk with this UUID. The disks may be in use because
+  // udev has just assembled the array. So look for the array again before reporting a failure.
   if (result.kind === 'exited' && result.code === 2) {
     const isGone = (await findArray(order)) === null;
     if (isGone) return {...outcome, detail: `${outcome.detail}: no disk with this UUID was found`};
@@ -178,9 +178,9 @@ async function start(order: Order): Promise<Untimed> {
 }
 
 /**
- * Makes a newly assembled array writable if it has all its disks. mdadm also starts arrays with
- * missing disks, so the array was assembled read-only. If disks are missing, the array is stopped
- * again, because writing to it would leave those disks outdated.
+ * Makes a newly assembled array writable if it has all its disks. Otherwise stops the array and
+ * refuses the start, because a write would leave the missing disks outdated. mdadm assembles an
+ * array even if disks are missing, which is why the caller keeps it read-only until this check.
  */
 async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const array = await findArray(order);

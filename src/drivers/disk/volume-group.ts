@@ -136,7 +136,10 @@ export function changesFor(
   ];
 }
 
-/** The LVM tag that marks the operating system's volume groups. It does not name a host. */
+/**
+ * The LVM tag that marks the operating system's volume groups. `judgeTags` takes every other tag
+ * for a host name.
+ */
 const localTag = 'local';
 
 /**
@@ -162,9 +165,8 @@ export function foreseenCommands(
   action: 'start' | 'stop',
   {program, name, node}: {readonly program: string; readonly name: string; readonly node: string},
 ): readonly string[] {
-  // A dry run changes nothing, so a group or volume that is up still has this node's tag. A real
-  // start would follow a stop, which removes the tag. So the commands of the start are listed as if
-  // the tag were already gone.
+  // If the group or volume is up, list the start commands as if this node's tag were gone. A real
+  // start would come after a stop, which removes the tag, but a dry run stops nothing.
   const isLeft = action === 'start' && found.isUp;
   const tags = isLeft ? {...found.tags, isOurs: false} : found.tags;
   const changes = changesFor(tags, action, node);

@@ -86,7 +86,10 @@ export async function partOf(
   return reading.peers.find((peer) => isSameHost(peer.name, name))?.part ?? null;
 }
 
-/** True if this node is primary. False if it is not, or if DRBD does not report its role. */
+/**
+ * True if the local replica can be written to, that is, if this node is the DRBD primary. False if
+ * it is not primary, or if DRBD does not report its role.
+ */
 export async function isWritten(
   host: DriverHost,
   resource: DrbdDisk,

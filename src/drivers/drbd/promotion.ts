@@ -30,8 +30,8 @@ export interface PromotionFacts {
 
 export type Promotion =
   /**
-   * This node may become primary. `force` is true if `drbdadm primary` needs --force, because DRBD
-   * itself does not know that the other node has stopped writing.
+   * This node is allowed to become primary. `force` is true if `drbdadm primary` needs --force.
+   * That option is needed if DRBD itself does not know that the other node has stopped writing.
    */
   | {readonly kind: 'promote'; readonly force: boolean}
   /**
@@ -80,9 +80,9 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   }
   if (part === 'client' || (forced && isProved)) return ready;
   if (part === 'replica') {
-    // This peer only keeps a replica and never runs the service, so it is not writing. But if
-    // another node has run the service since this node did (`isBehind`), the peer may have received
-    // newer data from that node.
+    // This disconnected peer only keeps a replica and never runs the service. Its data can be newer
+    // than ours only if a third node has run the service since it last ran here (`isBehind`).
+    // Otherwise there is no need to wait for the peer.
     if (!isBehind) return ready;
     const why = `${node} is not connected, and its replica might be newer than the local one`;
     return {

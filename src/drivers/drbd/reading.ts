@@ -68,11 +68,12 @@ export function peersOrCut(peers: readonly DrbdPeer[]): readonly DrbdPeer[] {
 
 /**
  * Marks the DRBD peers that only keep a replica and can not run the service, by setting their
- * `part` to `replica`. These are the peers with a disk that match none of the service's other nodes
- * (`others`).
+ * `part` to `replica`. A peer is marked if it has a disk and its name is not in `others`, the list
+ * of the service's other nodes.
  *
- * If one of those nodes matches no DRBD peer, no peer is marked. DRBD may know that node by a
- * different name, and the node would then be mistaken for a host that only keeps a replica.
+ * If a node in `others` is missing among the DRBD peers, no peer is marked. DRBD might know that
+ * node by a different name, and the node would then be mistaken for a host that only keeps a
+ * replica.
  */
 export function withReplicas(reading: DrbdReading, others: readonly string[]): DrbdReading {
   const isOf = (node: string, {name}: DrbdPeer): boolean => isSameHost(node, name);

@@ -20,8 +20,8 @@ export function parseStatusJson(text: string, name: string): DrbdReading | null 
   try {
     list = JSON.parse(text);
   } catch {
-    // Versions of drbd-utils before 9.12 print some states as invalid JSON. The caller then reads
-    // the text format.
+    // Versions of drbd-utils before 9.12 print invalid JSON for some states. Return null, so that
+    // the caller falls back to the text format.
     return null;
   }
   const resource = fieldsIn(list).find((one) => one['name'] === name);

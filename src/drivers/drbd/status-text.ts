@@ -30,8 +30,9 @@ export function parseStatus(text: string, name: string): DrbdReading | null {
     if (depth === 'copy') {
       const peer = peers.at(-1);
       if (peer === undefined) continue;
-      // Another host only counts as a client (a host without a disk) if it has no disk for any of
-      // the volumes.
+      // A peer counts as a client (a host without a disk) only if it is diskless for every volume.
+      // The volumes are read one by one, so `isClient` says whether that holds for all earlier
+      // volumes.
       const isClient = peer.copies.length === 0 || peer.part === 'client';
       peer.part = isClient && fields.get('peer-client') === 'yes' ? 'client' : 'node';
       peer.copies.push(copyOf(fields));

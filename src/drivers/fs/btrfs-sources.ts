@@ -33,8 +33,8 @@ export async function btrfsSources(
 }
 
 /**
- * Returns all devices of the btrfs file system to which one of the given devices belongs. Empty if
- * it is not mounted.
+ * Finds the mounted btrfs file system that uses one of the given devices, and returns all devices
+ * of that file system. Empty if there is no such file system. Devices are written as `MAJOR:MINOR`.
  */
 export async function devicesBeside(numbers: readonly string[]): Promise<readonly string[]> {
   for (const id of await namesIn(folder)) {

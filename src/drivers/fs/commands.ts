@@ -8,7 +8,8 @@ import type {FsResource, FsType} from '../../config/resources/fs.ts';
  */
 export function checkCommand(fsType: FsType, device: string): readonly string[] | null {
   if (/^ext[234]$/.test(fsType)) return ['e2fsck', '-p', device];
-  // fsck(8) finds the type and calls the right program. For xfs and btrfs this does nothing.
+  // fsck(8) detects the file system type and calls the checker for that type. The checkers for xfs
+  // and btrfs do nothing.
   if (fsType === 'auto') return ['fsck', '-T', '-a', device];
   // Before a btrfs file system can be mounted, the kernel must know all of its devices.
   return fsType === 'btrfs' ? ['btrfs', 'device', 'scan'] : null;

@@ -1,6 +1,7 @@
 /**
  * The driver for a folder with a configured owner and mode. A start creates the folder if it is
- * missing, and a stop leaves it in place. So the resource counts as neither up nor down.
+ * missing, and a stop leaves it in place. The folder therefore does not show whether the service
+ * runs, and a probe reports neither up nor down.
  */
 
 import type {DirectoryResource} from '../../config/resources/fs-directory.ts';
@@ -81,8 +82,8 @@ async function faultOf(order: Order): Promise<string | null> {
 }
 
 /**
- * Checks the folder from inside the container, because links in the path refer to files of the
- * container.
+ * Returns an error message if the path exists but is not a folder, or if the check fails. The check
+ * runs inside the container, because symbolic links in the path refer to the container's files.
  */
 async function faultInside(order: Order): Promise<string | null> {
   const {path} = order.resource;

@@ -1,7 +1,8 @@
 /**
- * A file that exists while the service runs on this node, so that scripts can check for it. The
- * file is in the run directory, which systemd may delete while services run. So each file has a
- * backup copy in the state directory, which is valid until the next boot.
+ * The driver for a flag file, which exists while the service runs on this node, so that scripts can
+ * check for it. The file is in the run directory, and systemd can delete that directory while
+ * services run. So each file has a backup copy in the state directory. The copy is valid until the
+ * next boot.
  */
 
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';

@@ -215,7 +215,10 @@ function deviceFault(resource: FsResource, identity: Identity | null): string | 
   return `${device} is neither a block device nor an image file`;
 }
 
-/** Returns what to mount. `loop` is true if it is an image file without a loop device. */
+/**
+ * Returns the path of the device or image file to mount. `loop` is true for an image file that is
+ * not yet attached to a loop device.
+ */
 function deviceToMount(
   {device}: FsResource,
   identity: Identity | null,
@@ -279,8 +282,8 @@ async function check(order: Order, device: string): Promise<Untimed | null> {
   const resource = {...order.resource, encap: false};
   const result = await call({...order, resource, action: 'start', argv});
   if (result.kind === 'exited' && checkPassed(fsType, result.code)) return null;
-  // The check fails on a write-protected disk. Accept this failure if the file system is going to
-  // be mounted read-only.
+  // A file system check fails if the disk is write-protected. Accept this failure if the file
+  // system is going to be mounted read-only.
   const isShut = /not permitted|read-only/i.test(result.stderr);
   if (result.kind === 'exited' && isShut && order.resource.options.includes('ro')) return null;
   const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};

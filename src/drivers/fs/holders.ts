@@ -20,8 +20,8 @@ const namedMax = 8;
 const linksMax = 65_536;
 
 /**
- * Returns the processes that use the mount. Only processes that see the same mounts as the process
- * `member` are checked. For this host, `member` is `self`.
+ * Returns the processes that use the mount. On Linux, only one mount namespace is searched: that of
+ * the process whose pid is `member`. The default, `self`, selects the daemon's own namespace.
  */
 export async function holdersOf(mountPoint: string, member = 'self'): Promise<readonly Holder[]> {
   if (process.platform === 'freebsd') return freebsdHolders(mountPoint);

@@ -9,7 +9,8 @@ import {basename} from 'node:path';
 import {devicesBeside} from './btrfs-sources.ts';
 
 /**
- * File systems for which /sys has a folder for each device in use. ext2 and ext3 appear as ext4.
+ * The file system types that have a folder `/sys/fs/TYPE/DEVICE` as long as the kernel uses the
+ * device. ext2 and ext3 appear there as ext4.
  */
 const kinds = ['ext4', 'xfs', 'f2fs'];
 

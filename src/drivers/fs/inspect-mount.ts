@@ -110,8 +110,8 @@ async function heldHow(
   const {numbers: disks = [], aliases = []} = identity ?? {};
   const by = await keptElsewhere((one) => isKnown(one) || disks.includes(one.numbers));
   if (by !== null) return `still mounted in the mount namespace of process ${by}`;
-  // If `aliases` is not empty, this is a btrfs file system that is still mounted elsewhere. So the
-  // kernel is certainly using it, and there is no point in asking. Those mounts can only be other
+  // If `aliases` is not empty, this is a btrfs file system that is still mounted elsewhere. Skip
+  // `usedByKernel`, which would always report it as in use. The other mounts can only be other
   // subvolumes of this service, and each is reported by its own resource.
   if (aliases.length > 0) return null;
   const used = await usedByKernel(disks);

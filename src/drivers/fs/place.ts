@@ -17,8 +17,8 @@ export interface MountPlace {
    */
   readonly process: string;
   /**
-   * The prefix with which this host reads a path in the container: `/proc/PID/root`. Empty if the
-   * file system is mounted on this host.
+   * `/proc/PID/root` if the file system is mounted in a container. With this prefix, the host can
+   * read a path inside the container. Empty if the file system is mounted on this host.
    */
   readonly root: string;
 }

@@ -63,7 +63,10 @@ async function processes(): Promise<readonly string[]> {
   }
 }
 
-/** Reads something about a process. Empty if the process has ended, or if we may not read it. */
+/**
+ * Runs `read`, which reads a file in `/proc/PID`. Returns an empty string if that fails, for
+ * example because the process has ended or permission is denied.
+ */
 async function tolerant(read: () => Promise<string>): Promise<string> {
   try {
     return await read();

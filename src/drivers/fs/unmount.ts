@@ -98,9 +98,9 @@ export async function unmount(descent: Descent): Promise<Standing | null> {
     return unmountOnce({...rest, context: {...context, deadlineMs: context.deadlineMs / 4}});
   };
   let fault = await tryOnce();
-  // Signal the processes that use the mount and retry, until the timeout. Give up early if the
-  // server of a network share does not respond, and use `umount -f` after the loop. `umount -f` can
-  // lose data, so it is never used while the server responds.
+  // Until the timeout, signal the processes that use the mount and try the unmount again. If the
+  // server of a network share does not respond, the loop ends early, and `umount -f` follows.
+  // `umount -f` can lose data, so it is never used while the server responds.
   for (;;) {
     const leftMs = due - (performance.now() - sinceMs);
     if (fault === null || fault.lingering || leftMs <= 0) break;
@@ -216,7 +216,7 @@ function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // The process has already ended, or this daemon may not send it a signal. The next try to
-    // unmount shows whether the mount is still in use.
+    // Ignore the error: the process has already ended, or this daemon lacks the permission to
+    // signal it. The next attempt to unmount shows whether the mount is still in use.
   }
 }

@@ -1,7 +1,7 @@
 /**
- * A ZFS file system as a resource of type `fs`. Its mount point is a property of the file system. A
- * start reads this property and never changes it. With `mountpoint=legacy` it is mounted like other
- * file systems.
+ * A ZFS file system as a resource of type `fs`. ZFS stores the mount point in the property
+ * `mountpoint`, which a start reads but never changes. If the property is `legacy`, the file system
+ * is mounted with mount(8) instead of `zfs mount`.
  */
 
 import type {FsResource} from '../../config/resources/fs.ts';

@@ -91,9 +91,8 @@ async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
     ...answer(state, text),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
-    // During a split brain, the operator must set the HAST role to `init` for the repair. Do not
-    // report that role as `adrift`, because the daemon would react by setting the role back to
-    // `secondary`.
+    // `adrift` makes the daemon set the HAST role back to `secondary`. Do not report it during a
+    // split brain: that would undo the role `init`, which the operator must set for the repair.
     ...(adrift && split === null ? {adrift: true} : {}),
   };
 }

@@ -21,8 +21,8 @@ export interface HastReading {
   readonly remote: string | null;
   readonly replication: string | null;
   /**
-   * The amount of data that the other node may lack. hastd only counts whole extents, so this is a
-   * multiple of `extentBytes`.
+   * How many bytes might be missing from the other node's replica. hastd only counts whole extents,
+   * so this is a multiple of `extentBytes`.
    */
   readonly dirtyBytes: number | null;
   readonly extentBytes: number | null;
@@ -33,7 +33,10 @@ export interface HastReading {
 /** Maximum number of resources that are read from the output. Further ones are ignored. */
 const blocksMax = 256;
 
-/** Parses the blocks. Returns the resources by name, or an empty map if the text has no block. */
+/**
+ * Parses the output of `hastctl list`, which has one block of lines per resource. Returns the
+ * resources by name, or an empty map if the text has no such block.
+ */
 export function parseHastList(text: string): ReadonlyMap<string, HastReading> {
   const readings = new Map<string, HastReading>();
   let name: string | null = null;
@@ -102,8 +105,8 @@ export function describeSync({status, dirtyBytes, extentBytes}: HastReading): st
 }
 
 /**
- * True if the other node has all data, except the blocks that are on their way. Also true if there
- * is no other node.
+ * True if the other node's replica is up to date, apart from the blocks that are being sent right
+ * now. Also true if no other node is configured (`remote` is `none`).
  */
 export function isWhole({status, remote, dirtyBytes, extentBytes}: HastReading): boolean {
   if (remote === 'none') return true;

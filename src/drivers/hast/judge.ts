@@ -55,9 +55,9 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
 }
 
 /**
- * True if the resource has the role `init` while hastd is running. `reading.local` shows whether
- * hastd runs: it is null otherwise. A stopped hastd does not count, because no role can be set
- * then.
+ * True if hastd is running, but the resource has no role yet (hastd calls this `init`). False if
+ * hastd is stopped, because no role can be set then. A stopped hastd is recognized by
+ * `reading.local` being null.
  */
 function isAdrift(reading: HastReading | null): boolean {
   return reading !== null && reading.role === 'init' && reading.local !== null;

@@ -18,7 +18,8 @@ export class SplitBrains {
       if (event === 'split-brain') this.#names.add(name);
       return true;
     }
-    // A CARP event says nothing about the HAST replicas, but an extra probe does no harm.
+    // Let a CARP event trigger a probe too. The event says nothing about the HAST replicas, but an
+    // extra probe does no harm.
     if (source === 'carp' || (source === 'devd' && event === 'CARP')) return true;
     return source === 'devd' && words.some((word) => /^(?:cdev=)?hast\//.test(word));
   }

@@ -16,8 +16,8 @@ const attribute = 'system.posix_acl_access';
 /** The largest size of an extended attribute (xattr(7)). */
 const listBytesMax = 64 * 1_024;
 /**
- * The format is in linux/posix_acl_xattr.h: a version, then entries with a type, permissions and an
- * id.
+ * The binary format of an access control list, as defined in linux/posix_acl_xattr.h: a header with
+ * this version number, followed by entries. Each entry has a type, permissions and an id.
  */
 const version = 2;
 const headBytes = 4;

@@ -20,7 +20,8 @@ export interface ActionRecord {
   readonly mark: string;
   spawned(pid: number): void;
   /**
-   * Call this when the action has ended. Programs that it started on purpose may continue to run.
+   * Call this when the action has ended, even if programs that it was meant to start are still
+   * running.
    */
   ended(): void;
 }
@@ -30,7 +31,10 @@ export interface ActionRecord {
  * unfinished actions.
  */
 const fileBytesMax = 1_024 * 1_024;
-/** If an action runs longer than this many ms, the start time of its process is recorded too. */
+/**
+ * If an action runs longer than this many ms, the start time of its process is recorded next to its
+ * pid. This lets a restarted daemon notice that another process has reused the pid.
+ */
 const datedAfterMs = 1_000;
 
 interface OpenFile {
@@ -62,8 +66,9 @@ export class ActionRecords {
   }
 
   /**
-   * Opens the records. Returns the actions of the previous daemon whose end was not recorded, and
-   * removes records from before the last boot. Rejects with the error of the file system.
+   * Opens the action records in `directory`, and removes those from before the last boot. `found`
+   * lists the actions that the previous daemon began but did not record as ended. If a file
+   * operation fails, the promise rejects with that error.
    */
   static async open(
     directory: string,

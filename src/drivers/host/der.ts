@@ -35,7 +35,10 @@ export const oids = {
   forClients: Buffer.from('06082b06010505070302', 'hex'),
 } as const;
 
-/** A name of the server in the certificate: a host name, or an IP address of 4 or 16 bytes. */
+/**
+ * These two functions encode a name of the server for its certificate. `dnsName` takes a host name,
+ * and `addressName` takes an IP address of 4 or 16 bytes.
+ */
 export const dnsName = (name: string): Bytes => ascii(0x82, name);
 export const addressName = (bytes: Bytes): Bytes => der(0x87, bytes);
 

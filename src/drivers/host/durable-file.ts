@@ -1,6 +1,6 @@
 /**
- * Writes files that must survive a power failure. Only the daemon's user may read them, and they
- * are never incomplete.
+ * Writes files that must survive a power failure. The files are readable only by the daemon's user.
+ * A file is replaced atomically, so a reader never finds it half written.
  */
 
 import {constants} from 'node:fs';

@@ -83,9 +83,9 @@ function judge(
 }
 
 /**
- * Checks whether the process `seen`, which has the recorded pid, really is the action, or whether
- * the pid was reused. Compares the start times if both are known, and otherwise looks for the
- * action id in the environment of the process.
+ * The process `seen` has the pid that was recorded for the action. Checks whether it really is the
+ * action's process, or another one that has reused the pid. Compares the start times if both are
+ * known, and otherwise looks for the action id in the environment of the process.
  */
 function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
   const isLeader = seen.pgid === seen.pid;

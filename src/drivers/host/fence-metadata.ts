@@ -1,6 +1,7 @@
 /**
- * Asks a fence agent for its metadata. The result is cached until the file of the agent changes, so
- * that a takeover does not have to wait for it. After a failure, the next use asks again.
+ * Asks a fence agent for its metadata. The metadata is cached, so that a takeover does not have to
+ * wait for this query. The agent is asked again if its file has changed, or if the last query
+ * failed.
  */
 
 import {stat} from 'node:fs/promises';
@@ -50,8 +51,8 @@ export async function fenceMetadata(
 }
 
 /**
- * Identifies the version of the agent's file. Null if the file can not be read. The metadata is
- * then not cached.
+ * Returns a text that changes whenever the agent's file changes, to detect outdated metadata in the
+ * cache. Returns null if the file can not be checked. The metadata is then not cached.
  */
 async function stampOf(agent: string): Promise<string | null> {
   const checked = await recentChecks.check(agent);

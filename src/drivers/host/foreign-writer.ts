@@ -111,8 +111,9 @@ async function writerOf(
 }
 
 /**
- * Describes that `who` can write to the path `at`, and names the command that removes the access.
- * `chmod go-w` also disables write access that an ACL grants.
+ * Builds the report that `who` can write to the path `at`, with the command that removes this
+ * access. The command is always `chmod go-w`, because it also disables write access that an ACL
+ * grants.
  */
 function writableBy(at: string, who: string): ForeignWriter {
   return {at, why: `it is writable by ${who}`, command: 'chmod go-w'};

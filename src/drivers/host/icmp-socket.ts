@@ -26,8 +26,9 @@ const allButReplies = 0xfffffffe;
 const packetBytesMax = 256;
 
 /**
- * Opens the socket. Null if koffi is missing. Returns an error message if the system refuses the
- * socket, because this process does not run as root.
+ * Opens a raw ICMP socket. Returns null if koffi, the package for calling C functions, is missing.
+ * Returns an error message if the system refuses the socket, for example because this process does
+ * not run as root.
  */
 export async function openIcmp(): Promise<IcmpSocket | string | null> {
   const calls = await loadSocketCalls();

@@ -15,8 +15,9 @@ export function inTime<Value, Late>(
 }
 
 /**
- * Waits for `work` and returns its result. After `deadlineMs`, returns the value `late` instead. A
- * timeout does not cancel the work, so the caller must not start it again.
+ * Waits for `work` and returns its result. If `work` has not finished after `deadlineMs`, returns
+ * the value `late` instead. The work is not cancelled and may still be running, so the caller must
+ * not start the same work again.
  */
 export async function orLate<Value, Late>(
   what: {readonly deadlineMs: number; readonly late: Late},

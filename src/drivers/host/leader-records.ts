@@ -46,8 +46,8 @@ export class LeaderRecords {
   }
 
   /**
-   * Records the main process of a program. On failure, returns an error message: a restarted daemon
-   * would then not find the process.
+   * Saves the main process of a program in a file, so that a restarted daemon can find the process.
+   * Returns null on success, or an error message.
    */
   async keep(name: string, leader: Leader): Promise<string | null> {
     this.#known.set(name, leader);
@@ -97,8 +97,8 @@ function fileOf(name: string): string {
 }
 
 /**
- * Reads a record. Returns null if there is none. Throws if the record is damaged, because its
- * process may still exist.
+ * Reads a record. Returns null if there is none. A damaged record throws instead of counting as
+ * missing, because the process that it describes may still be running.
  */
 async function readLeader(file: string): Promise<Leader | null> {
   let text: string;

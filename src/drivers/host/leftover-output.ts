@@ -52,8 +52,8 @@ function startDrainer(stream: Readable): void {
     });
     drainer.unref();
   } catch {
-    // `cat` could not be started. Read the pipe in this process instead, which protects the writer
-    // at least until the daemon exits.
+    // `cat` could not be started. Read the pipe in this process instead. That protects the
+    // background program from SIGPIPE, at least until the daemon exits.
     release();
     discard(stream);
   }

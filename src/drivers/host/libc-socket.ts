@@ -1,6 +1,7 @@
 /**
- * Socket functions of the C library that Node.js does not offer, through koffi. With `dontWait`
- * they never wait, so they can be called in the event loop.
+ * Socket functions of the C library that Node.js does not offer. They are called through koffi, a
+ * package for calling C functions. With the flag `dontWait`, `sendto` and `recv` return at once, so
+ * they do not block the event loop.
  */
 
 export interface SocketCalls {

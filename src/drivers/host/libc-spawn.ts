@@ -64,8 +64,9 @@ const siginfoPidAt = 16;
 const firstUnused = 3;
 
 /**
- * Loads the functions of the C library. Returns null if koffi or a function is missing. Then
- * Node.js starts the processes.
+ * Loads the C library functions that start child processes. Returns null if this is not Linux, or
+ * if the package koffi or one of the functions is missing. In that case, child processes are
+ * started through Node.js instead.
  */
 export async function loadLibcSpawn(): Promise<LibcSpawn | null> {
   if (process.platform !== 'linux') return null;

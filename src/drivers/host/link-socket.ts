@@ -93,8 +93,9 @@ export async function openIcmpv6(
   if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
-  // Set the hop limit to 255, as neighbour discovery requires. Receivers drop advertisements with a
-  // lower value, which shows that the packet has crossed a router (RFC 4861, 7.1.2).
+  // Set the hop limit to 255, as neighbour discovery requires. Each router lowers the hop limit, so
+  // receivers treat an advertisement with a lower value as coming from another network, and drop it
+  // (RFC 4861, 7.1.2).
   calls.setsockopt(fd, ipprotoIpv6, multicastHops, int32(255), 4);
   calls.setsockopt(fd, ipprotoIpv6, multicastInterface, int32(interfaceIndex), 4);
   const own = ipv6Address(source, interfaceIndex);

@@ -21,8 +21,8 @@ export interface PoolPlace {
 
 /**
  * Maximum number of disk labels that are read in parallel. If blkid has listed the pool's disks,
- * this is also the total number that is read. That is enough, because every disk that is still in
- * the pool has the current label.
+ * only one batch of this size is read. One batch is enough, because any disk that is still in the
+ * pool tells which host used the pool last.
  */
 const labelsMax = 32;
 /** Maximum number of disks that are searched for the pool. */
@@ -62,8 +62,8 @@ export function parseTagged(text: string): readonly string[] {
 }
 
 /**
- * Returns the pool's last user according to the newest label in the output of `zdb -l`. Labels can
- * differ, because a disk that was removed from the pool keeps its old label.
+ * Returns the host that used the pool last, according to the newest label in the output of `zdb
+ * -l`. Labels can differ, because a disk that was removed from the pool keeps its old label.
  */
 export function newestUser(text: string, pool: string): PoolUser | null {
   let newest: (PoolUser & {readonly txg: bigint}) | null = null;

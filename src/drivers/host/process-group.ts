@@ -43,7 +43,10 @@ export async function endGroup(options: EndGroupOptions): Promise<boolean> {
   return isGoneWithin(options, options.unkillableMs);
 }
 
-/** Signals the group of a child that was started with `detached`, and so has its own group. */
+/**
+ * Sends a signal to a child's process group. The child must have been started with `detached`,
+ * which gives it a group of its own. Returns false if the group does not exist.
+ */
 export const signalGroup: SignalGroup = (pgid, signal) => {
   try {
     process.kill(-pgid, signal);

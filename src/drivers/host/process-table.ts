@@ -16,7 +16,10 @@ export interface ProcessSeen {
   readonly state: string;
   /** The start time in ticks since boot. Null if the system does not report it. */
   readonly started: number | null;
-  /** The action id. Null if the process has none, or if its environment can not be read. */
+  /**
+   * The id of the action that the process belongs to, read from its environment variable
+   * `HA_ACTION_ID`. Null if the variable is not set, or if the environment can not be read.
+   */
   readonly mark: string | null;
   /** The program and its arguments. Null if the system does not show them separately. */
   readonly words: readonly string[] | null;

@@ -9,7 +9,10 @@ import {checkProgram, type ProgramCheck} from './check-program.ts';
 
 /** How long a passed check is cached, ms. The time counts from the start of the check. */
 const freshMs = 1_000;
-/** Maximum number of cached programs. This is more than the number of services on a node. */
+/**
+ * Maximum number of programs whose check is cached. A full cache is emptied. The limit is chosen to
+ * be higher than the number of services on a node.
+ */
 const rememberedMax = 2_048;
 
 interface Seen {

@@ -69,8 +69,8 @@ export function launchFault(result: RunResult): string | null {
 
 /**
  * Checks in advance whether the program can be started with the configured user and limits, by
- * running `test -x PROGRAM` with these settings. Returns an error message if it can not. Returns
- * null if it can, or if the check is inconclusive.
+ * running `test -x PROGRAM` with these settings. Returns an error message if the settings would
+ * prevent the start. Returns null if they would not, or if the check is inconclusive.
  */
 export async function launchRefusal(
   {runAs, program}: {readonly runAs: RunAs; readonly program: string},

@@ -71,8 +71,8 @@ export interface RunResult {
    */
   readonly ended: boolean;
   /**
-   * The error message, if `kind` is `spawn-failed` or if the check of the program hung. Otherwise
-   * empty.
+   * The error message, if `kind` is `spawn-failed`, or if the time ran out while the program's file
+   * was being checked before the start (its file system does not answer). Otherwise empty.
    */
   readonly fault: string;
   /** True if nothing ran because this node has no such program. */

@@ -38,7 +38,10 @@ export function readForeignSecret(path: string): Promise<Secret> {
   return firstLine(path, readersFault);
 }
 
-/** Reads a whole private key. The user `owner` may also have access to the file. Never rejects. */
+/**
+ * Reads a whole private key file. The file is refused if other users can read or change it, but the
+ * user with the ID `owner` is trusted as its owner. Never rejects.
+ */
 export function readPrivateKey(path: string, owner: number | null = null): Promise<Secret> {
   return readWhole(path, keyBytesMax, (at, mode) => accessFault(at, mode, owner));
 }
@@ -74,7 +77,8 @@ function readersFault(path: string, mode: number): string | null {
 }
 
 async function firstLine(path: string, judge: Judge): Promise<Secret> {
-  // Only the first line is needed, so the rest of the file may be of any length.
+  // Only the first line is needed. The last argument makes `readWhole` accept a file that exceeds
+  // the size limit, provided that the first line ends within the limit.
   const whole = await readWhole(path, secretBytesMax, judge, (text) => text.includes('\n'));
   if (!whole.ok) return whole;
   const [line = ''] = whole.text.split(/\r?\n/, 1);

@@ -13,8 +13,9 @@ import {loadLibcSpawn, type LibcSpawn} from './libc-spawn.ts';
 let loaded: Promise<StartChild | null> | null = null;
 
 /**
- * Returns the function that starts children with posix_spawn. Null if this is not available. It
- * only works in the main thread, because no other thread receives signals.
+ * Returns the function that starts child processes with posix_spawn, or null if posix_spawn is not
+ * available. Also returns null in a worker thread, because only the main thread receives the
+ * SIGCHLD that reports a child's exit.
  */
 export function spawnChildIfAny(): Promise<StartChild | null> {
   loaded ??= isMainThread

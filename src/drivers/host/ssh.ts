@@ -266,8 +266,8 @@ async function within<Value>(
 }
 
 /**
- * Runs a command. As soon as `exec` was called, the command may have begun. So if there is no
- * answer, the result is `unknown`.
+ * Runs a command on the remote host. If the wait for its answer is cut short, for example because
+ * the connection breaks, the result is `unknown`: the command could have run anyway.
  */
 async function execute(client: Client, command: string, bounds: SshBounds): Promise<SshReply> {
   const {promise, resolve} = Promise.withResolvers<SshReply>();

@@ -25,8 +25,8 @@ export interface Servant {
   /** The pid of the process. Null if the process could not be started. */
   readonly pid: number | null;
   /**
-   * Writes to the standard input of the process. If the process has ended, the text is lost.
-   * `onEnd` reports the end.
+   * Writes to the standard input of the process. If the process has already ended, the text is
+   * dropped without an error. The caller learns through `onEnd` that the process has ended.
    */
   tell(text: string): void;
   /**

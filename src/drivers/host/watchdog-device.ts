@@ -20,7 +20,8 @@ import {watchdogFacts, watchdogFolder, type WatchdogFacts} from './watchdog-fact
 export interface WatchdogDevice extends WatchdogFacts {
   /**
    * The watchdog resets the node if it is not fed for this long, ms. The value was read back from
-   * the driver. For a FIFO, it is the requested timeout.
+   * the driver. If the device is a FIFO to another program, there is no driver to ask, so this is
+   * the timeout that we requested.
    */
   readonly timeoutMs: number;
   /** The name that the driver reports. Empty if there is none. */
@@ -145,7 +146,8 @@ function sane(seconds: number): number {
 async function openFifo(path: string, timeoutMs: number): Promise<WatchdogDevice> {
   const handle = await open(path, constants.O_WRONLY | constants.O_NONBLOCK);
   const calls = handleCalls(handle);
-  // The program that reads the FIFO may wait for a first byte before it starts to count.
+  // Feed once right away. The program that reads the FIFO acts as the watchdog, and might not start
+  // its countdown until it gets a first byte.
   await calls.feed();
   const shorten = (): Promise<void> => Promise.resolve();
   const facts = {options: null, nowayout: false, action: null};

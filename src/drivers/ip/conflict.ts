@@ -118,7 +118,8 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
       const claimed = await listen(socket, {own, address, signal});
       if (claimed !== null) return `${claimed} answered on ${on.name}`;
     }
-    // If no request was sent, the missing answer does not show that the address is free.
+    // Nobody answered. This means that the address is free (null) only if at least one ARP request
+    // was sent. Otherwise the result is unknown (undefined).
     return sent > 0 ? null : undefined;
   } finally {
     socket.close();
@@ -126,8 +127,10 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
 }
 
 /**
- * Builds the ARP packet: a probe, or an ordinary request if `isLook` is true. An ordinary request
- * needs an IPv4 address of the interface as its sender. Returns null if there is none.
+ * Builds the ARP packet that asks whether another host uses the address. By default this is an ARP
+ * probe, which has no sender IP address. If `isLook` is true, it is an ordinary ARP request, sent
+ * from an IPv4 address of the interface. Returns null if the request needs such an address and the
+ * interface has no usable one.
  */
 function questionFor({address, on, isLook}: ConflictQuestion, own: Bytes): Uint8Array | null {
   if (!isLook) return arpProbe(own, address.bytes);
@@ -141,7 +144,10 @@ interface Wanted {
   readonly signal: AbortSignal;
 }
 
-/** Reads packets until the next request must be sent, or until a host claims the address. */
+/**
+ * Waits for an answer to one ARP request, for about `probeGapMs` at most. Returns the hardware
+ * address of a host that claims the IP address, or null if no host does.
+ */
 async function listen(socket: LinkSocket, wanted: Wanted): Promise<string | null> {
   const endMs = performance.now() + probeGapMs;
   while (performance.now() < endMs && !wanted.signal.aborted) {

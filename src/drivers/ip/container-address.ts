@@ -199,7 +199,10 @@ async function freeName(
   return `eth${number}`;
 }
 
-/** The mark that a start puts on its interface, so that a stop removes only this interface. */
+/**
+ * Returns the mark that identifies this resource's network interface. Starting the resource puts
+ * the mark on the interface, so that stopping it removes only that interface.
+ */
 function markOf({resource, context}: Order): string {
   return `ha:${context.service.name}/${resource.rid}`;
 }

@@ -62,7 +62,8 @@ export async function askServers(
  * another node might get a response, and the two nodes would then use different addresses.
  */
 async function askBoth(resolver: Resolver, name: string): Promise<Asked> {
-  // Both lookups get an error handler at once, because an unhandled error would end the process.
+  // `answerOf` catches the errors of both lookups from the start. Otherwise the IPv6 lookup could
+  // fail while nothing awaits it, and that unhandled rejection would end the process.
   const [ipv4, ipv6] = [answerOf(resolver.resolve4(name)), answerOf(resolver.resolve6(name))];
   const first = await ipv4;
   return first.kind === 'none' ? ipv6 : first;

@@ -24,8 +24,9 @@ export function arpProbe(own: Bytes, address: Bytes): Uint8Array {
 
 /**
  * Builds an ordinary ARP request for `address`, with a real sender address. Use it instead of
- * `arpProbe` if this node does not intend to add the address. A probe signals such an intent, so
- * another node that is just adding the address would see a conflict.
+ * `arpProbe` if this node does not intend to add `address`. An ARP probe announces that its sender
+ * is about to add the address. If another node were adding that address at the same moment, it
+ * would take our probe for a conflict.
  */
 export function arpQuestion(own: Bytes, sender: Bytes, address: Bytes): Uint8Array {
   return arp({operation: request, own, sender, target: address});

@@ -37,9 +37,10 @@ export function removalByHand(
 const listMs = 5_000;
 
 /**
- * Returns the command that removes the address. To protect the other addresses on the interface,
- * this function switches on the sysctl `promote_secondaries` if needed, or else makes the command
- * restore them. Both of these side effects are reported through `log`.
+ * Returns the command that removes the address. Linux removes the secondary addresses of a subnet
+ * together with the primary one, unless the sysctl `promote_secondaries` is on. If other addresses
+ * are at risk, this function switches the sysctl on. If that fails, the returned command also adds
+ * those addresses and their routes again. Either measure is reported through `log`.
  */
 export async function removalOf(found: Held, log: (line: string) => void): Promise<Removal> {
   const {at, held} = found;
@@ -77,8 +78,8 @@ async function isOn(file: string): Promise<boolean> {
   try {
     return (await readFile(file, 'utf8')).trim() !== '0';
   } catch {
-    // Treat an unreadable setting as off. The interface may have been removed. The caller then
-    // tries to switch the setting on, and reports the error from that write.
+    // The setting can not be read, for example because the interface was removed. Treat it as off.
+    // The caller then tries to switch the setting on, and reports the error if that write fails.
     return false;
   }
 }
@@ -142,8 +143,8 @@ async function addressLines(found: Held): Promise<readonly string[]> {
 const shownOnly = /\s(?:linkdown|dead|offload|rt_offload|trap|rt_trap|notify)\b/g;
 
 /**
- * Returns the commands that add the routes of the interface again, because some of them are lost
- * with the address. Two kinds of routes are left out: those that the kernel restores itself, and
+ * Returns the commands that restore the routes of the interface, because removing the address also
+ * removes some routes. Two kinds of routes are left out: those that the kernel restores itself, and
  * those whose source is the removed address.
  */
 async function routeLines({at: {name}, held}: Held): Promise<readonly string[]> {

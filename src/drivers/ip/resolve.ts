@@ -64,8 +64,9 @@ export class Names {
   }
 
   /**
-   * Pins the name to the address, and saves that on disk, so that a stop finds the address even
-   * after a restart of the daemon. Call this before adding the address to an interface.
+   * Records on disk that the host name stands for this address ("pins" the name). A later stop can
+   * then find the address, even after a restart of the daemon. Call this before adding the address
+   * to an interface.
    */
   async take(name: string, address: IpAddress): Promise<void> {
     this.#set(name, {address, atMs: performance.now(), isTaken: true});

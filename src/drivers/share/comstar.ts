@@ -142,7 +142,8 @@ async function look(at: Look, share: IscsiShare): Promise<ComstarSeen> {
     naa: share.identity.naa,
     isOnline: disk?.['Operational Status'] === 'Online',
   }));
-  // Recognize a target that ha has created: it is a member of a target group with the same name.
+  // If the target exists, check whether ha has created it. ha puts each of its targets into a
+  // target group that has the same name as the target.
   const isOurs =
     !hasTarget ||
     membersOf(await at.ask(stmf('list-tg', '-v')))

@@ -10,8 +10,8 @@ import type {Look, Portal, Seen, Target, TargetServer} from './server-types.ts';
 
 interface CtldSeen extends Seen {
   /**
-   * The path and the content of ctl.conf. If ctld is not running, `text` omits the blocks that ha
-   * has written, because they are stale.
+   * `file` is the path of ctl.conf, and `text` is its content. If ctld is not running, the blocks
+   * that ha has written into the file are stale, so `text` leaves them out.
    */
   readonly file: string;
   readonly text: string;
@@ -86,7 +86,8 @@ function without(text: string, iqn: string | null): string {
 }
 
 /**
- * Replaces a disk's block in ctl.conf. If the file does not end with a newline, one is added first.
+ * Removes a disk's block from the text of ctl.conf, and appends the new block `own`. If the
+ * remaining text does not end with a newline, one is added before the new block.
  */
 function withLines(text: string, iqn: string, own: string): string {
   return `${without(text, iqn).replace(/[^\n]$/, '$&\n')}${own}`;
@@ -125,9 +126,10 @@ async function look(at: Look, share: IscsiShare): Promise<CtldSeen> {
     const naa = valueOf(block, 'naa').replace(/^0x/, '').toLowerCase();
     return [{lun: Number(lun), device: valueOf(block, 'file'), naa, isOnline: true}];
   });
-  // If somebody has added a target with our target's name to ctl.conf by hand, the start must be
-  // refused: our block would define the target twice, and ctld would reject the file. The driver
-  // refuses a target that serves a disk other than the configured one, so report a dummy disk here.
+  // Detect a target that has our target's name but was added to ctl.conf by hand. Our block would
+  // define that target a second time, and ctld would reject the file. To prevent the start, report
+  // a dummy disk: the driver refuses to start if the target serves any disk other than the
+  // configured one.
   const name = share.iqn.replaceAll('.', String.raw`\.`);
   if (new RegExp(`^\\s*target\\s+"?${name}"?\\s*\\{`, 'm').test(without(written, share.iqn))) {
     units.push({

@@ -35,8 +35,8 @@ export interface ShareVerdict {
   readonly given: readonly string[];
   readonly missing: readonly string[];
   /**
-   * The clients that have the export, but with a wrong option. An example is `10.0.0.5 with ro`
-   * when `rw` is configured.
+   * The clients to which the folder is exported with a wrong option. Each entry names the client
+   * and that option: `10.0.0.5 with ro`, if `rw` is configured.
    */
   readonly otherwise: readonly string[];
 }

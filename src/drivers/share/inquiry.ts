@@ -56,8 +56,8 @@ export async function inquire(
   try {
     return await ask(new Session(socket), address);
   } catch (error) {
-    // If the target closes the connection before it has read everything, the error is ECONNRESET.
-    // This is reported like any other close.
+    // ECONNRESET means that the target closed the connection without reading all that we sent.
+    // Report it like any other closed connection.
     if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return closedText;
     return error instanceof Error ? error.message : String(error);
   } finally {
@@ -137,8 +137,8 @@ class Session {
       const isData = unit.header[0] === opcodes.data;
       if (isData) data = Buffer.concat([data, unit.data]);
       else if (unit.header[0] !== opcodes.answered) continue;
-      // The last data packet may also contain the status. If it does not, the status follows in its
-      // own packet.
+      // Keep reading until the status of the command arrives. It comes either in the last data
+      // packet, which then has this flag set, or in a separate packet after the data.
       if (isData && (unit.header[1]! & 1) === 0) continue;
       if (unit.header[3] !== 0 || data.length < 5)
         throw new Error('the disk does not answer INQUIRY');

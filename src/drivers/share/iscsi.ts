@@ -26,8 +26,8 @@ import {lookOf, runAll, type CommandFault, type Order} from './share-order.ts';
 import {isOfTrial} from './trial-names.ts';
 
 /**
- * Time limit for reading the identity, ms. A healthy disk answers at once, but some servers first
- * read their configuration.
+ * Time limit for asking the iSCSI server for the identity of a disk, ms. The answer usually comes
+ * at once, but some servers need time to read their configuration first.
  */
 const inquiryMsMax = 10_000;
 const againMs = 100;
@@ -149,8 +149,8 @@ async function start(order: Order): Promise<Untimed> {
   const {iqn, device, identity} = resource;
   let found = await look(order);
   if (typeof found === 'string') return refused(found);
-  // A disaster recovery test (`ha dr test`) is using the target for a clone. A real start has
-  // priority, so end the test.
+  // If a disaster recovery test (`ha dr test`) is serving a clone through this iSCSI target, remove
+  // the test's target. A real start has priority over a test.
   if (found.there !== null && isTried(resource, found.there)) {
     context.log(
       `${iqn} serves a test clone made by "ha dr test". ` +

@@ -1,7 +1,8 @@
 /**
- * Stores the identity of a disk as a property of its ZFS dataset, so that every copy of the dataset
- * has the identity too. A start is refused if the service file has another identity, or if the
- * stored identity can not be read.
+ * Stores the identity of a disk that is shared over iSCSI (target name, LUN, serial number and so
+ * on) as a property of the disk's ZFS dataset. Every copy of the dataset then carries the identity
+ * too. A start is refused if the stored identity differs from the one in the service file, or can
+ * not be read.
  */
 
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
@@ -62,8 +63,8 @@ export async function readKept(order: Order, from?: string): Promise<Kept | null
 }
 
 /**
- * Stores the identity if there is none yet. A failure is only logged, because the disk already has
- * the right identity for its clients.
+ * Stores the disk's identity in its ZFS dataset, if none is stored there yet. A failure is only
+ * logged: clients already see the right identity, and the next start tries again.
  */
 export async function keepIdentity(order: Order, kept: Kept | null): Promise<void> {
   if (kept?.value !== '-') return;

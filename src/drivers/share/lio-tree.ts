@@ -10,8 +10,8 @@ export interface LioSeen extends Seen {
   /** The size of the file that is served, bytes. Null if the disk is not a regular file. */
   readonly fileBytes: number | null;
   /**
-   * The links and the folders of the target, in the order in which they can be removed: first all
-   * links, then the folders.
+   * `links` and `folders` list what makes up the iSCSI target in configfs, each in the order of
+   * removal. All links must be removed before the folders.
    */
   readonly links: readonly string[];
   readonly folders: readonly string[];
@@ -51,8 +51,9 @@ export async function readTree(root: string, share: IscsiShare): Promise<LioSeen
   const base = `${root}/sys/kernel/config/target`;
   const target = `${base}/iscsi/${share.iqn}`;
   const groups = await Promise.all((await foldersOf(target, /^tpgt_\d+$/)).map(readGroup));
-  // Follow the target's links to find its backstore folders. In a hand-made target, their names
-  // differ from what `diskPath` returns. A stop must remove them too, or the disk stays in use.
+  // A stop must remove the target's backstore folders, or the disk stays in use. Find them by
+  // following the target's links, because a hand-made target can use other folder names than
+  // `diskPath` returns.
   const linked = await Promise.all(groups.flatMap(({disks}) => disks).map((one) => realpath(one)));
   const disks = [...diskKinds.map((kind) => diskPath(base, share, kind)), ...linked];
   const others = await thereOf([target, ...disks]);
@@ -66,7 +67,9 @@ export async function readTree(root: string, share: IscsiShare): Promise<LioSeen
     links: groups.flatMap(({links}) => links),
     folders: [...groups.flatMap(({folders}) => folders), ...others],
     adapters,
-    // Report even a partly removed target as existing, so that a stop cleans up its folders.
+    // `others` holds the folders of the target and its backstores that still exist. Report the
+    // target as existing while any of them is left, so that a stop cleans up a partly removed
+    // target too.
     targets: others.length === 0 ? [] : [{iqn: share.iqn, units, clients}],
   };
 }

@@ -10,7 +10,8 @@ import {diskPath, naaOf, readTree, type LioSeen} from './lio-tree.ts';
 import {isName, onlyNames, portalOf, type Command, type TargetServer} from './server-types.ts';
 
 /**
- * Time limit for reading the state, ms. The kernel answers at once, except while it ends a session.
+ * Time limit for reading the state of the kernel's iSCSI target, ms. The kernel normally answers at
+ * once, but it can block while it is closing a client's session.
  */
 const lookMsMax = 5_000;
 
@@ -124,8 +125,9 @@ function diskWrites(
     write(`${disk}/control`, control),
     write(`${disk}/udev_path`, device),
     write(`${disk}/enable`, '1'),
-    // Write the vendor and the company id only if they differ from the kernel's defaults. So the
-    // defaults also work on older kernels, which lack the files for these two values.
+    // Older kernels lack the files `vendor_id` and `company_id`. Write each of them only if its
+    // value differs from the kernel's default, so that a configuration with the defaults works on
+    // those kernels too.
     ...(vendor === builtIn.vendor ? [] : [write(`${disk}/wwn/vendor_id`, vendor)]),
     write(`${disk}/wwn/product_id`, product),
     ...(company === builtIn.company ? [] : [write(`${disk}/wwn/company_id`, `0x${company}`)]),

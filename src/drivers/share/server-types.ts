@@ -105,8 +105,8 @@ export interface TargetServer<Own extends Seen = Seen> {
 }
 
 /**
- * Reads `192.0.2.1`, `192.0.2.1:3260` or `[2001:db8::1]:3260`. If a server listens on all
- * addresses, the loopback address is returned.
+ * Parses a portal address such as `192.0.2.1`, `192.0.2.1:3260` or `[2001:db8::1]:3260`. The
+ * wildcard addresses `0.0.0.0` and `::` are replaced by the loopback address.
  */
 export function portalOf(text: string): Portal {
   const [, inner, plain = '', port = '3260'] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? [];

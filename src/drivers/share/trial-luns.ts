@@ -117,9 +117,9 @@ function lunsOf(service: ServiceConfig, place: TrialPlace): readonly TriedLun[] 
 }
 
 /**
- * Maps `device`, a disk that the service exports in production, to its counterparts on this node.
- * In the result, `device` is the disk's path in the test clone, and `copy` is the dataset of the
- * replica that holds the disk. Null if the disk is not replicated.
+ * Finds this node's copies of a disk that the service exports in production. Returns the path of
+ * the disk in the test clone (`device`), and the dataset of the replica that holds the disk
+ * (`copy`). Null if the disk is not replicated.
  */
 export function placeOf(
   device: string,

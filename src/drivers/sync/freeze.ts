@@ -17,15 +17,17 @@ interface FreezeJob extends PlaceJob {
 }
 
 /**
- * Time limit for each command before or after a snapshot, ms. While it runs, the application may be
- * unable to write.
+ * Time limit in ms for each of the commands `presnap_trigger` and `postsnap_trigger`, which run
+ * before and after a snapshot. The application might be unable to write for as long as such a
+ * command runs.
  */
 const triggerMsMax = 60_000;
 
 /**
- * Calls `take` to take a snapshot, and runs the configured commands before and after it. `take`
- * returns an error message, or null on success. Returns null if the snapshot and both commands
- * succeeded.
+ * Takes a snapshot by calling `take`, and runs the configured commands before and after it. Returns
+ * null if the snapshot and both commands succeeded, otherwise the failure.
+ *
+ * The callback `take` must return an error message, or null on success.
  */
 export async function betweenTriggers(
   job: FreezeJob,

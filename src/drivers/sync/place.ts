@@ -43,7 +43,10 @@ export function nameOf({node}: DriverHost, place: Place): NodeName {
  */
 const environmentOf = ({resource: {type}}: PlaceJob) => ({HA_COPY: type.replace('task.', '')});
 
-/** Returns the command to run on this host. If it is meant for another host, it begins with ssh. */
+/**
+ * Returns the command line that runs `argv` at `place`. For this host (`place` is null), that is
+ * `argv` itself. For another host, it is an ssh command.
+ */
 function wordsAt(
   place: Place,
   argv: readonly string[],

@@ -34,13 +34,13 @@ export async function refreshDisks(
 async function refresh(device: string, order: Order): Promise<string | null> {
   const sinceMs = performance.now();
   const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  // Ignore a failed write. A multipath device has no `rescan` file, because its paths are handled
-  // by multipathd.
+  // Ask the kernel to rescan the disk. Ignore a failure, because a multipath device has no `rescan`
+  // file: multipathd handles its paths.
   const rescan = `/sys/block/${basename(device)}/device/rescan`;
   await writeFile(rescan, '1', {flag: 'r+'}).catch(() => undefined);
   const fault = await untilReady(device, rest());
-  // Reload the multipath map. The result is ignored, because the program `multipath` is optional
-  // and is not installed on every host. (The same goes for sg_turs.)
+  // Reload the multipath map. The result is ignored, because the program `multipath` is not
+  // installed on every host. (`sg_turs`, which `untilReady` runs, is optional too.)
   const argv = ['multipath', '-v0', '-r', device];
   if (fault === null) await call({...rest(), action: 'status', argv});
   return fault;

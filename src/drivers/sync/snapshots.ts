@@ -171,9 +171,11 @@ function subvolumeAt(job: Job, path: string): Source {
 
 /**
  * Returns the name suffixes by which this `[sync#N]` section recognizes its snapshots. New
- * snapshots get the first suffix. The others match snapshots that an earlier version of ha or
- * OpenSVC has taken. OpenSVC's names do not say which section took a snapshot. So its suffix is
- * included only if no other section could have taken a snapshot with that name.
+ * snapshots get the first suffix. The others match snapshots taken by OpenSVC or by an earlier
+ * version of ha.
+ *
+ * OpenSVC's suffix does not name the section, so it is included only if no other section could have
+ * taken a snapshot with that name.
  */
 function endsOf(job: Job): readonly string[] {
   const {word, rid} = job.resource;
@@ -185,9 +187,9 @@ function endsOf(job: Job): readonly string[] {
 }
 
 /**
- * True if no other section of the service takes snapshots of overlapping sources with the same
- * `word` (the value of the key `name`). A snapshot with this word in its name must then belong to
- * this section.
+ * True if a snapshot with this section's `word` (the value of the key `name`) in its name can only
+ * belong to this section. False if another section of the service uses the same word for sources
+ * that overlap ours.
  */
 function isOnlyOneWithWord({resource, context: {service}}: Job): boolean {
   const {rid, fileSystem, word, sources} = resource;

@@ -1,8 +1,8 @@
 /**
  * Refuses to move a pool between hosts that ZFS can not tell apart. Even with `multihost`, ZFS
- * prevents a double import only if the host ids differ. So a host with a missing or duplicate id
- * may import a pool only if it was also the pool's last user. Otherwise the previous user could
- * reboot and import the pool a second time, without ZFS noticing.
+ * prevents a double import only if the host ids differ. So a host with a missing or duplicate id is
+ * allowed to import a pool only if this host was the last to use the pool. If another host used it
+ * last, that host could reboot and import the pool too, without ZFS noticing.
  */
 
 import {hostIdFault, newHostId} from '../../kernel/host-id.ts';

@@ -160,8 +160,8 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
 }
 
 /**
- * True if the host is a node of this service. The domain is ignored, because the host name in the
- * pool and the node name may differ in it.
+ * True if the host is a node of this service. A name without a domain matches the same name with
+ * one, because the pool could record `node1.example.com` for a node that is named `node1`.
  */
 function isNode(host: string, order: {host: DriverHost; context: DriverContext}): boolean {
   const names = [order.host.node, ...order.context.service.nodes];

@@ -226,8 +226,8 @@ function tellOfSilent(
 }
 
 /**
- * Ends expired freezes and drains of this node, and expired freezes of the cluster. Called at each
- * heartbeat.
+ * Lifts this node's freeze, this node's drain and the cluster's freeze, each one when its time
+ * limit has passed. Called at each heartbeat.
  */
 export function expireNodeFreezes(engine: Engine): void {
   const live = (freeze: FreezeInfo | null): FreezeInfo | null =>
@@ -251,9 +251,10 @@ export function expireNodeFreezes(engine: Engine): void {
 }
 
 /**
- * Ends a freeze or drain of this node. While it lasted, an operator could have moved services by
- * hand, so all nodes must probe all services again. `noteLift` first saves to disk that these
- * probes are due, so that they are not forgotten if the daemon restarts.
+ * Applies the new `facts`, which end a freeze or drain of this node. During the freeze or drain, an
+ * operator could have moved services by hand, so all nodes must probe all services again.
+ * `noteLift` first records on disk that these probes are due, so that they are not forgotten if the
+ * daemon restarts.
  */
 function liftFromNode(engine: Engine, facts: NodeFacts): void {
   const {frozen, drained, clusterFrozen} = engine.facts;

@@ -143,8 +143,9 @@ function onServiceCommand(
 }
 
 /**
- * True if `ha start` only starts some resources: either the command selects them, or the service
- * runs here and an operator has stopped some of its resources.
+ * True if `ha start` applies to single resources instead of the whole service. That is so if the
+ * command selects resources, or if the service already runs here and an operator has stopped some
+ * of its resources.
  */
 function isOfPart({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
   const runs = state === 'STARTED' || state === 'FROZEN_START';

@@ -30,9 +30,9 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   const judged = new Reading(engine).judged(peer, name, 'data');
   noteJudged(engine, peer, judged);
   const {cause, decision, proof, clauses, evidence} = judged.verdict;
-  // Refuse unless there is enough proof for a takeover. The reason `manual-takeover` is not a lack
-  // of proof: it means that the proof exists, but the configuration forbids automatic takeovers. So
-  // DRBD is allowed to go on writing in that case too.
+  // DRBD is allowed to go on writing without the peer only if there is enough proof for a takeover.
+  // A verdict with the reason `manual-takeover` also has that proof: only the configuration forbids
+  // the automatic takeover.
   if (decision !== 'take' && cause.reason !== 'manual-takeover') {
     reply(engine, asked.id, answer(exitCodes.noProof, cause.detail));
     return;

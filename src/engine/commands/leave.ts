@@ -1,7 +1,8 @@
 /**
- * Shuts the daemon down. It stops every service, verifies this with probes, and then informs the
- * other nodes, which can take over without further proof (P4). With `keep`, the services keep
- * running, and the other nodes are asked to wait.
+ * Shuts the daemon down. The daemon stops every service, verifies this with probes, and then
+ * informs the other nodes. They can take over at once, because a clean shutdown is itself a proof
+ * (P4 in docs/safety.md). With `keep`, the services keep running, and the other nodes are asked to
+ * wait.
  */
 
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
@@ -18,8 +19,8 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Command, Asked} from '../state/types.ts';
 
 /**
- * How many times the final heartbeat is sent, in case one gets lost. Without it, the other nodes
- * would have to wait for the dead time.
+ * How many times the final heartbeat is sent, in case a copy gets lost. If no copy arrived, the
+ * other nodes would have to wait for the dead time.
  */
 const goodbyeCount = 3;
 const slackMs = 10_000;
@@ -77,17 +78,19 @@ export function continueLeave(engine: Engine): void {
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
   const late = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
-  // Wait for running starts and stops, even if the services are to keep running (`keep`). If the
-  // exit interrupted a start, the next daemon would roll that start back, and so stop the service.
+  // Delay the exit until the starts and stops in progress have ended. This applies even with
+  // `keep`, which leaves the services running: if the exit interrupted a start, the next daemon
+  // would roll that start back, and so stop the service.
   if (busy.length > 0 && !late) return;
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
-  // Delay the exit until the watchdog can be disarmed, or it would reset this node afterwards. The
-  // watchdog must stay armed while a peer could still take over a service that keeps running here.
+  // Delay the exit until the watchdog can be disarmed. A watchdog that is left armed would reset
+  // this node after the exit. Disarming has to wait as long as a peer could take over a service
+  // that keeps running here.
   if (holdsLeave(engine) && !late) return;
-  // With `keep`, delay the exit until our record in the arbiter says that our services keep
-  // running. Our last heartbeat says the same, but a peer that is restarting right now would miss
-  // the heartbeat. It can still read the record.
+  // If the services are to keep running (`keep`), delay the exit until our record in the arbiter
+  // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
+  // the heartbeat. That peer can still read the record.
   if (kept && !isMemberWritten(engine) && !late) return;
   if (!kept && failed.length === 0 && !isLeaseGiven(engine) && !late) return;
   if (!kept) engine.leaving = 'gone';

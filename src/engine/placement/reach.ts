@@ -40,8 +40,9 @@ export function createReach(): ReachRuntime {
  */
 const beatsToRise = 3;
 /**
- * Failures of an interface are counted only up to this number, so that the waiting time (see
- * `beatsToRise`) stops doubling.
+ * Upper limit for an interface's failure counter. Each counted failure doubles the time until the
+ * interface is trusted again (see `beatsToRise`). That time has a limit of its own,
+ * `holdDownMsMax`.
  */
 const lossesMax = 16;
 /** A node's report on whether clients can reach it expires after this many dead times. */
@@ -190,9 +191,9 @@ export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName)
 }
 
 /**
- * How long a peer's report on whether clients can reach a service stays valid, ms. A heartbeat has
- * room for a limited number of services, so with many services each one is reported only every few
- * heartbeats. The time between two such reports is added to the validity.
+ * Peers report whether clients can reach a service. Returns how long such a report stays valid, ms.
+ * The result includes the interval between two reports on the same service. That interval grows
+ * with the number of services, because a heartbeat has room for only `claimsPerFrame` of them.
  */
 function wordMs({config, services}: Engine): number {
   const {deadMs, beatMs} = config.timing;

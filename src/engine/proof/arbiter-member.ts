@@ -11,9 +11,9 @@ import type {Engine} from '../state/state.ts';
 import {attestedMs} from './watchdog.ts';
 
 /**
- * Maximum length of the list `held` in the record. `held` names the services that keep running
- * after this node's lease has expired, such as frozen ones. If there are more, the record instead
- * tells the peers to assume that all services of this node keep running.
+ * Maximum length of the list `held` in the record. `held` names the services that would keep
+ * running if this node's lease expired, such as frozen ones. If they do not fit into the list, the
+ * record instead tells the peers to assume that all services of this node keep running.
  */
 const heldMax = 64;
 

@@ -95,8 +95,9 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || engine.leaving === 'gone') return;
   if (arbiter.asked !== null && nowMs < arbiter.asked.untilMs) return;
-  // If a request is still pending at this point, it has timed out. Forget it, so that a late
-  // response is ignored. A release of the lease is not retried.
+  // A request that is still pending here has timed out. Forget it, so that a late response is
+  // ignored. If the request was to release our lease, treat the release as finished and do not
+  // retry it.
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
@@ -109,8 +110,8 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   const [peer] = arbiter.wanted;
   if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
-  // Send the "mark as dead" requests for all waiting peers one after another. Pause only after the
-  // last one, so that no peer has to wait for the pause.
+  // Each call asks the arbiter to mark one peer as dead. Start the pause between such requests only
+  // when no peer is left in `wanted`. Otherwise the remaining peers would be marked late.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
   ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});

@@ -26,7 +26,10 @@ import {Rights} from './rights.ts';
 import {pingReachable} from './ping.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
 
-/** The data that all decisions of one turn use. Each part is computed when it is first needed. */
+/**
+ * Caches the evidence on which the engine decides during one turn, such as this node's rights to
+ * run services. Each part is computed when it is first needed.
+ */
 export class Reading {
   readonly #engine: Engine;
   #judged: Map<string, Judged> | null = null;
@@ -71,8 +74,9 @@ export class Reading {
 
   /**
    * Returns the `takeover` mode that applies to this service: `proven` (take over if there is
-   * proof) or `manual` (no automatic takeover). This is normally the configured value. But `manual`
-   * must not block a start that an operator has requested, so the result is then always `proven`.
+   * proof) or `manual` (no automatic takeover). If an operator has requested a start or a takeover,
+   * the mode is `proven`, because `manual` would block the request. Otherwise it is the configured
+   * value.
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;

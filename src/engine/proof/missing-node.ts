@@ -1,11 +1,13 @@
 /**
- * Handles a node that has not been heard since this daemon started, for example after a power
- * failure. The state of this node is unknown, and its silence proves nothing.
- * In a cluster of three or more nodes, a majority may fence the missing node. If the fence device
- * reports that the node has no power, it is fenced soon. Otherwise the majority first waits for the
- * longest boot time.
- * In a cluster of two nodes, a missing node is not fenced. Otherwise, if both nodes booted while
- * their links are broken, each would fence the other.
+ * Handles a missing node: one that has not been heard since this daemon started, for example after
+ * a power failure. The missing node's state is unknown, and its silence proves nothing.
+ *
+ * In a cluster of three or more nodes, a majority is allowed to fence the missing node. If the
+ * fence device reports that the node has no power, the node is fenced soon. Otherwise the majority
+ * first waits for the longest boot time.
+ *
+ * In a cluster of two nodes, a missing node is not fenced, because two nodes that boot with broken
+ * links would fence each other.
  */
 
 import {isAlive, type PeerRuntime} from '../state/peer.ts';

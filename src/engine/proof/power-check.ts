@@ -1,10 +1,12 @@
 /**
  * Shortens the fencing delay if the silent node has no power. When two nodes lose contact, one of
- * them delays its fencing so that they do not fence each other. During the delay, it polls the
- * power state of the silent node. A node without power can not fence anyone, so the delay can end
- * early. The node is still fenced, because a status query alone is no proof. The device's "off" is
- * only used if the device reported "on" while the node was alive. Otherwise the device might
- * control a different machine.
+ * them delays its fencing so that they do not fence each other. During the delay, the waiting node
+ * asks the fence device whether the silent node has power. A node without power can not fence
+ * anyone, so the delay can end early. The silent node is still fenced, because a status query alone
+ * is no proof.
+ *
+ * The answer "off" counts only if the same device reported "on" while that node was alive. Without
+ * this check, a device that controls a different machine could end the delay.
  */
 
 import {powerDeviceOf} from '../../config/fence-time.ts';
@@ -58,8 +60,9 @@ export function beginWait(look: PowerLook, nowMs: number, freeMs: number): void 
 }
 
 /**
- * Called once per turn. Asks the fence device whether the node has power, but only when the answer
- * could change something.
+ * Called once per turn. Asks the fence device whether the peer has power, in two cases: during a
+ * fencing delay, which the answer "off" can shorten, and to test a device that has not yet reported
+ * "on" for the living peer.
  */
 export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
   const {look} = peer.fence;
@@ -130,8 +133,9 @@ export function hasSaidOn({config}: Engine, {name, fence}: PeerRuntime): boolean
 }
 
 /**
- * True if fencing the peer could prove that it is off, or if the peer is already known to be off.
- * False if its fence device has never reported "on", or has once reported a false "off".
+ * False if the peer's fence device can not be trusted to prove that the peer is off: the device has
+ * never reported "on", or it has reported a false "off" before. Always true if the peer is already
+ * known to be off, or if no device reports its power state.
  */
 export function canBeFenced(engine: Engine, peer: PeerRuntime): boolean {
   if (isOff(peer) || powerDeviceOf(engine.config, peer.name) === null) return true;

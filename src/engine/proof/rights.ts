@@ -36,9 +36,9 @@ import type {Engine} from '../state/state.ts';
  */
 export type RightBasis = 'presumed' | 'proven';
 /**
- * Captures when this node's leases and its peers' promises expire under the current configuration.
- * Call this before a reload applies a new configuration, because these expiry times still matter
- * after the reload.
+ * Captures when this node's leases expire under the current configuration, and until when its peers
+ * have promised not to take over. Call this before a reload applies a new configuration, because
+ * these times still matter after the reload.
  */
 export function rightsLeft(engine: Engine): RightsLeft {
   const {config, nowMs} = engine;
@@ -76,10 +76,12 @@ function mayAttestP3({config, node, watchdog}: Engine): boolean {
 }
 
 /**
- * Computes until when this node may run services, from its leases and from the heartbeats that its
- * peers have acknowledged. An instance is valid for one engine turn. A daemon that has just started
- * has neither leases nor acknowledgements. With `presumed`, it is treated as if it had obtained
- * them at its start. With `proven`, it is not.
+ * Computes until when this node is allowed to run services, from its leases and from the heartbeats
+ * that its peers have acknowledged. Each object of this class is valid for one engine turn.
+ *
+ * The constructor's `basis` matters for a daemon that has just started, and has neither leases nor
+ * acknowledgements yet. `presumed` assumes that the daemon obtained both when it started. `proven`
+ * counts only those that it has really obtained.
  */
 export class Rights {
   readonly #engine: Engine;
@@ -87,9 +89,9 @@ export class Rights {
   readonly #mayAttest: boolean;
   readonly #byMajority: boolean;
   /**
-   * The leases of the current configuration, plus those from before a reload that could still be
-   * running. `stopBeginsMs` reserves at most half of the shortest lease for stopping a service, and
-   * the shortest lease can be one from before the reload.
+   * The leases that limit the time reserved for stopping a service: `stopBeginsMs` reserves at most
+   * half of the shortest one. Besides the leases of the current configuration, the list includes
+   * those from before a reload, as long as they could still be in effect.
    */
   readonly #leases: Leases;
   readonly #linkDeadMs: number;
@@ -167,10 +169,9 @@ export class Rights {
 }
 
 /**
- * Returns the nodes that could take the service over when our lease expires, plus this node.
- * Normally these are the service's nodes at our own site. A node at the other site is included if
- * its configuration could differ from ours, because its own configuration might place it at our
- * site.
+ * Returns this node and the nodes that could take the service over when our lease expires. Normally
+ * these are the service's nodes at our own site. A node at the other site is included if its
+ * configuration could differ from ours: that node might then believe that it belongs to our site.
  */
 function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   if (config.drpnodes.length === 0) return config.nodes;
@@ -196,7 +197,10 @@ function formerTimes({
   return nowMs - before.atMs < longestMs ? before : noTimes;
 }
 
-/** With several disks, this node may run services while it can write to a majority of them. */
+/**
+ * Returns the time until which this node's disk leases allow it to run services. With several
+ * disks, the node needs a valid lease on a majority of them.
+ */
 function diskRightMs(engine: Engine, basis: RightBasis): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;

@@ -1,10 +1,12 @@
 /**
- * Prevents takeovers while this daemon could be running with an outdated configuration. That is the
- * case if the configuration files had errors at its start, so that it fell back to the last
- * configuration that it had accepted.
- * Other nodes could already use newer files, with longer leases or other services. So the silence
- * of a peer that has not been heard since our start is not accepted as proof. It is accepted again
- * once that peer turns out to have our configuration, or once the new files are loaded here.
+ * Prevents takeovers while this daemon could be running with an outdated configuration. This
+ * happens if the configuration files have errors when the daemon starts: it then falls back to the
+ * last configuration that it accepted.
+ *
+ * Other nodes could already use newer files, with longer leases or other services. So if a peer has
+ * not been heard since our start, its silence does not count as proof that it has stopped its
+ * services. This restriction ends when the peer turns out to have our configuration, or when the
+ * new files are loaded here.
  */
 
 import type {Engine} from '../state/state.ts';

@@ -58,8 +58,8 @@ export function watchdogDueMs({watchdog}: Engine): number {
 }
 
 /**
- * A service of class `data` does not start before the watchdog is armed or has failed. Returns the
- * reason while the service must wait for this. Otherwise returns null.
+ * Returns the reason why the start of the service must wait for the watchdog, or null if it need
+ * not wait. A service of class `data` waits until the watchdog is either armed or has failed.
  */
 export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
   if (!needsP3(service) || configOf(engine) === null) return null;
@@ -105,11 +105,11 @@ export function tendWatchdog(
 }
 
 /**
- * True if this daemon is allowed to open the watchdog device, which restarts its timer. If the
- * previous daemon was killed with the watchdog armed, other nodes rely on the reset that is now
- * due, and opening the device would postpone it. So this daemon must first show that the services
- * here are allowed to keep running: it must itself have obtained a lease, or acknowledgements of
- * its heartbeats.
+ * True if this daemon is allowed to open the watchdog device. Opening the device restarts the
+ * watchdog's timer, which can be dangerous: if the previous daemon was killed with the watchdog
+ * armed, other nodes rely on this node being reset on time. So this daemon must first prove that
+ * the services here are allowed to keep running, with a lease or with heartbeat acknowledgements
+ * that it has obtained itself.
  */
 function mayProlong(engine: Engine): boolean {
   const proven = new Rights(engine, 'proven');
@@ -123,9 +123,12 @@ function mayProlong(engine: Engine): boolean {
 }
 
 /**
- * True if we may disarm the watchdog, because no other node counts on it to reset this node. If
- * services that need it are left running here, a heartbeat first tells the other nodes not to count
- * on it any more, and we wait for their acknowledgement.
+ * True if the watchdog can be disarmed safely, because no other node relies on it to reset this
+ * node.
+ *
+ * If services that need the watchdog are left running here, the other nodes must first be told not
+ * to rely on it. This function then requests that heartbeat, and returns false until they have
+ * acknowledged it.
  */
 function isWithdrawn(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
@@ -160,10 +163,10 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
       tell(engine, 'info', cause('watchdog-released', watchdog.detail));
       break;
     case 'failed': {
-      // Decide whether this failure matters. If `isLeft` is set, we only tried to open the device
-      // because the previous daemon could have left it armed. The failure then means that another
-      // program has the device open and feeds the watchdog. This is harmless, and is ignored unless
-      // a service here needs the watchdog.
+      // Decide whether this failure matters. `isLeft` means that the previous daemon may have left
+      // the watchdog armed. If no service here needs the watchdog, that was our only reason to open
+      // the device. The failure is then ignored: we take it to mean that another program has the
+      // device open and feeds the watchdog.
       const isMissed = !watchdog.isLeft || isNeeded(engine);
       watchdog.isLeft = false;
       if (!isMissed) {
@@ -316,7 +319,8 @@ function isNeeded(engine: Engine): boolean {
  */
 export function holdsLeave(engine: Engine): boolean {
   const {state, mayRelease} = engine.watchdog;
-  // The watchdog is being opened right now. If the daemon exited, the watchdog would stay armed.
+  // Delay the exit until the watchdog device has been opened. Opening it arms the watchdog, and a
+  // daemon that exited now could not disarm it.
   if (state === 'arming') return true;
   if (state !== 'armed' || !mayRelease) return false;
   const left = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));

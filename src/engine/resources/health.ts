@@ -45,8 +45,8 @@ function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null 
   const {state, held} = service;
   if (held.has(seen.rid) || !seen.verifiable) return null;
   const isUnclear = countsAtAll(seen) && seen.state === 'unknown';
-  // While it is unknown whether the service runs here, no other node starts it. So report each
-  // resource whose probe result is unclear, because it blocks the service.
+  // If it is unknown whether the service runs here, no other node starts the service. A resource
+  // with an unclear probe result then blocks the service, so report that resource as a fault.
   if (state === 'UNKNOWN') return isUnclear ? 'unknown' : null;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return null;
   if (isDead(seen) || isUnfit(seen) || seen.lost === true) return 'broken';

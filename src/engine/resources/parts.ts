@@ -28,9 +28,9 @@ interface Asked {
 }
 
 /**
- * The result of a command for some resources of a service. `taken`: the command was accepted.
- * `first`: the service does not run here yet, so the caller must start it with only these
- * resources.
+ * The result of a command that applies only to selected resources of a service. `taken`: the
+ * command was accepted. `first`: the service does not run here yet, so the caller must start the
+ * service, with only the resources in `rids`.
  */
 export type PartOutcome =
   | {readonly kind: 'taken'}

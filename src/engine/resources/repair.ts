@@ -59,8 +59,9 @@ interface Dead {
   /** The time when the resource may be restarted again. */
   readonly dueMs: number;
   /**
-   * True if the resource is up but does not work. It can not be restarted alone, because other
-   * resources depend on it. So it is treated as having no restarts left.
+   * True if the resource is up but does not work, such as a file system that has become read-only.
+   * Other resources depend on it, so it can not be restarted on its own. It is therefore treated as
+   * having no restarts left.
    */
   readonly unfit?: true;
 }
@@ -179,9 +180,9 @@ function deadOne(engine: Engine, service: ServiceRuntime, rid: ResourceId): Dead
 }
 
 /**
- * Returns how often the resource was restarted, and the time of the last restart. The count is
- * reset after `failure_memory`. With `failure_memory = 0`, only the next start of the service
- * resets it.
+ * Returns how many times the resource was restarted, and the time of the last restart. The count is
+ * reset once the time `failure_memory` has passed without a restart. With `failure_memory = 0`,
+ * only the next start of the service resets it.
  */
 function countOf(
   engine: Engine,
@@ -216,9 +217,9 @@ function restart(
 }
 
 /**
- * Runs the service's `monitor_action`, because the failed resources in `given` have no restarts
- * left. `monitor = yes` limits which resources can trigger this action: if any resource of the
- * service has that setting, failures of resources without it trigger nothing.
+ * Runs the service's `monitor_action`. `given` lists the failed resources that have no restarts
+ * left. If the service has resources with `monitor = yes`, the action runs only if one of those
+ * resources is in `given`.
  */
 function giveUpOn(
   engine: Engine,

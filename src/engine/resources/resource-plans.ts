@@ -26,9 +26,9 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
 }
 
 /**
- * Begins to start or stop some resources of a service. Returns an error if no plan can be built.
- * The new action replaces any such action that is still running for the service: the result of the
- * older action will be ignored.
+ * Begins a start or stop of selected resources of a service. Returns an error if no plan can be
+ * built. A service tracks only one such action (`service.side`), so if an earlier one is still
+ * running, its result will be ignored.
  */
 export function beginSide(
   engine: Engine,
@@ -66,8 +66,9 @@ export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answ
 }
 
 /**
- * Called when an action for some resources has ended, successfully or not. A new probe shows the
- * result.
+ * Called when an action on individual resources of the service (a "side" plan) has ended,
+ * successfully or not. Records the outcome, and requests a new probe to learn the state of the
+ * resources.
  */
 export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd): void {
   const {side, outcome, why} = ended;

@@ -27,8 +27,8 @@ import {isDead} from './dead-resources.ts';
 const wellMs = 60_000;
 
 /**
- * Starts standby resources that are down. Called for a service that does not run here. If an action
- * has just ended, this function does nothing until a new probe has shown its result.
+ * Starts the standby resources that are down, for a service that does not run here. After an action
+ * on the service, nothing is started until a new probe has shown the state of the resources.
  */
 export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
@@ -78,8 +78,8 @@ function startStandby(engine: Engine, service: ServiceRuntime, rids: readonly Re
 }
 
 /**
- * Stops the standby resources, because the daemon shuts down or an operator stops the service with
- * `--force`.
+ * Stops the service's standby resources, which a normal stop leaves running. Called when the daemon
+ * shuts down, or when an operator stops the service with `--force`.
  */
 export function stopStandby(engine: Engine, service: ServiceRuntime): void {
   const rids = standbyOf(service);
@@ -119,8 +119,9 @@ function leaveRunning(
 }
 
 /**
- * Makes a stop with `--force` include the standby resources. They stay down until an operator
- * starts them. If the service runs here, they are stopped with it. Otherwise they are stopped now.
+ * Makes a stop with `--force` also stop the standby resources, which normally stay up. If the
+ * service runs here, they are stopped together with the service. Otherwise they are stopped now. In
+ * both cases they stay down until an operator starts them.
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   for (const rid of standbyOf(service)) service.held.add(rid);

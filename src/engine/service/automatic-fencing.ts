@@ -127,8 +127,9 @@ function whySilent(engine: Engine, {service, peer, reading}: Asked): string | nu
 }
 
 /**
- * Returns the reason to fence a node that has not been heard since this daemon started, or null.
- * The reason is a service that can not start here until that node is known to be off.
+ * Handles a peer that has not been heard since this daemon started. Returns the reason to fence the
+ * peer, or null. The only possible reason is that `service` can not start here until the peer is
+ * known to be off.
  */
 function whyMissing(
   engine: Engine,
@@ -215,17 +216,17 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
 
 /**
  * Returns how many ms this node waits before it fences `peer`. The delay keeps two nodes from
- * fencing each other. Each node adds up the `weights` of the services that it runs, and of those
- * that the other node runs. The node with the higher total fences at once. In a tie, the node that
- * comes first in `nodes` fences at once.
+ * fencing each other. Each node computes two totals of service `weights`: one for the services that
+ * it runs, and one for those that the other node runs. The node with the higher total fences at
+ * once. In a tie, the node that comes first in `nodes` fences at once.
  *
- * If the last heartbeats were lost, the two nodes may compute different totals. To be safe, a node
+ * If the last heartbeats were lost, the two nodes can get different totals. To be safe, a node
  * counts one of its own services only if the peer has acknowledged that service's state. So the
- * nodes never both fence at once, but each may conclude that it must wait.
+ * nodes never both fence at once, but both can conclude that they must wait.
  *
- * If both wait, their delays must differ. So the node that comes later in `nodes` waits about twice
- * as long. This node skips that extra wait if it runs no service and the peer knows this, because
- * the peer then fences at once.
+ * In that case their delays must differ, so the node that comes later in `nodes` waits about twice
+ * as long. The later node skips the extra wait if it runs no service and the peer knows this,
+ * because the peer then fences at once.
  */
 function turnMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node} = engine;

@@ -60,15 +60,16 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
     }
   }
   const isOver = along.every(({handTo}) => handTo === 0);
-  // A command that is waiting for the move gets its response when all services have moved.
+  // All services have moved. Mark the main service for another evaluation, so that a command that
+  // is waiting for the move gets its response.
   if (isOver) markDirty(engine, first);
   return !isOver;
 }
 
 /**
- * True if the service `one` blocks the move of its group. The main service (`first`) blocks the
- * move if it is no longer STARTED. Any other service blocks it if it is neither STARTED nor
- * STOPPING, unless its handover has already begun.
+ * True if the state of the service `one` forces a group move to be given up. `first` is the service
+ * that the others move along with, and it must still be STARTED. Each of the others must be STARTED
+ * or STOPPING, or have begun its handover.
  */
 function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
   const {state, handTo} = one;
@@ -124,10 +125,10 @@ function giveUp(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void {
 }
 
 /**
- * Redirects the handover of `service`, because the main service of its group has started on
- * `runner` instead of the planned target. This matters if `runner` is at the other site, where a
- * node does not start a service unless it is handed over or an operator orders it. Returns false if
- * the service can not be redirected.
+ * Redirects the handover of `service` to `runner`, the node where the main service of its group has
+ * started instead of on the planned target. Without the handover, a `runner` at the other site
+ * would not start `service` until an operator ordered it. Returns false if the handover can not be
+ * redirected.
  */
 function follow(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);

@@ -16,8 +16,8 @@ import {claimOf, dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * Checks whether another node also runs the service. Returns true if the service was frozen here
- * because of this, or is now being stopped here.
+ * Handles the case that another node also runs the service. Returns true if this node gives way, by
+ * freezing or stopping the service here.
  */
 export function resolveConflict(engine: Engine, service: ServiceRuntime): boolean {
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
@@ -34,8 +34,8 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   // was started by hand, leave both running until the freeze ends.
   const isByHand = service.byHand || !claim.owner;
   if (isByHand && isHandsOff(engine, service)) return false;
-  // A service of class `data` that runs twice is frozen on both nodes. If the peer noticed the
-  // conflict first, it already reports FROZEN_START. This node must then still freeze its instance.
+  // A service of class `data` that runs twice is frozen on both nodes. The peer may have frozen its
+  // instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
   if (
     service.config.serviceClass === 'data' &&
     service.state === 'STARTED' &&
@@ -78,8 +78,8 @@ function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
   for (const peer of engine.peers.values()) {
     if (peer.state !== 'alive' && peer.state !== 'degraded') continue;
     const claim = claimOf(service, peer);
-    // FROZEN_START also counts, because a node does not stop a service that is frozen while
-    // running.
+    // FROZEN_START also counts as active: the service was running when it was frozen, and a freeze
+    // does not stop it.
     const active =
       claim?.state === 'STARTED' || claim?.state === 'STARTING' || claim?.state === 'FROZEN_START';
     if (claim === undefined || !active || mayBeOld(engine, service, peer)) continue;
@@ -122,8 +122,8 @@ function outranks(engine: Engine, service: ServiceRuntime, rival: Rival): boolea
   const ownEpoch = service.owner ? service.epoch : 0;
   const rivalEpoch = epochMade(rival);
   if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
-  // With different configurations, each node might come first in its own `nodes`. So the tie is
-  // broken by name.
+  // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
+  // think that they win. In that case, the node whose name sorts first wins.
   if (rival.peer.configDigest !== engine.config.digest) return engine.node < rival.peer.name;
   const {nodes} = service.config;
   return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);

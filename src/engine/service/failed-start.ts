@@ -92,8 +92,9 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
 }
 
 /**
- * Called when the configuration of the service has changed. The change may have corrected the
- * fault, so the failed start is repeated now, unless an operator must decide.
+ * Makes the retry of a failed start due at once. Called after the service's configuration has
+ * changed, because the change may have corrected the fault. Does nothing if the failure is one that
+ * an operator has to clear.
  */
 export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pace): void {
   const {retry, config, state} = service;

@@ -41,8 +41,8 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   // - when clients became unable to reach this node (`reach.sinceMs`),
   // - when the service started here (`service.sinceMs`).
   const servedMs = reach.heard.get(next)?.sinceMs ?? engine.nowMs;
-  // So a service that an operator has started here on purpose during the outage gets the full
-  // delay.
+  // `service.sinceMs` matters if an operator starts the service here on purpose, while clients can
+  // not reach this node. The service then stays for the full delay, instead of moving away at once.
   const outMs = Math.max(reach.sinceMs, service.sinceMs);
   const dueMs = Math.max(outMs, servedMs) + patienceMs(engine, service);
   if (engine.nowMs < dueMs) {
@@ -52,15 +52,15 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
     reach.dueMs = dueMs;
     return;
   }
-  // If the connection is flapping, wait for a moment when it is down. The move then interrupts no
-  // client.
+  // The move is due. But if the clients' connection to this node comes and goes, move only at a
+  // moment when it is down, so that the move interrupts no client.
   if (reach.isOut) move(engine, service, target);
 }
 
 /**
  * Returns how many ms to wait before moving the service to a node that clients can reach. The wait
- * doubles with each recent move. It is at least one dead time, because the same fault may also cut
- * the target node off from the clients. The target needs that time to notice and report it.
+ * doubles with each recent move. It is at least one dead time, because the same fault could have
+ * cut off the target node too, and the target needs that long to notice and report the fault.
  */
 function patienceMs({nowMs, config}: Engine, {reach, config: {track}}: ServiceRuntime): number {
   const leastMs = Math.max(track?.delayMs ?? 0, config.timing.deadMs);

@@ -36,12 +36,12 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   if (peer === undefined) return false;
   if (service.config.nodes.includes(node) && mayStartByOldFiles(engine, peer)) return true;
   const claim = claimOf(service, peer);
-  // This daemon has no report about the service from the removed node. If our saved state says that
-  // the service ran there (`holder`), keep the node in the list. Drop it once it is alive and has
-  // reported all its services, or once another node runs the service.
+  // The removed node has not reported this service to this daemon. If our saved state says that the
+  // service last ran there (`holder`), keep the node in the list. Drop the node once it is alive
+  // and has reported all its services, or once another node runs the service.
   if (claim === undefined) return service.holder === node && !(isAlive(peer) && peer.complete);
-  // Keep a removed node in the list while it hands the service over, because only that node's
-  // heartbeats say which node is the target.
+  // A node that was removed from the configuration stays in the service's node list while it hands
+  // the service over. Only its heartbeats say which node is to receive the service.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
   return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
 }
@@ -66,9 +66,9 @@ export function noteHolder(
   const {node, state, isCurrent} = said;
   const isHeld = activeStates.includes(state);
   if (isHeld === (service.holder === node)) return false;
-  // Ignore a report that the service is down, unless it acknowledges a heartbeat of this daemon
-  // (`isCurrent`). Without that sign, the report could be an old record on the shared disk, written
-  // before the peer started the service.
+  // Ignore a report that the service is down if the report may be old. It could be a record that
+  // the peer wrote to the shared disk before it started the service. A report is known to be recent
+  // (`isCurrent`) only if it acknowledges a heartbeat of this daemon.
   if (!isHeld && (state === 'UNKNOWN' || !isCurrent)) return false;
   service.holder = isHeld ? node : null;
   return true;

@@ -28,8 +28,8 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /**
- * Begins a planned move. `target` is the index of the next node in `nodes`. The caller must stop
- * the service.
+ * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
+ * This function only records the move: the caller must stop the service.
  */
 export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
@@ -184,8 +184,8 @@ function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): 
 }
 
 /**
- * Returns why the other node can not take the service. If that node is silent, its last report may
- * be outdated and is not mentioned.
+ * Returns why `peer` can not take the service. If the peer is not alive, the text gives only the
+ * state of the peer, because what it last reported about the service may be outdated.
  */
 function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {
   if (!isAlive(peer)) return `${peer.name} is ${peer.state}`;

@@ -18,8 +18,8 @@ import type {LeftoverRuntime, ServiceRuntime} from '../state/service.ts';
 import type {Input} from '../state/types.ts';
 
 /**
- * Stores the actions that the previous daemon left running. This daemon is about to terminate them.
- * Called when an engine is created.
+ * Called when an engine is created. Notes on each service which action the previous daemon left
+ * running. The state of these actions is `ending`, because this daemon is about to terminate them.
  */
 export function enterLeftovers(
   engine: Engine,

@@ -38,15 +38,15 @@ export function traceServices(
 }
 
 /**
- * The states in which the service may be running. UNKNOWN is missing because `traceServices` never
- * returns it.
+ * The states in which the service might be running. UNKNOWN is not listed, because `traceServices`
+ * never returns that state.
  */
 const mayRun = new Set(['STARTED', 'STARTING', 'STOPPING', 'STOP_FAILED', 'FROZEN_START']);
 
 /**
- * Creates replacement state for services whose saved state is lost, and freezes them. A service
- * that the journal does not mention is assumed to be running. That is the safe choice, because no
- * other node then starts it.
+ * Rebuilds the saved state of services from the journal after that state was lost, and marks the
+ * services as frozen. A service that the journal does not mention is assumed to be running here.
+ * That is the safe choice, because no other node then starts it.
  */
 export function frozenFacts(
   names: readonly ServiceName[],

@@ -61,9 +61,9 @@ function enter(
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
-  // `leftover` is a script of the previous daemon that may still run. While it is set, the service
-  // is not probed. So if the service leaves UNKNOWN or STOP_FAILED other than by a stop, an
-  // operator must have declared its state. Trust the operator, and stop waiting for the script.
+  // Stop waiting for `leftover`, a script of the previous daemon that may still run, once an
+  // operator has declared the service's state. No probe runs while `leftover` is set, so only a
+  // declaration or a stop can take the service out of UNKNOWN or STOP_FAILED.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
   if (to === 'STARTED') noteFound(engine, service, from);
@@ -72,8 +72,9 @@ function enter(
   recordTransition(engine, service, change);
   announceService(engine, service);
   wakeRelated(engine, service.config.name);
-  // The peers must acknowledge each new state. STARTED after STARTING is the exception, because
-  // they already treat a STARTING service as running.
+  // Mark the new state as not yet sent in a heartbeat, so that the peers must acknowledge it. This
+  // is not needed for the change from STARTING to STARTED, because the peers already treat a
+  // STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.toldSequence = 0;
   if (to === 'START_READY' || to === 'FROZEN_START') service.readySequence = 0;
   if (to === 'STOPPING') service.freezeAfterStart = null;
@@ -89,9 +90,9 @@ function enter(
   }
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
-    // After a takeover, this node waits for `dampingMs` before it takes the service over again.
-    // Count that time from now. A start with proof P4 (the peers are off or report a stop) is
-    // exempt.
+    // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the
+    // service over again. Record when that wait begins. A start with proof P4 (the peers are off or
+    // report a stop) does not begin such a wait.
     if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
   }
   if (to === 'STARTED' || to === 'FROZEN_START') service.nextProbeMs = nextProbe(engine, service);
@@ -147,8 +148,8 @@ function rememberOutcome(
   // If the service runs here, forget that another node had newer data (`ahead`) or ran the service
   // (`holder`).
   //
-  // A change from UNKNOWN to a stopped state does not update `lastAction`, because no stop has run:
-  // a probe only found the service down.
+  // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
+  // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
   if (runs) service.ahead = service.holder = null;
   if (!runs && (!rests || from === 'UNKNOWN')) return;
   service.lastAction = runs ? 'started' : 'stopped';

@@ -38,8 +38,9 @@ export function mayStart(engine: Engine, service: ServiceRuntime, reading: Readi
     over.map(({peer}) => peer),
   );
   if (stale !== null) return ours({ok: false, cause: stale, waitMs: null, exit: exitCodes.unsafe});
-  // Check this node's own obstacles before `ranking`. The other nodes wait for the preferred node,
-  // so a preferred node that can not start the service must find that out and report it.
+  // Check this node's own obstacles before `ranking` decides whose turn it is. The other nodes wait
+  // for the preferred node. If that is this node and it can not start the service, it must report
+  // this, so that they stop waiting.
   const unable = withoutRight(engine, service, reading) ?? damping(engine, service, over);
   if (unable !== null) return ours(unable);
   const rank = ranking(engine, service);
@@ -75,15 +76,18 @@ export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | nu
 }
 
 /**
- * After this node has regained its lease or its contact with the other nodes, it waits this many
- * dead times before it starts the service again.
+ * How long this node waits before it restarts a service, as a multiple of the dead time. The wait
+ * begins once the node has regained its lease or its contact with the other nodes.
  */
 const steadyDeads = 4;
 
 /**
- * Refuses the start if this node has neither a lease nor acknowledgements from all peers. The
- * service would have to stop again at once. If the service was already stopped for this reason, the
- * lease or contact must first be stable for some time. This keeps the service from flapping.
+ * Refuses the start if this node has neither a lease nor acknowledgements from all peers, because
+ * the service would have to stop again at once.
+ *
+ * If the service was stopped because both were missing, an automatic start also waits until the
+ * lease or the acknowledgements have been back for `steadyDeads` dead times. This keeps the service
+ * from flapping.
  */
 function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading): Refusal | null {
   const {nowMs, config} = engine;
@@ -103,8 +107,9 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const detail =
     'this node recently lost its lease or its contact with the other nodes, so the start is ' +
     'delayed until the lease or contact is stable';
-  // The lease or the contact must last for the whole wait, and a loss is only noticed when this
-  // function runs. So run it again no later than when they would expire (`leftMs`).
+  // The start is delayed until the lease or the contact has lasted for some time without a break.
+  // Only this function notices a break. So check again when the delay ends (`restMs`), or earlier
+  // if the lease or contact would expire before that (`leftMs`).
   return {...no('no-right', detail), waitMs: Math.min(restMs, leftMs)};
 }
 

@@ -1,9 +1,10 @@
 /**
- * Handles a service that an operator has moved by hand, without the daemon. The daemons start and
- * stop nothing. They only correct their reports: the new node reports the service as running, and
- * the old one reports it as stopped.
- * Only new probes decide where the service runs, because an earlier report may be from before the
- * move.
+ * Handles a service that an operator has moved by hand, without the daemon. The daemons do not
+ * start or stop anything. They only correct their reports: the new node reports the service as
+ * running, and the old one reports it as stopped.
+ *
+ * To find out where the service runs, the daemons probe it again, because an earlier report could
+ * be from before the move.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -43,8 +44,9 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Detects that the service was moved away by hand: its state here says that it runs, but our probe
- * finds it down, and a living peer reports that it runs it. This node then reports it as stopped.
+ * Marks the service as stopped here if it was moved to another node by hand. That is assumed if the
+ * service should be running here according to its state, but our probe finds it down, and a living
+ * peer claims to run the service.
  */
 export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, probe, look} = service;
@@ -61,8 +63,9 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Handles the first probe after a freeze has ended. An operator may have stopped the service by
- * hand during the freeze. So if the probe finds it down, it becomes STOPPED, even if its state said
- * that it runs. It can then be started as usual if no other node runs it.
+ * hand during the freeze, while the daemon still counted it as running. If the probe shows for
+ * certain that the service is down, its state becomes STOPPED and the result is true. The service
+ * can then be started as usual if no other node runs it.
  */
 export function isFoundStopped(
   engine: Engine,

@@ -32,7 +32,10 @@ const kinds: Readonly<Record<ServiceState, Kind>> = {
   FROZEN_START: 'up',
 };
 
-/** The previous version probes a stopped service less often than a running one, by this factor. */
+/**
+ * In the previous version of understudy, the probe interval of a stopped service is this many times
+ * as long as that of a running one.
+ */
 const restingProbeFactor = 6;
 /**
  * A node acknowledges a probe request within this many dead times. If it does not, it is assumed to
@@ -41,8 +44,9 @@ const restingProbeFactor = 6;
 const hearingDeads = 2;
 
 /**
- * For a node that runs the previous version: true if its heartbeats show that it has probed the
- * service since our request.
+ * True if we can infer from the peer's heartbeats that it has probed the service since we asked for
+ * a probe. This is for a peer that runs the previous version of ha, which does not acknowledge such
+ * requests.
  */
 export function hasLookedUnasked(
   engine: Engine,
@@ -65,8 +69,8 @@ export function hasLookedUnasked(
 }
 
 /**
- * True if the peer's reported state can only have changed from `from` to `to` because the peer has
- * probed the service. This holds for every change except two: a change to UNKNOWN, and the freezing
+ * True if the change of the peer's reported state from `from` to `to` proves that the peer has
+ * probed the service. Every change proves this, except two: a change to UNKNOWN, and the freezing
  * of a stopped service.
  */
 function tellsOfLook(from: Kind, to: Kind): boolean {

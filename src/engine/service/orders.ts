@@ -203,7 +203,8 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
       return withCompanions(engine, order, peer.name);
     }
-    // The service may still run on the other node, so it is not started here again automatically.
+    // The other node took the service over, but then failed to stop it. The service may still run
+    // there, so this node will not start it again automatically. Report the switch as failed.
     if (claim?.state === 'STOP_FAILED' && claim.epoch > order.epoch) {
       return answer(
         exitCodes.failed,

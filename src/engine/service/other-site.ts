@@ -20,8 +20,9 @@ import {claimOf, type Engine} from '../state/state.ts';
 import {no, ours, type Refusal} from './start-answer.ts';
 
 /**
- * Returns why this node starts the service only if an operator orders it. Null if it may start the
- * service automatically.
+ * Applies the rules for a service with a disaster site (`drpnodes`). Returns a refusal with the
+ * reason if this node must wait for an operator's order to start the service. Returns null if these
+ * rules allow an automatic start.
  */
 export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {config} = service;
@@ -50,10 +51,13 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
 }
 
 /**
- * True if `starter`, a node of the main site, may start the service without proof about `peer`, a
- * silent node of the disaster site. This is safe if the peer's last heartbeat reported the service
- * as down. To start the service after that, the peer would have needed either our acknowledgement
- * or proof that the service is down at the main site. So it can not have started it unnoticed.
+ * True if `starter` is allowed to start the service without proof that `peer` has stopped it.
+ * `starter` must be a node of the main site, and `peer` a silent node of the disaster site whose
+ * last heartbeat reported the service as down.
+ *
+ * This is safe, because the peer can not have started the service unnoticed since that heartbeat.
+ * For a start, it would have needed either our acknowledgement or proof that the service is down at
+ * the main site.
  */
 export function isDownByWord(
   engine: Engine,
@@ -104,7 +108,8 @@ export function tooWeakAcross(
 }
 
 /**
- * While two sites are disconnected, one site is assumed to start a service at most this many times.
+ * We assume that the other site starts a service at most this many times while the sites are
+ * disconnected. Each start raises the epoch, so a takeover from that site skips this many epochs.
  */
 const startsUnheardMax = 1_000;
 
@@ -118,7 +123,8 @@ export function epochsUnheard(
   service: ServiceRuntime,
   over: readonly {readonly peer: PeerRuntime}[],
 ): number {
-  // If the peer shut down cleanly, we know its last epoch and need not skip any.
+  // Extra epochs are needed only for a peer at the other site that did not shut down cleanly. After
+  // a clean shutdown (`peer.left`), we know the peer's last epoch.
   const {config} = service;
   const isUnheard = over.some(({peer}) => !peer.left && isAcross(config, engine.node, peer.name));
   return isUnheard ? startsUnheardMax : 0;

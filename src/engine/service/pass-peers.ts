@@ -21,8 +21,9 @@ import {awaitedLook} from './probe-freshness.ts';
 import {ours, no, stalled, type Over, type Refusal} from './start-answer.ts';
 
 /**
- * Checks conditions 2 and 3 for all other nodes of the service. `over` lists the nodes that are
- * proved not to run the service any more.
+ * Checks that each other node of the service is either alive and not running the service, or proven
+ * to have stopped it (conditions 2 and 3 in docs/safety.md). On success, `over` lists the nodes for
+ * which such a proof was used.
  */
 export function passPeers(
   engine: Engine,
@@ -45,9 +46,9 @@ export function passPeers(
 }
 
 /**
- * True if this node could not start the service after a planned move to it. That is so if a silent
- * node is not proven to have stopped the service, and waiting will not bring that proof. This node
- * then reports that it is unable to start the service, so that it is not chosen as a target.
+ * True if a planned move to this node would fail for lack of proof: a silent peer is not proven to
+ * have stopped the service, and waiting will not bring that proof. This node then reports that it
+ * is unable to start the service, so that no move chooses this node as its target.
  */
 function lacksProof(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
@@ -61,15 +62,16 @@ interface Unproven {
   readonly peer: PeerRuntime;
   readonly judged: Judged;
   /**
-   * Why the proof is not enough for a takeover from a node of the other site. Null if it may be
-   * enough.
+   * A takeover from a node of the other site needs stronger proof than one within a site. If the
+   * proof is too weak for that, this holds the reason. Null if this rule has no objection, in which
+   * case the verdict in `judged` decides.
    */
   readonly weak: Refusal | null;
 }
 
 /**
- * Returns the service's silent nodes that are not proven to have stopped it. Any of them would
- * prevent a start on `target` after a move.
+ * Returns the silent peers in the service's node list for which there is not enough proof that they
+ * have stopped the service. After a move, any of these peers would prevent the start on `target`.
  */
 export function unprovenPeers(
   engine: Engine,
@@ -89,9 +91,9 @@ export function unprovenPeers(
 }
 
 /**
- * True if the missing proof only takes time, for example because the peer's lease is about to
- * expire. Every other node would have to wait just as long, so this is no reason to prefer another
- * node for the start.
+ * True if waiting is enough to get the missing proof, for example because the peer's lease is about
+ * to expire. Every other node would have to wait just as long, so the wait is no reason to prefer
+ * another node for the start.
  */
 function isUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
   return decision === 'wait' && !renewsLease(engine, peer.name);
@@ -111,9 +113,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // Get the service's last known state on the silent peer. If the peer has reported FROZEN_START or
-  // STOP_FAILED, that state is saved in `peerLatch` until a fresh report replaces it. So a report
-  // that contradicts `peerLatch` is an old record from a shared disk, and `peerLatch` wins.
+  // Get the service's last known state on the silent peer. `peerLatch` remembers a reported
+  // FROZEN_START or STOP_FAILED until a fresh report replaces it. It takes precedence here, because
+  // a report that still contradicts it must be an old record from a shared disk.
   const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
   // If a service is frozen while running, no other node takes it over, whatever happened to its
   // node.
@@ -126,8 +128,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
   if (reason === 'arbiter-wait' || reason === 'disk-wait') wantMark(engine, peer);
-  // No takeover while this daemon recovers from a stall. The refusal from `stalled()` sets a timer
-  // to check again. Without it nothing would trigger that check, because the peer is silent.
+  // Do not take over while this daemon recovers from a stall. `stalled()` returns a refusal with a
+  // wait time, after which the takeover is checked again. That timer is needed because a silent
+  // peer sends no heartbeat that would trigger the check.
   if (reading.own.stalled) return stalled(engine);
   if (verdict.decision !== 'take') {
     const {cause: why} = verdict;
@@ -144,9 +147,9 @@ function passPeer(question: PeerQuestion): PeerAnswer {
         `because it was frozen there or failed to stop; ${wayIfOff(peer)}`,
     );
   }
-  // An expired lease is not enough in two cases: the peer's daemon exited without stopping the
-  // service, or the service was STOP_FAILED there. The peer must then be fenced, or an operator
-  // must confirm that it is off.
+  // If the peer is known to be off (it was fenced, or an operator confirmed it), no further check
+  // is needed. Otherwise, an expired lease is not enough in the two cases below: the peer's daemon
+  // exited without stopping the service, or the service was STOP_FAILED there.
   if (isOff(peer)) return {ok: true, judged};
   if (peer.left && !isDown(last)) {
     return no(

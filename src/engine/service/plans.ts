@@ -73,7 +73,8 @@ function isForced(service: ServiceRuntime, {type}: ServiceIntent, repair: boolea
 
 /**
  * Returns which resources the start or stop includes. If an operator starts only a part of the
- * service, the remaining resources are added to `held`, as if the operator had stopped them.
+ * service, this also adds the other resources to `service.held`. They then count as stopped by the
+ * operator, and a repair does not start them.
  */
 function extentOf(
   engine: Engine,
@@ -116,8 +117,9 @@ export function runPlan(
 }
 
 /**
- * Cancels an action that concerns only some resources. An action for the whole service has
- * priority, and begins when the cancelled action has ended.
+ * Cancels the running "side" action, if there is one. A side action starts or stops only some
+ * resources of the service. It is cancelled, for example, to make way for an action on the whole
+ * service, which begins once the side action has ended.
  */
 export function abortSide(engine: Engine, service: ServiceRuntime): void {
   const {side} = service;

@@ -101,8 +101,9 @@ export function ask(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Marks that this node must probe the service again. The result of a probe that is already running
- * is discarded, because that probe may have begun too early.
+ * Records that this node must probe the service again, for example after a freeze. The result of a
+ * probe that is already running is discarded, because that probe may have seen the service as it
+ * was before the request.
  */
 function oweLook(engine: Engine, service: ServiceRuntime): void {
   const {look} = service;
@@ -124,7 +125,10 @@ export function tendLook(engine: Engine, service: ServiceRuntime): void {
   requestProbe(engine, service);
 }
 
-/** The time when the service must be handled again to probe it. Infinity if no probe is needed. */
+/**
+ * Returns when the service's pending probe is due. Returns Infinity if no probe is pending, or if
+ * the probe must wait, for example for a running start or stop.
+ */
 export function lookDueMs({look, probing, plan, leftover}: ServiceRuntime): number {
   return look.isOwed && !probing && plan === null && leftover === null ? look.dueMs : Infinity;
 }
@@ -223,8 +227,8 @@ function closeIfAnswered(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * When a freeze ends, this node asks its peers to probe the service again. True if this peer has
- * answered, or if no such request is open.
+ * True if `peer` has answered this node's request to probe the service again, or if no such request
+ * is open. This node sends the request at the end of a freeze.
  */
 export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
   return look.question === 0 || look.answeredBy.has(peer.name);
@@ -248,7 +252,10 @@ interface Unseen {
   readonly isOurs?: true;
 }
 
-/** Returns a refusal if this node must still probe the service. Null if it has done so. */
+/**
+ * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
+ * of the start if that probe is still missing, otherwise null.
+ */
 export function owedLook({look}: ServiceRuntime): Unseen | null {
   if (!look.isOwed) return null;
   const why = cause(
@@ -258,7 +265,10 @@ export function owedLook({look}: ServiceRuntime): Unseen | null {
   return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
 }
 
-/** Returns a refusal if `peer` must still probe the service. Null if `peer` has done so. */
+/**
+ * Refuses the start until `peer` has probed the service, because the service might have been moved
+ * there by hand during a freeze. Returns null once `peer` has probed it.
+ */
 export function awaitedLook(
   engine: Engine,
   service: ServiceRuntime,
@@ -291,9 +301,9 @@ export function awaitedLook(
 const ours = {isOurs: true} as const;
 
 /**
- * True if every peer except `peer` has answered our probe request. This node can not start the
- * service without the missing answer. But `peer` only needs answers from the other nodes, so it may
- * be able to start the service, and should not wait for this node.
+ * True if `peer` is the only node that has not answered our probe request. Its missing answer
+ * prevents a start on this node. It does not prevent a start on `peer`, which needs no answer from
+ * itself. In that case `peer` should not wait for this node to start the service.
  */
 function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);

@@ -21,8 +21,8 @@ export interface Failure {
 }
 
 /**
- * A start that fails within this many ms may be retried here at once. After a slower failure,
- * another node gets the first chance.
+ * A failed start is retried at once on this node only if it took at most this long, ms. After a
+ * slower failure, this node pauses, so that another node can try first.
  */
 const quickMs = 60_000;
 const none: Failures = {count: 0, pauses: 0, nextMs: null};
@@ -69,9 +69,9 @@ export function pauseAfter(
 }
 
 /**
- * True if a failure at `sinceMs` counts as a first failure again, because the earlier ones were
- * long ago. That is so if at least the maximum retry delay has passed between the time when the
- * last retry was due (`nextMs`) and this failure.
+ * True if the earlier failures are so old that the new one, at `sinceMs`, counts as a first
+ * failure. They are forgotten once the maximum retry delay has passed since `nextMs`, the time at
+ * which the last retry was due.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
   const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;

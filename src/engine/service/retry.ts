@@ -1,8 +1,9 @@
 /**
  * Retries a failed start on this node automatically. Other nodes may also try to start the service.
- * If a known obstacle prevented the start, the obstacle is checked every few seconds, after each
- * probe, and when another node has been switched off. This check changes nothing and is not
- * recorded.
+ *
+ * If a known obstacle prevented the start, the retry waits until the obstacle is gone. The node
+ * checks for the obstacle every few seconds, after each probe, and after another node has been
+ * switched off. Such a check changes nothing and is not recorded.
  */
 
 import type {ServiceName} from '../../kernel/ids.ts';
@@ -23,8 +24,9 @@ import type {Engine} from '../state/state.ts';
 const lookMs = 5_000;
 
 /**
- * Repeats the start, or checks the obstacle, if it is time for this. Called for a service that is
- * START_FAILED here.
+ * Called for a service that is START_FAILED on this node. If a known obstacle prevented the start,
+ * checks from time to time whether the obstacle is gone. Otherwise repeats the start once a retry
+ * is due.
  */
 export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const {retry} = service;
@@ -52,8 +54,8 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Handles the result of a check for an obstacle. If `detail` is null, nothing prevents the start
- * any more.
+ * Handles the result of checking whether something still prevents the start of the service.
+ * `detail` describes that obstacle, or is null if the check found none.
  */
 export function onObstacle(
   engine: Engine,
@@ -78,9 +80,9 @@ function tendObstacle(
   const {refusals, isSeen, sinceMs, isAsked, isGone, detail} = obstacle;
   const waits = cause('not-possible-now', detail);
   if (isGone) {
-    // The last check found no obstacle. Either it is gone, or the check is unable to detect it. So
-    // normally pause before the retry. Skip the pause if the check has proven reliable: it did find
-    // this obstacle earlier (`isSeen`), and no retry has been refused since the first refusal.
+    // The last check found no obstacle, but the check may be unable to detect this one. So pause
+    // before the start is retried. Skip the pause only if the check has proven reliable: it
+    // detected this obstacle earlier (`isSeen`), and the start has been refused only once.
     const isCertain = isSeen && refusals === 1;
     const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
     if (hasNews || nowMs >= sinceMs + pauseMs) {
@@ -94,7 +96,8 @@ function tendObstacle(
   }
   const isDue = hasNews || nowMs >= obstacle.nextLookMs || obstacle.probeAtMs !== probeAtMs;
   if (!isDue || isAsked) {
-    // If a check is running (`isAsked`), do not begin a second one. Every check returns a result.
+    // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This can
+    // not block for ever, because even a check that fails returns a result.
     return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
   }
   const nextLookMs = nowMs + lookMs;

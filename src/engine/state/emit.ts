@@ -50,8 +50,9 @@ export function recordTransition(
 }
 
 /**
- * True if this START_FAILED needs no alarm: the start was only refused because of an obstacle, or
- * the failure is a repeat that was already reported.
+ * True for a change to START_FAILED that is logged as a warning instead of an alarm. There are two
+ * cases: the start was only refused for now, because a precondition was not met, or the start has
+ * failed again after an earlier failure was already reported.
  */
 function isExpected(
   {retry}: ServiceRuntime,
@@ -61,7 +62,10 @@ function isExpected(
   return why.reason === 'not-possible-now' || (retry.failures?.pauses ?? 0) > 1;
 }
 
-/** Saves the service's state if it has changed. Later decisions are carried out after the write. */
+/**
+ * Asks the daemon to save the service's state, if it has changed. Decisions that are added to the
+ * output list after this call are carried out after the write.
+ */
 export function persistChanged(engine: Engine, service: ServiceRuntime): void {
   const facts = factsOf(service);
   const text = JSON.stringify(facts);

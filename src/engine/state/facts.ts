@@ -53,9 +53,10 @@ export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
-  // `latched` means: no retry until an operator clears the failure. Retries can be blocked by the
-  // kind of failure, or by `failure_memory = 0`. Do not save `latched` if that setting is in use,
-  // because the next daemon might have a configuration that allows retries.
+  // `latched` means: no retry until an operator clears the failure. A null `nextMs` blocks retries,
+  // and is caused either by the kind of failure or by `failure_memory = 0`. With `failure_memory =
+  // 0`, do not save `latched`: the daemon might be restarted with a configuration that allows
+  // retries.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

@@ -105,8 +105,9 @@ export interface WatchdogRuntime {
    */
   isLeft: boolean;
   /**
-   * The sequence number of our first heartbeat that no longer announced the watchdog, or 0 if none
-   * was sent yet. Once the other nodes have received that heartbeat, the watchdog can be disarmed.
+   * Our heartbeats announce the watchdog while the other nodes can rely on it. This is the sequence
+   * number of the first heartbeat after we withdrew that announcement, or 0 if it is not withdrawn.
+   * Once the other nodes have received that heartbeat, the watchdog can be disarmed.
    */
   withdrawnSequence: number;
 }
@@ -124,8 +125,9 @@ export interface RightsLeft {
   readonly disksMs: ReadonlyMap<DiskId, number>;
   readonly promisesMs: ReadonlyMap<NodeName, number>;
   /**
-   * Two settings of the previous configuration. `promisedMs`: how long a peer would not take over
-   * after it had acknowledged a heartbeat. `leases`: the configured leases.
+   * `promisedMs` and `leases` come from the configuration before the reload. `promisedMs` is how
+   * long a peer promises not to take over after it has acknowledged a heartbeat. `leases` lists the
+   * leases of that configuration.
    */
   readonly promisedMs: number;
   readonly leases: Leases;

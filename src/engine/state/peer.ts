@@ -14,8 +14,9 @@ export interface PeerClaim {
   readonly owner: boolean;
   readonly handTo: number;
   /**
-   * If the service is stopped there: true if the other node could not start it now. If the service
-   * runs there: true if no other node has all of its data.
+   * This flag has two meanings, depending on `state`. For a stopped service, it means that the
+   * reporting node could not start the service now. For a running service, it means that only the
+   * reporting node has all of the service's data.
    */
   readonly unable: boolean;
   readonly sinceMs: number;
@@ -57,8 +58,9 @@ export interface PeerRuntime {
   /** The sequence number of the newest of our heartbeats that the peer has acknowledged. */
   ackSequence: number;
   /**
-   * True if the peer reports that it has not received all service states yet. If our states do not
-   * fit into one heartbeat, the peer may be missing some of ours.
+   * True if the peer reports that it has not received all service states yet. If our states are
+   * spread over several heartbeats, an acknowledgement from such a peer does not show that it knows
+   * them all.
    */
   lacksClaims: boolean;
   /**
@@ -82,9 +84,9 @@ export interface PeerRuntime {
   /** When the peer's current daemon was first heard. */
   lifeSinceMs: number;
   /**
-   * True for a short time after a new daemon has appeared on the peer, while the peer's previous
-   * daemon may still be running. During this time we do not acknowledge the new daemon's
-   * heartbeats.
+   * True for a short time after we first hear a new daemon on the peer. The peer's previous daemon
+   * might still be running during this time, so we do not yet acknowledge the heartbeats of the new
+   * one.
    */
   isYoung: boolean;
   /**
@@ -112,19 +114,21 @@ export interface Judged {
 /** Tracks which verdicts about a peer were written to the journal, for one service class. */
 export interface JudgedRuntime {
   /**
-   * The last verdict that was written to the journal, as text for comparison, with all times left
-   * out. Empty if none was written since the peer became silent.
+   * The last verdict that was written to the journal, as text. The text leaves out all times, so
+   * that it can be compared with later verdicts. Empty if none was written since the peer became
+   * silent.
    */
   written: string;
   /**
-   * The last verdict in the same form as `written`, whether it was written or the rate limit
-   * skipped it. A verdict is computed again in every turn. This field lets `leftOut` count it only
-   * once.
+   * The last verdict, in the same form as `written`, even if the rate limit kept it out of the
+   * journal. The same verdict is computed again in every turn. Comparing with this field ensures
+   * that `leftOut` counts a skipped verdict once, instead of once per turn.
    */
   seen: string;
   /**
-   * The last verdict of the current engine turn. At the end of the turn, it is recorded if it has
-   * changed. Null if there is none.
+   * The latest verdict computed in the current engine turn, or null if there is none yet. At the
+   * end of the turn, this verdict is written to the journal if it differs from the previous one and
+   * the rate limit allows it.
    */
   fresh: Judged | null;
   /**
@@ -141,7 +145,10 @@ export interface JudgedRuntime {
 export interface Witness {
   incarnation: number;
   sequence: number;
-  /** When the peer last reported a newer heartbeat of the third node, by our own clock. */
+  /**
+   * The time, by our own clock, at which the peer last reported that it had received a new
+   * heartbeat from the third node.
+   */
   advancedMs: number;
 }
 
@@ -186,8 +193,8 @@ export interface PowerLook {
   /** True while a request for the power state is pending. There is only one at a time. */
   asked: boolean;
   /**
-   * The number of the current fencing delay. Each power query carries it, so that a late response
-   * to a query from an earlier delay can be ignored.
+   * Counts the fencing delays, that is, the waits before this peer is fenced. Each power query
+   * carries the current count, so that a late response from an earlier delay can be ignored.
    */
   attempt: number;
   /** The earliest time of the next request. */
@@ -205,7 +212,10 @@ export interface PowerLook {
   off: boolean;
 }
 
-/** True if the other node can start nothing until an operator acts or its daemon is restarted. */
+/**
+ * True if the other node is frozen, drained or leaving the cluster. Such a node starts no service
+ * until an operator acts or its daemon is restarted.
+ */
 export function isShut(peer: PeerRuntime): boolean {
   return peer.frozen || peer.drained || peer.leaving;
 }

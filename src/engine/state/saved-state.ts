@@ -59,7 +59,8 @@ export interface ServiceFacts {
    */
   readonly holder?: NodeName;
   /**
-   * True if some other node has not probed the service since a freeze ended. Absent if all have.
+   * When a freeze ends, this node asks its peers to probe the service again. True while an answer
+   * is missing, so that a restarted daemon repeats the request. Absent otherwise.
    */
   readonly unlooked?: true;
   /** How many starts in a row have failed here. Absent if none. */
@@ -74,8 +75,8 @@ export interface TriesFacts {
    */
   readonly pauses: number;
   /**
-   * True if the start is not repeated before an operator clears the failure. Absent if it is
-   * repeated automatically.
+   * True if the failed start is retried only after an operator has cleared the failure. Absent if
+   * the start is retried automatically.
    */
   readonly latched?: true;
 }
@@ -104,8 +105,9 @@ export interface NodeFacts {
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
   /**
-   * Set if this daemon raised its incarnation at runtime, because the peers remembered a higher
-   * one. The next daemon must use an even higher incarnation than this value.
+   * The incarnation number that this daemon switched to while running, because the peers remembered
+   * a higher number than the one it started with. Absent if that did not happen. The next daemon on
+   * this node must use an even higher number.
    */
   readonly life?: number;
 }
@@ -133,14 +135,14 @@ export interface FenceFact {
 export interface PeerFacts {
   readonly node: NodeName;
   /**
-   * `incarnation` is the last known incarnation of the peer's daemon. `sequence` is the sequence
-   * number of the heartbeat that this data came from.
+   * `incarnation` identifies one run of the peer's daemon: the last run that this node knows of.
+   * `sequence` is the sequence number of the heartbeat that this data came from.
    */
   readonly incarnation: number;
   readonly sequence: number;
   /**
-   * The announced end of maintenance on the node (RFC 3339). Until then, its services run without a
-   * daemon. Null if no maintenance was announced.
+   * The time at which the peer's maintenance ends, as the peer has announced it (RFC 3339). Until
+   * then, the peer's services run without a daemon. Null if no maintenance was announced.
    */
   readonly keepingUntil: string | null;
 }

@@ -53,8 +53,8 @@ export interface ServiceRuntime {
   peerLatch: PeerLatch | null;
   plan: RunningPlan | null;
   /**
-   * A start or stop that the previous daemon began and did not complete. Its scripts may run until
-   * `untilMs`.
+   * A start or stop that the previous daemon began and did not complete. `untilMs` is the time
+   * until which its scripts could still be running.
    */
   interrupted: {
     readonly kind: 'start' | 'stop';
@@ -116,8 +116,8 @@ export interface ServiceRuntime {
    */
   looksAgain: boolean;
   /**
-   * True if an action has ended since the running probe was requested. The result of this probe is
-   * then ignored.
+   * True if the probe that is running now is already out of date, for example because an action has
+   * ended since the probe was requested. Its result is then ignored, and a new probe follows.
    */
   looksAnew: boolean;
   nextProbeMs: number | null;
@@ -151,7 +151,8 @@ export interface ServiceRuntime {
   readySequence: number;
   /**
    * The sequence number of our first heartbeat with the current state, or 0 if none was sent yet.
-   * For STARTED, the heartbeat that announced STARTING counts.
+   * The change from STARTING to STARTED does not reset this number, because the peers already treat
+   * a STARTING service as running.
    */
   toldSequence: number;
   /**
@@ -172,9 +173,9 @@ export interface ServiceRuntime {
    */
   unableSinceMs: number | null;
   /**
-   * Set when the service is stopped because this node has neither a lease nor contact with its
-   * peers. It holds the last time at which both were missing, and the next start waits for a while
-   * after that time. Otherwise null.
+   * The last time at which this node had neither a lease nor contact with its peers. The next
+   * automatic start of the service is delayed until a while after this time. Null unless the
+   * service was stopped because both were missing.
    */
   rightlessMs: number | null;
   /**
@@ -254,17 +255,19 @@ export interface ResourceFault {
 export interface SaidSince {
   readonly state: ServiceState;
   /**
-   * Since when the peer has been reporting STOPPED without interruption. A report that can not be
-   * trusted (see `wouldTell`) resets this time. A peer with the previous version ignores probe
-   * requests, so we use this time to tell when one of its regular probes must have run.
+   * The time since which the peer has reported STOPPED without interruption. A report that can not
+   * be trusted (see `wouldTell`) resets this time.
+   *
+   * This is needed for a peer that runs the previous version of `ha`, which ignores probe requests.
+   * Once it has reported STOPPED for long enough, one of its regular probes must have run.
    */
   readonly sinceMs: number;
 }
 
 /**
- * The probe requests for one service. After a freeze, each node asks the others to probe the
- * service again (probe-freshness.ts). The code calls such a request a "question". The type also
- * holds the faults that local probes have found.
+ * Tracks the probe requests for one service, and the faults that local probes have found. With a
+ * probe request, a node asks the others to probe the service again after a freeze has ended
+ * (probe-freshness.ts). The code calls such a request a "question".
  */
 export interface LookRuntime {
   /** The id of our probe request, while some nodes have not answered it. Otherwise 0. */
@@ -280,7 +283,8 @@ export interface LookRuntime {
   askedSequence: number;
   readonly answeredBy: Set<NodeName>;
   /**
-   * For each peer that has not answered our probe request: the state that it has reported since.
+   * For each peer that has not answered our probe request: the latest service state that the peer
+   * has reported after receiving the request.
    */
   readonly saidSince: Map<NodeName, SaidSince>;
   /**
@@ -302,12 +306,14 @@ export interface LookRuntime {
    */
   dueMs: number;
   /**
-   * True if a freeze or drain has ended here, or a failure was cleared, and no probe has followed.
+   * True from the end of a freeze or drain on this node, or the clearing of a failure, until the
+   * service has been probed again. If that probe finds the service down, an operator may have
+   * stopped it by hand (see moved-by-hand.ts).
    */
   isThawed: boolean;
   /**
-   * Sent in our heartbeats: our requests that other nodes probe this service after a freeze, and
-   * our responses to their requests.
+   * After a freeze, the nodes ask each other to probe this service. This list holds our own
+   * requests and our responses to the other nodes. It is sent in our heartbeats.
    */
   told: readonly LookNumber[];
   /** The faults that the last probes have found. */
@@ -323,8 +329,9 @@ export interface ReachRuntime {
   /** Why clients can not reach this node, as text. Empty if there is no fault. */
   detail: string;
   /**
-   * True if clients can not reach this node at this moment. When the connection returns, this
-   * becomes false at once, but `word` may stay `unreachable` for some time.
+   * True if clients can not reach this node at this moment. It becomes false as soon as the
+   * connection returns. The report to the other nodes (`word`) can stay `unreachable` for some time
+   * after that.
    */
   isOut: boolean;
   /** True if clients can not reach this node because of a fault of a network interface. */
@@ -339,8 +346,8 @@ export interface ReachRuntime {
   lostMs: number;
   backMs: number;
   /**
-   * For each peer: whether clients can reach it, when it first reported this, and when its latest
-   * report arrived.
+   * What each peer reports about whether clients can reach that peer (`word`). `sinceMs` is when
+   * the peer first reported this value, and `atMs` is when its latest report arrived.
    */
   readonly heard: Map<NodeName, {word: Reach; sinceMs: number; atMs: number}>;
   /**
@@ -363,7 +370,8 @@ export interface ReachRuntime {
 export interface Failures {
   readonly count: number;
   /**
-   * The number of pauses after these failed starts. Each pause is twice as long as the one before.
+   * How many of these failed starts were followed by a pause instead of an immediate retry. Used
+   * for the backoff: each pause is twice as long as the one before, up to a limit.
    */
   readonly pauses: number;
   /** When the start is repeated. Null if an operator must act first. */

@@ -44,8 +44,8 @@ export interface MediumRuntime {
   readonly hash: number;
   fault: string | null;
   /**
-   * For a disk, the faults of the last write and the last read. If both have failed, `fault` is the
-   * fault of the write.
+   * For a disk, the errors of the last write and of the last read. The field `fault` above holds
+   * only one error: that of the write, if both have failed.
    */
   readonly faults: Record<'write' | 'read', string | null>;
   sentMs: number | null;
@@ -68,8 +68,9 @@ interface LeaveOrder {
   /** The daemon exits at this time, even if services are still stopping. */
   readonly deadlineMs: number;
   /**
-   * How many ms the shutdown may wait while no start or stop is running, for example for the
-   * arbiter's response. After that, the daemon exits anyway.
+   * Limits how long the shutdown waits for something other than a start or stop, such as the
+   * arbiter's response. If no start or stop has been running for this many ms, the daemon exits
+   * anyway.
    */
   readonly idleMsMax: number;
   /** When the last action ended. Null while actions run. */
@@ -92,8 +93,8 @@ export interface Engine {
   readonly startedMs: number;
   nowMs: number;
   /**
-   * When the engine asked to be called next. A call that comes more than `stallMs` later counts as
-   * a stall.
+   * The time at which the engine wants its next call. A call that is more than `stallMs` late
+   * counts as a stall.
    */
   dueMs: number;
   peerView: PeerView;
@@ -153,8 +154,8 @@ export interface Engine {
   drains: readonly Drain[];
   facts: NodeFacts;
   /**
-   * The saved data of every service that was ever known. So a service that was removed and added
-   * again keeps its data.
+   * The saved data of each service, including services that are no longer configured. A service
+   * that is removed and later added again gets its data back from here.
    */
   readonly storedFacts: Map<ServiceName, ServiceFacts>;
   leaving: 'no' | 'stopping' | 'keeping' | 'gone';

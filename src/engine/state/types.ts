@@ -22,8 +22,8 @@ import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
 
 /**
- * A command from an operator, another node or a system event. Its sender (`actor`) is `user@tty`,
- * `peer node2` or similar.
+ * A command from an operator, another node or a system event. The input that carries the command
+ * names the sender in its field `actor`, for example `user@tty` or `peer node2`.
  */
 export type Command =
   | {
@@ -73,8 +73,9 @@ export type Command =
       readonly writes: boolean;
     }
   /**
-   * SIGTERM: stops all services and informs the other nodes. `keep`: announces maintenance, and
-   * leaves the services running.
+   * Shuts the daemon down. Without `keep`, as on SIGTERM, it stops all services and informs the
+   * other nodes. With `keep`, it leaves the services running and announces maintenance for
+   * `keepMs`.
    */
   | {readonly verb: 'shutdown'; readonly keep: boolean; readonly keepMs: number};
 
@@ -169,8 +170,8 @@ export type Input =
       readonly fault: string | null;
     }
   /**
-   * For each interface that clients need, its fault, or null if it has none. An interface whose
-   * state is unknown is absent.
+   * The state of the network interfaces through which clients reach the services. `fault` is null
+   * if the interface works. An interface whose state is unknown is not listed.
    */
   | {
       readonly type: 'interfaces';
@@ -261,8 +262,8 @@ export type Effect =
     }
   | {readonly type: 'probe'; readonly service: ServiceName}
   /**
-   * Asks resources that refused a start whether they would still refuse it. The result is the input
-   * `obstacle`.
+   * Asks the resources that refused a start whether they would still refuse it. The answer comes
+   * back to the engine as an input of type `obstacle`.
    */
   | {
       readonly type: 'look-for-obstacle';
@@ -323,7 +324,7 @@ export type Effect =
       readonly attempt: number;
       /**
        * True if the node's first fence device has ever reported "on", even before this daemon
-       * started. A device that never has may be controlling a different machine, so its "off"
+       * started. Without such a report, the device might control a different machine, so its "off"
        * proves nothing.
        */
       readonly known?: true;

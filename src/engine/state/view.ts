@@ -1,6 +1,6 @@
 /**
- * The state of the engine for all other code: plain data that can be converted to JSON. All ages
- * are in ms.
+ * The engine's state as the code outside the engine sees it: plain data that can be converted to
+ * JSON. All ages are in ms.
  */
 
 import type {ServiceClass} from '../../config/types.ts';
@@ -113,7 +113,10 @@ export interface LocalInstanceView {
   readonly freeze: FreezeInfo | null;
   readonly probe: ServiceProbe | null;
   readonly probeAgeMs: number | null;
-  /** False if the resources can not be probed. The state then follows from the last action. */
+  /**
+   * False if the resources can not be probed, or there is no probe result yet. A service that can
+   * not be probed counts as running if its last action since this node booted was a start.
+   */
   readonly verified: boolean;
   readonly progress: PlanProgress | null;
   /**
@@ -239,7 +242,8 @@ export interface WatchdogView {
   readonly timeoutMs: number | null;
   /**
    * What an expired lease of this node proves to the other nodes. With a reliable watchdog this is
-   * `P3`, otherwise `P2`. Null if it is unknown.
+   * `P3`: the node has stopped its services or was reset. Otherwise it is `P2`, which relies on the
+   * daemon to stop them. Null if the proof is unknown.
    */
   readonly proof: 'P2' | 'P3' | null;
   readonly detail: string;

@@ -56,8 +56,9 @@ function isMeant({freeze, waiting, config}: ServiceRuntime): boolean {
 }
 
 /**
- * True if a node in this state runs the service, or might. No DOWN alarm is raised then. The
- * uncertain states, such as UNKNOWN, have their own alarms. STARTING does not count as running.
+ * True if a node in this state prevents the DOWN alarm, because the service is or could be running
+ * there. That includes uncertain states such as UNKNOWN, which have their own alarms. It does not
+ * include STARTING.
  */
 function runs(state: ServiceState): boolean {
   return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');

@@ -1,7 +1,8 @@
 /**
  * The alarm for a service that runs here although clients can not reach it. If the service can not
- * move to another node, the alarm says why. The alarm does not mention a scheduled move, because
- * other nodes show a copy of the text, which would be wrong if the move were cancelled.
+ * move to another node, the alarm says why. If a move is scheduled, the alarm does not say so:
+ * other nodes show a copy of the alarm's text, and that copy would be wrong if the move were
+ * cancelled.
  */
 
 import {isUpState} from '../placement/relations.ts';

@@ -175,8 +175,8 @@ export function serviceView(engine: Engine, service: ServiceRuntime): ServiceVie
 }
 
 /**
- * True if the service was removed from the configuration, but still runs. This is only possible if
- * the engine has more services than the configuration. That is checked first, to avoid a search.
+ * True if the service was removed from the configuration, but still runs. The engine then has more
+ * services than the configuration. Comparing the two counts first usually saves the search by name.
  */
 function isDropped({services, config}: Engine, service: ServiceRuntime): boolean {
   const isOneTooMany = services.length > config.services.length;

@@ -66,7 +66,8 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       lookAtReady(engine, service, reading);
       break;
     case 'STARTING':
-      // If this node must not run the service any more, a start that is still running is undone.
+      // Undo the running start if this node has lost the right to run the service. A start that was
+      // already aborted needs nothing more.
       if (service.plan?.aborted === true) break;
       if (rightLost || reading.rights.isOver(service))
         giveUp(engine, service, {rightLost, reading});
@@ -261,9 +262,10 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns a lower bound for the new epoch after a takeover with an arbiter, or 0. Before such a
- * takeover, we mark the silent nodes (`over`) as dead in etcd. The bound is the highest etcd
- * revision of these marks. It is higher than the epoch of every earlier start on those nodes.
+ * Returns a lower bound for the service's new epoch after a takeover. Before a takeover with an
+ * arbiter, we write a mark to etcd for each silent node (`over`), which declares that node dead.
+ * The bound is the highest etcd revision of these marks, because that revision is higher than the
+ * epoch of every earlier start on those nodes. Returns 0 if there is no mark.
  */
 function revisionOf(engine: Engine, over: readonly Over[]): number {
   const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
@@ -304,8 +306,9 @@ function expireFreeze(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Ends a planned move when the next node runs the service, can not run it, or does not start it in
- * time.
+ * Ends a planned move of the service to another node. The move is over once the target node runs
+ * the service, turns out to be unable to run it, or has not started it in time. It is also over if
+ * the stop on this node has failed.
  */
 function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0 || service.state === 'STOPPING' || service.state === 'STARTED') return;
@@ -318,8 +321,9 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const failed = service.state === 'STOP_FAILED';
   if (!arrived && !gone && !late && !failed) return;
-  // If the target is at the other site and its start has failed, this node would not take the
-  // service back automatically. So `withdrawHandOver` requests a start here.
+  // The move may have failed because the service did not start on a target node at the other site.
+  // This node would not take the service back from there automatically, so `withdrawHandOver`
+  // requests a local start.
   const isRefused = claim?.state === 'START_FAILED' && isAcross(service.config, engine.node, node!);
   if (isRefused && !failed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);

@@ -56,8 +56,8 @@ export function sendDue(engine: Engine): boolean {
   else if (copy) engine.burst.shift();
   const sends = beat || copy || wanted || news;
   if (sends) sendOnLinks(engine, wanted);
-  // `readsAgain` asks for a fresh read of the shared disks. There is no separate request for
-  // reading: the disk process reads all slots after every write. So trigger a write.
+  // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
+  // because the disk process has no separate read request: it reads all slots after every write.
   writeSlots(engine, news || wanted || engine.readsAgain);
   engine.readsAgain = false;
   if (beat) engine.nextBeatMs = nextBeat(engine);
@@ -121,9 +121,10 @@ function sendOnLinks(engine: Engine, all: boolean): void {
 }
 
 /**
- * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true. If
- * the cluster has no network links, this also marks the written service states as sent. Otherwise
- * only a network heartbeat does that.
+ * Writes our slot on each shared disk whose next write is due, or on all disks if `now` is true.
+ *
+ * Normally, a service state is marked as sent only by a network heartbeat. In a cluster without
+ * network links, writing the state to a disk marks it as sent.
  */
 function writeSlots(engine: Engine, now: boolean): void {
   const isAlone = engine.config.links.length === 0;

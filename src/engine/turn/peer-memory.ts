@@ -1,9 +1,11 @@
 /**
- * Lets a restarted daemon detect that a shared disk was restored from an old image. A peer's slot
- * on such a disk may lack an important announcement, for example that the peer has left its
- * services running, or no longer has a watchdog. So for each peer, this file saves the sequence
- * number of the heartbeat with the last such announcement. A slot with a lower sequence number is
- * outdated and proves nothing.
+ * Lets a restarted daemon detect that a shared disk was restored from an old image. On such a disk,
+ * a peer's slot (the place where it writes its heartbeats) could be older than an important
+ * announcement, for example that the peer has left its services running, or no longer has a
+ * watchdog.
+ *
+ * To detect this, the daemon saves for each peer the sequence number of the heartbeat with the last
+ * such announcement. A slot with a lower sequence number is outdated and proves nothing.
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
@@ -21,8 +23,9 @@ export function peerFactsOf(facts: NodeFacts, node: NodeName): PeerFacts | null 
 }
 
 /**
- * When the announced maintenance of a node ends. Until then, its services may run without a daemon.
- * Null if no maintenance was announced, or if the daemon of that node was started again since.
+ * Returns the time at which the announced maintenance of a node ends. Until then, the node's
+ * services might still be running although its daemon is stopped. Null if no maintenance was
+ * announced, or if that daemon has been started again since the announcement.
  */
 export function keptUntilMs(engine: Engine, node: NodeName, incarnation: number): number | null {
   const known = peerFactsOf(engine.facts, node);

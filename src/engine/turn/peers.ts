@@ -133,8 +133,9 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
   peer.left = false;
-  // If this peer daemon has announced maintenance, restore the end time from our saved data. The
-  // heartbeat at hand may lack the announcement, because it can be an older record from a disk.
+  // The peer's daemon may have announced maintenance earlier, so restore the end time of that
+  // maintenance from our saved data. The heartbeat being handled is not enough: it can be a record
+  // on a shared disk that was written before the announcement.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
   peer.confirmedDead = null;
   forgetFence(peer);
@@ -209,7 +210,10 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   }
 }
 
-/** Returns the sequence number of the last heartbeat that the sender received from us, or 0. */
+/**
+ * Returns the highest sequence number of our own heartbeats that the sender of `frame` reports to
+ * have received. 0 if it reports none from this daemon.
+ */
 function heardOf(engine: Engine, frame: Frame): number {
   let most = 0;
   for (const {peer, incarnation, sequence} of frame.heard) {
@@ -260,8 +264,9 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
 
 /**
  * Saves to disk that a peer reports the service as FROZEN_START or STOP_FAILED, the two states that
- * forbid a takeover. The saved state is only cleared by a report from the same peer that is known
- * to be recent (`isCurrent`), because a record on a shared disk may be outdated.
+ * forbid a takeover. The entry is cleared when the same peer reports another state, except UNKNOWN.
+ * That report must be known to be recent (`isCurrent`), because a heartbeat read from a shared disk
+ * can be outdated.
  */
 function noteLatch(
   engine: Engine,
@@ -294,8 +299,9 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
   if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
-  // After a peer's daemon restarts, we do not acknowledge its heartbeats while the old daemon may
-  // still be running (`isYoung`). When that period ends, send the acknowledgement at once.
+  // `isYoung` means that the peer's daemon has just restarted, and the old daemon could still be
+  // running. We do not acknowledge the peer's heartbeats during that period. Once it is over, send
+  // the acknowledgement at once.
   if (peer.isYoung && !isYoung) engine.announce = true;
   peer.isYoung = isYoung;
   if (next === peer.state) return;
@@ -311,8 +317,9 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
     cause: why,
     data: {peer: peer.name, from, to: next},
   });
-  // When two daemons start, heartbeats first arrive in only one direction. So `degraded` only
-  // causes a warning if the node was `alive` before.
+  // A peer is briefly `degraded` whenever two daemons start, because heartbeats arrive in only one
+  // direction at first. That is normal, so warn about `degraded` only if the peer was `alive`
+  // before.
   const bad = next === 'silent' || (next === 'degraded' && from === 'alive');
   notice(engine, bad ? 'warning' : 'info', null, why);
 }

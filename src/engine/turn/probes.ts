@@ -1,8 +1,11 @@
 /**
- * Handles the results of probes. What the resources report overrides the recorded state. A result
- * that arrives during an action is outdated. A service that is found running here, and on no other
- * node, is adopted. If a resource is down, it is restarted, or the service is stopped here. A
- * failed probe never starts anything.
+ * Handles the results of probes. If a result contradicts the recorded state of the service, the
+ * result wins. But a result that arrives during a start or stop is outdated, and does not change
+ * the state.
+ *
+ * A service that is found running here, and on no other node, is adopted: it counts as started
+ * here. If a resource is down, either the resource is restarted or the service is stopped here. A
+ * probe that fails to find out the state never starts anything.
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
@@ -37,8 +40,8 @@ import {activeStates} from '../state/types.ts';
  */
 const restingProbeFactor = 6;
 /**
- * While the result is unclear, no node starts the service. So the probe is repeated soon, even if
- * the service is not monitored.
+ * The probe interval after a probe without a clear result, ms. It is short, because no node starts
+ * the service until the result is clear. It applies even if the service is not monitored.
  */
 const unclearProbeMs = 5_000;
 /**
@@ -97,10 +100,10 @@ export function onProbeResult(
 }
 
 /**
- * After a freeze, the peers ask this node to probe the service, to be sure that it does not run
- * here unreported. Returns true if this probe settles that question. If this node reports the
- * service as stopped, the probe must have found it down. If it reports the service as running, any
- * result will do, because no peer will start the service anyway.
+ * True if this probe is clear enough to answer the peers. After a freeze has ended, they ask for a
+ * probe, to be sure that the service does not run here unnoticed. If this node reports the service
+ * as stopped, the probe must have found it down. If this node reports it as running, any result
+ * will do, because no peer will start the service anyway.
  */
 function tellsState(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (service.state === 'UNKNOWN') return false;
@@ -168,7 +171,8 @@ function isKnownToAll(engine: Engine, service: ServiceRuntime): boolean {
  */
 function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: ProbeState): boolean {
   const dead = deadIn(service, probe);
-  // If only resources that an operator has stopped are down, `dead` is empty. Repair nothing then.
+  // A resource that an operator has stopped needs no repair, so `dead` leaves it out. If no other
+  // resource is down, there is nothing to repair.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
   const isPart = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
   const isBeside = probe.state === 'up' && dead.length > 0;
@@ -176,9 +180,10 @@ function needsRepair(service: ServiceRuntime, probe: ServiceProbe, believed: Pro
 }
 
 /**
- * Stops the service if the previous daemon ended in the middle of an action, and some resources are
- * up while others are down. This completes an interrupted stop, or undoes an interrupted start. If
- * the service is frozen, an operator must decide about an interrupted start.
+ * Cleans up if the previous daemon exited in the middle of a start or stop and left the service
+ * partly running. The service is stopped, which completes the stop or undoes the start. Exception:
+ * the interrupted start of a frozen service is left to an operator. Returns true if a stop was
+ * requested.
  */
 function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {interrupted} = service;
@@ -201,9 +206,11 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 }
 
 /**
- * Handles a service that is in the state UNKNOWN because a resource reports that it has failed.
- * More probes would give the same result, so the service would stay UNKNOWN forever. If it last ran
- * here, it is adopted as running and then repaired. Otherwise it is stopped, which is always safe.
+ * Gets a service out of the state UNKNOWN if the cause is a resource that reports a failure.
+ * Waiting would not help, because more probes would give the same result. If the service last ran
+ * on this node, it is adopted as running and then repaired. Otherwise it is stopped, which is
+ * always safe.
+ *
  * Returns false and does nothing if, for example, the service is frozen or the state of another
  * resource is unknown.
  */
@@ -242,7 +249,10 @@ function mayStillChange(engine: Engine, service: ServiceRuntime, found: ServiceP
   return !found.verifiable || found.state !== (interrupted.kind === 'start' ? 'up' : 'down');
 }
 
-/** Lists each resource's probe result, to help an operator find out whether the service is up. */
+/**
+ * Returns the message for a probe that did not show clearly whether the service is up. It lists the
+ * result of each resource, so that an operator can see the cause.
+ */
 export function unclearDetail({resources}: ServiceProbe): string {
   const asked = resources.filter(countsAtAll);
   const parts = asked.map(({rid, state, detail}) =>
@@ -317,8 +327,9 @@ function isUntouched(engine: Engine, service: ServiceRuntime, {resources}: Servi
 }
 
 /**
- * Stops the service here if another node has taken one of its resources, such as its disk. A
- * restart would take the resource back.
+ * Stops the service here if another node has taken one of its resources, such as its disk. The
+ * service is not restarted, because that would take the resource away from the other node. Returns
+ * true if a resource was lost.
  */
 function onResourceLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const why = lostCause(probe);

@@ -12,8 +12,8 @@ import {setNodeFacts} from '../commands/command-freeze.ts';
 import type {Engine} from '../state/state.ts';
 
 /**
- * Raises our incarnation if the peers remember a higher one for this node, and the daemon that used
- * it has exited. Called at each heartbeat.
+ * Raises our incarnation if the peers remember a higher one for this node. It does so only after
+ * the daemon with the higher incarnation has exited. Called at each heartbeat.
  */
 export function outliveLater(engine: Engine): void {
   const life = engine.peerView.lifeToTake();

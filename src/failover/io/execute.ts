@@ -41,7 +41,10 @@ class PlanRun {
   readonly #reports: StepReports;
   readonly #touched = new Map<ResourceId, Touch>();
   readonly #notes: string[] = [];
-  /** The error message of a trigger that could not be killed. Null if there is none. */
+  /**
+   * Set if a trigger (a configured command such as `pre_stop`) could not be killed and might still
+   * be running. Holds the error message. Otherwise null.
+   */
   #stuck: string | null = null;
   /** True if an earlier step of this stop could not stop everything, so something may still run. */
   #stillRuns = false;
@@ -62,8 +65,8 @@ class PlanRun {
     const refused = await this.#around('pre');
     if (refused !== null) return this.#undo(refused);
     for (const stage of byStage(this.#execution.plan.steps)) {
-      // All steps that run at the same time must end before anything is undone. Otherwise a
-      // resource could still be started afterwards.
+      // Start all steps of this stage in parallel, and wait for all of them, even if one fails.
+      // Otherwise a slow step could start its resource after the rollback.
       const ends = await Promise.all(
         stage.map(async (one) => ({step: one.step, outcome: await this.#whole(one, 'start')})),
       );
@@ -185,8 +188,9 @@ class PlanRun {
     const begunMs = performance.now();
     const before = await this.#lookBefore(actor, step, index);
     if (before.state === 'up' && !actor.resource.neutral) {
-      // If the start of the whole service is rolled back, this resource must be stopped too, even
-      // though it was already up. So add it to `#touched`.
+      // The resource was already up, but a rollback of the whole service's start must stop it too.
+      // So add it to `#touched`, the resources that a rollback stops. If only some resources are
+      // being started (`within`), a rollback leaves it up.
       if (!this.#execution.plan.within) {
         this.#touched.set(step.rid, {step, certain: true, lingering: false});
       }
@@ -230,9 +234,10 @@ class PlanRun {
   }
 
   /**
-   * Resolves when the probe that confirms the start in step `index` may run. Normally that is at
-   * once, because the next step can not begin without it. No step waits for the probe of the last
-   * resource, so that probe is postponed while starts of other services are queued.
+   * After a resource is started, a probe confirms that it is up. This resolves when the probe for
+   * step `index` is allowed to run. Normally that is at once, because the next step waits for the
+   * result. The exception is the last step, if it is alone in its stage: no step waits for its
+   * probe, so the queued starts of other services go first.
    */
   #turnToLook(index: number): Promise<void> {
     const {plan, lastLook} = this.#execution;
@@ -256,7 +261,8 @@ class PlanRun {
           outcome.detail,
       };
     }
-    // The daemon may have stalled during the stop. If so, wait until starts are allowed again.
+    // The daemon may have stalled during the stop. After a stall, `gate` blocks all starts for a
+    // while, so wait until it opens again.
     const {gate, signal} = this.#execution;
     while (gate.isShut) await gate.opened();
     const detail =
@@ -322,8 +328,9 @@ class PlanRun {
   }
 
   /**
-   * Returns the error message for the first unmet condition, or null. The state `unknown` always
-   * prevents the start.
+   * Probes the resources that this step requires to be in certain states. Returns an error message
+   * for the first one in a wrong state, or null if there is none. The state `unknown` always counts
+   * as wrong, and so prevents the start.
    */
   async #unmet(step: PlanStep): Promise<string | null> {
     for (const {rid, states, probeMs} of step.requires) {

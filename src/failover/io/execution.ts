@@ -40,19 +40,21 @@ export interface Execution {
    */
   readonly lingering: Lingering & {add(key: string): unknown};
   /**
-   * Call this before the last probe of a start. It lets queued starts of other services go first,
-   * and resolves when the probe may run.
+   * Await this before the probe that confirms the start of the service's last resource. No further
+   * step waits for that probe, so queued starts of other services go first. Resolves when the probe
+   * may run.
    */
   readonly lastLook: () => Promise<void>;
   /**
-   * Runs configured commands of the service, such as `pre_start` or `post_stop`. Returns the result
-   * of a failed command if the start or stop must fail too. Otherwise returns null. If this
-   * function is absent, no commands are run.
+   * Runs the service's triggers: configured commands such as `pre_start` or `post_stop`. If a
+   * command fails, and that failure must also fail the start or stop, returns the command's result.
+   * Otherwise returns null. If this function is absent, no triggers are run.
    */
   readonly runTriggers?: (call: TriggerCall) => Promise<StepOutcome | null>;
   /**
-   * Returns the result of the early probe (early-probes.ts) of the first resource. Null if the
-   * resource must be probed now.
+   * To save time, the first resource of a start can be probed while the decision is still being
+   * written to disk (early-probes.ts). Returns the result of that probe, or null if the resource
+   * must be probed now.
    */
   readonly seenAhead: () => Promise<ProbeOutcome | null> | null;
   /** Called when a resource was started, and a probe has confirmed this. */

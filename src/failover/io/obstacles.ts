@@ -1,6 +1,7 @@
 /**
- * Checks whether the obstacle to an earlier start still exists, for example a missing device. Only
- * the resources in `refusedBy` are checked, and nothing is changed.
+ * Checks whether the obstacle that prevented an earlier start, for example a missing device, still
+ * exists. Only the resources that refused that start (`refusedBy`) are checked, and nothing is
+ * changed.
  */
 
 import type {Trigger} from '../../config/resources/base.ts';
@@ -61,7 +62,7 @@ function askOne(
     const obstacle = (await driver.obstacle?.(resource, context)) ?? null;
     return obstacle === null ? null : `${rid}: ${obstacle}`;
   };
-  // If the check fails or takes too long, the result is null. Only a start can then show whether
-  // the obstacle still exists.
+  // If the check throws or takes too long, report no obstacle (null). Only an attempt to start the
+  // service can then show whether there is one.
   return guarded(work, deadlineMs, () => null);
 }

@@ -1,8 +1,11 @@
 /**
  * Decides whether the stop action must run for a resource that is already down. Normally such a
- * resource is skipped. But for a replicated resource, the stop action also sets up the passive
- * role: after a boot, for example, it makes a DRBD resource secondary. So if that role is not set
- * up yet, a stop of individual resources runs the action. A stop of the whole service does not.
+ * resource is skipped.
+ *
+ * The exception is a replicated resource whose passive role is not set up yet, such as a DRBD
+ * resource that must become secondary after a boot. The stop action sets up that role. This
+ * exception applies only when individual resources are stopped, not when the whole service is
+ * stopped.
  */
 
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
@@ -23,8 +26,9 @@ export async function leaveDown(actor: Actor, found: Found): Promise<StepOutcome
     return {kind: 'done', detail: `already down, stop skipped (${before.detail})`, durationMs: 0};
   }
   const outcome = await stopOnce(actor, step, signal);
-  // `stopOnce` succeeds if the resource is down. That proves nothing here, because it was down
-  // already. So probe again, and check that the passive role is now set up.
+  // `stopOnce` succeeds if the resource is down afterwards. That proves nothing here: the resource
+  // was already down, and the stop was only run to prepare its replica. So probe again, and check
+  // that the replica is now prepared.
   const isSettled = outcome.kind !== 'done' || !owes(plan, await look(actor, step.probeMs, signal));
   return isSettled ? outcome : {...outcome, kind: 'failed'};
 }

@@ -21,13 +21,13 @@ export interface ProberOptions {
 }
 
 /**
- * Maximum number of resources that are probed at the same time. It is half of the limit for starts
- * and stops, because a probe is short.
+ * Maximum number of resources that are probed at the same time. A probe is short, so half as many
+ * are enough as for starts and stops (`plansParallelMax`).
  */
 const probesParallelMax = 16;
 /**
- * Maximum number of parallel probes while starts wait in the queue. It is lower, so that the probes
- * slow the starts down less.
+ * Replaces `probesParallelMax` as long as starts are waiting in the queue. With fewer parallel
+ * probes, the starts finish sooner.
  */
 const probesCrowdedMax = 4;
 
@@ -58,8 +58,9 @@ export class Prober {
   }
 
   /**
-   * Probes the service. If a probe is already running, a new one follows it, because the running
-   * one may miss recent changes. Resources that a start has just probed are not probed again.
+   * Probes the service. If a probe is already running, its result may miss recent changes, so a new
+   * probe begins after it has ended. Right after the service has started, the results that
+   * confirmed its resources as up are reused (see `keep`).
    */
   probe(service: ServiceConfig): Promise<ServiceProbe> {
     const asked = this.#asked.get(service.name);
@@ -83,8 +84,9 @@ export class Prober {
   }
 
   /**
-   * Caches the results with which a start has confirmed that its resources are up. A call of
-   * `probe` right after the start reuses them, instead of probing those resources again.
+   * A start probes its resources to confirm that they are up. This method caches those results
+   * (`looks`), so that a call of `probe` right after the start need not probe the same resources
+   * again.
    */
   keep(service: ServiceConfig, looks: ReadonlyMap<ResourceId, SeenUp>): void {
     this.#afterStart.keep(service, looks);

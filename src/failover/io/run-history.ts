@@ -80,8 +80,8 @@ export class RunHistory {
       await writeFile(temporary, text, {mode: 0o600});
       await rename(temporary, this.#path);
     } catch {
-      // This write error is not reported. The daemon reports write errors of its journal, which is
-      // on the same disk.
+      // Ignore the error. The journal is on the same disk, so a disk fault also makes the journal's
+      // writes fail, and the daemon reports those.
     }
   }
 }

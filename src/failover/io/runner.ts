@@ -39,16 +39,19 @@ export interface RunnerOptions {
   readonly onResult: (plan: ActionPlan, outcome: PlanOutcome) => void;
   readonly onLog: (line: ServiceLine) => void;
   /**
-   * Runs configured commands of a service, such as `pre_start` or `post_stop`. Returns the result
-   * of a failed command if the start or stop must fail too. Otherwise returns null. If this
-   * function is absent, no commands are run.
+   * Runs the configured commands of a service, such as `pre_start` or `post_stop`. If a command
+   * fails and that must make the start or stop fail too, returns the result of that command.
+   * Otherwise returns null. If this function is absent, no commands are run.
    */
   readonly runTriggers?: Execution['runTriggers'];
   /** Actions that the previous daemon began, and that may still be running. Default: none. */
   readonly leftovers?: RunnerLeftovers;
   /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
   readonly parallelMax?: number;
-  /** How many ms a start may be parked before its final probe gets priority. Default: 5,000. */
+  /**
+   * The final probe of a start is postponed so that queued starts can run first. After waiting this
+   * many ms, the probe gets priority over them. Default: 5,000.
+   */
   readonly lookWaitsMsMax?: number;
   /** Maximum number of waiting actions. Default: twice the maximum number of services. */
   readonly queueMax?: number;
@@ -56,8 +59,8 @@ export interface RunnerOptions {
 
 export interface RunnerLeftovers extends Lingering {
   /**
-   * Resolves once this daemon has tried to kill the service's actions that the previous daemon left
-   * running.
+   * The previous daemon may have left actions of this service running. The promise resolves once
+   * this daemon has tried to kill them.
    */
   settled(service: ServiceName): Promise<void>;
 }
@@ -78,8 +81,8 @@ export interface Runner {
    */
   run(plan: ActionPlan, service: ServiceConfig): void;
   /**
-   * Probes the first resource of a start while the daemon still writes the decision to disk. This
-   * saves time and changes nothing.
+   * Speeds up a start: probes its first resource while the daemon is still writing the decision to
+   * disk. This is safe, because a probe does not change the resource.
    */
   lookAhead(plan: ActionPlan, service: ServiceConfig): void;
   /**
@@ -105,8 +108,8 @@ export interface Runner {
    */
   isQuiet(service: ServiceName): boolean;
   /**
-   * Counts the running and the waiting actions. A start whose last probe waits for other starts
-   * counts as waiting.
+   * Counts the running and the waiting actions. A start can pause before its final probe, to let
+   * the queued starts of other services go first. Such a start counts as waiting.
    */
   counts(): {readonly running: number; readonly waiting: number};
   /**
@@ -135,8 +138,8 @@ export function createRunner(options: RunnerOptions): Runner {
 }
 
 /**
- * A start whose resources have all been started, and whose final probe is postponed so that queued
- * starts can run first. `goOn` lets the probe begin.
+ * A service start that only lacks its final probe: all its resources have been started. The probe
+ * is postponed so that queued starts can run first. Calling `goOn` lets the probe begin.
  */
 interface Parked {
   readonly sinceMs: number;
@@ -154,7 +157,8 @@ class PlanRunner implements Runner {
   readonly #waiting = {stop: new Map<PlanId, Job>(), start: new Map<PlanId, Job>()};
   readonly #running = new Map<PlanId, Job>();
   /**
-   * Starts whose last probe waits for other starts. The one that has waited longest comes first.
+   * The parked starts: those that have postponed their last probe to let other starts go first.
+   * Ordered by waiting time, longest first.
    */
   readonly #parked = new Map<PlanId, Parked>();
   readonly #busyServices = new Set<ServiceName>();
@@ -299,8 +303,8 @@ class PlanRunner implements Runner {
    */
   #refuse(plan: ActionPlan, detail: string): void {
     const clean = plan.kind === 'start';
-    // `onResult` is called in a later turn of the event loop, when the caller of `run` or `abort`
-    // has finished its work.
+    // Delay `onResult` to a later turn of the event loop, so that the caller of `run` or `abort`
+    // can finish its own work first.
     setImmediate(() => {
       this.#options.onResult(plan, {kind: 'failed', clean, detail, durationMs: 0});
     });
@@ -342,7 +346,10 @@ class PlanRunner implements Runner {
     return true;
   }
 
-  /** Lets a parked start begin its last probe. Returns false if the start is not parked. */
+  /**
+   * Resumes a parked start: one that has postponed its last probe to let other starts go first.
+   * Returns false if the start is not parked.
+   */
   #goOn(id: PlanId): boolean {
     const parked = this.#parked.get(id);
     if (parked === undefined) return false;
@@ -353,8 +360,8 @@ class PlanRunner implements Runner {
   }
 
   /**
-   * Called before the last probe of a start. If other starts are waiting, they begin first.
-   * Resolves when the probe may begin.
+   * Postpones the last probe of a start, so that queued starts of other services can begin first.
+   * Resolves when it is the probe's turn, or at once if no start is queued.
    */
   #park({plan, controller}: Job): Promise<void> {
     if (this.#waiting.start.size === 0 || controller.signal.aborted) return Promise.resolve();

@@ -29,7 +29,10 @@ export interface BrokenStart {
    * these messages.
    */
   readonly notes: readonly string[];
-  /** The error message of a trigger that could not be killed. Null if there is none. */
+  /**
+   * Set if a trigger (a command such as `pre_start`) could not be killed and may still be running.
+   * Holds the error message. Otherwise null.
+   */
   readonly stuck: string | null;
 }
 

@@ -162,8 +162,8 @@ export class DiskClient {
   }
 
   /**
-   * Called when a report can not be read. Kills the process, because its state is unknown. A new
-   * process replaces it.
+   * Called if the output of the disk I/O process can not be read. The state of the process is then
+   * unknown, so it is killed and replaced by a new one.
    */
   #giveUp(): void {
     this.#servant?.kill();

@@ -27,8 +27,8 @@ export interface DiskCommand {
   /** The slot of this node as `packSlot` returns it. Null if nothing must be written. */
   readonly write: string | null;
   /**
-   * The deadline for starting the write, in ms of process.hrtime. A later write is cancelled,
-   * because its data would be outdated.
+   * The deadline for starting the write, in ms of process.hrtime. If the write has not begun by
+   * then, it is cancelled, because its data would be outdated.
    */
   readonly untilMs: number;
 }

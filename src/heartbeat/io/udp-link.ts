@@ -141,8 +141,8 @@ export class UdpLink {
    * Sends to every destination of the link, and also directly to each known node. Returns at once.
    */
   send(bytes: Uint8Array): void {
-    // Send from the first open socket. The receiving sockets are the fallback if no sending socket
-    // could be opened, for example because another process uses its port.
+    // Use the first open sending socket. If none could be opened, for example because another
+    // process uses the port, send from a receiving socket instead.
     const sockets = [...this.#senders, ...this.#listeners];
     const sender = sockets.find((socket) => socket.isOpen);
     if (sender === undefined) {
@@ -247,8 +247,8 @@ export class UdpLink {
 
   #interfaceChanged(now: InterfaceState, before: InterfaceState): void {
     this.#watchFault = now.fault;
-    // Reopen the sockets if the address or interface has changed. If the address is gone, leave
-    // them alone until there is one again.
+    // Reopen the sockets if the address or interface has changed. If the address is gone, do not
+    // reopen them until this node has an address for the link again.
     const moved = now.address !== before.address || now.iface !== before.iface;
     if (moved && now.address !== null) {
       this.#each('opening a socket again', (socket) => socket.reopen());

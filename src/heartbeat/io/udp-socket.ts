@@ -111,7 +111,10 @@ export class UdpSocket {
     this.#start();
   }
 
-  /** Closes the socket. After this, `done` is only called for packets that are still being sent. */
+  /**
+   * Closes the socket. If a packet is still being sent, the `done` callback of its `send` can still
+   * be called afterwards.
+   */
   close(): void {
     this.#closed = true;
     this.#stop();
@@ -207,8 +210,8 @@ export class UdpSocket {
 }
 
 /**
- * A replacement for the DNS lookup that Node.js does for a socket, even if the host is an IP
- * address. Returns an IP address unchanged, and fails for a host name.
+ * Node.js calls a socket's DNS lookup function even if the host is already an IP address. This
+ * function replaces that lookup: it returns an IP address unchanged, and fails for a host name.
  */
 function literalLookup(
   host: string,

@@ -39,9 +39,9 @@ export async function readHeartbeat(options: SourceOptions): Promise<Result<Impo
   const ucast = settings.filter(({words}) => words[0] === 'ucast');
   const nodeOfAddress = new Map([...addresses, ...own]);
   const others = nodes.filter((node) => node !== ownNode);
-  // Find the node for each address in a `ucast` line (a unicast heartbeat). In a two-node cluster,
-  // an unknown address is assigned to the other node, because all local addresses are known. This
-  // is only done if at least one `ucast` address is known to belong to a node.
+  // Find the node for each address in a `ucast` line (a unicast heartbeat). We know all addresses
+  // of this node. So in a two-node cluster, we assume that an unknown address belongs to the other
+  // node. We make this guess only if the node of at least one `ucast` address is already known.
   const isPair = others.length === 1 && ucast.some(({words}) => nodeOfAddress.has(words[2] ?? ''));
   for (const {words} of isPair ? ucast : []) {
     const address = words[2] ?? '';

@@ -99,9 +99,10 @@ function checkOf(
   );
   const more = checks.some(([, one]) => /(?:^|[/'"])curl /.test(one)) ? curlCodes : '';
   const keys: Key[] = [
-    // keepalived only runs the check script, and has nothing to start or stop. But ha must know
-    // whether it has started a resource, and the check can not tell: it may succeed either way. So
-    // the resource starts a dummy `sleep` process, which exists only while it is started.
+    // keepalived only runs the check script, and has nothing to start or stop. But ha must be able
+    // to tell a started resource from a stopped one, and the check script can succeed in both
+    // cases. So the resource starts a dummy `sleep` process: if that process exists, the resource
+    // is started.
     ['type', 'simple'],
     ['start', '/bin/sleep infinity'],
     ...checks,

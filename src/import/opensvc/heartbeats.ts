@@ -79,8 +79,9 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
 }
 
 /**
- * Converts a unicast heartbeat. understudy needs the address of each node. OpenSVC can also look up
- * the address by the name of the node.
+ * Converts a unicast heartbeat. understudy needs the IP address of each node, whereas OpenSVC can
+ * also look it up by name. So if the section gives no IPv4 address for a node, the address is taken
+ * from `around.addresses`.
  */
 function unicast(section: IniSection, number: number, around: Surroundings): Part {
   const unknown: string[] = [];

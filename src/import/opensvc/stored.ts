@@ -33,8 +33,8 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
   const notes = new Map<string, ImportNote>();
   const add = (note: ImportNote): void => void notes.set(note.text, note);
   /**
-   * For each folder that the user must fill, the OpenSVC secret or configuration objects whose
-   * values belong in it. If several objects map to one folder, a warning is added below.
+   * Maps each folder that the user must fill to the OpenSVC objects (secrets or configurations)
+   * whose values belong there. If several objects would share one folder, a warning is added below.
    */
   const sources = new Map<string, Set<string>>();
   for (const {text, namespace, service, name} of users) {

@@ -43,7 +43,11 @@ export function constraintOf(line: number, words: readonly string[]): Element | 
 const isScore = (word: string): boolean => /^[^$].*:$/.test(word);
 const isPair = (word: string): boolean => /^[$\w-]+=/.test(word);
 
-/** Reads `colocation ID SCORE: a b`, or `order ID KIND: a ( b c ) d:promote` with sets. */
+/**
+ * Converts a `colocation` or `order` statement to a CIB constraint. The statement names either two
+ * resources, as in `colocation ID SCORE: a b`, or resource sets, as in `order ID KIND: a ( b c )
+ * d:promote`.
+ */
 function dependencyOf(line: number, kind: Kind, words: readonly string[]): Element {
   const [id = '', ...rest] = words;
   const score = rest.find(isScore)?.slice(0, -1);

@@ -135,9 +135,9 @@ function levelsOf(cib: Cib, node: string): readonly (readonly string[])[] {
 }
 
 /**
- * Returns the devices that must all succeed to fence the node, if the given device is one of them.
- * In Pacemaker, these are the devices of one fencing level, such as two power outlets. Returns an
- * empty list if the given device is enough by itself.
+ * Some devices can only fence a node together, such as the outlets of its two power supplies.
+ * Pacemaker puts such devices into one fencing level. Returns all devices of the first level that
+ * contains the device `id`. Returns an empty list if that device is enough by itself.
  */
 function partnersOf(cib: Cib, node: string, {id}: Primitive): readonly string[] {
   const own = levelsOf(cib, node).filter((devices) => devices.includes(id));

@@ -28,8 +28,8 @@ const defaults: Readonly<Record<string, (id: string) => readonly Parameter[]>> =
     ['ipc_sock', `/var/run/corosync-qnetd/corosync-qnetd-${id}.sock`],
   ],
   'heartbeat:docker': (id) => [['name', id]],
-  // iSCSI initiators identify the disk by its SCSI id and serial number, so both must stay the
-  // same.
+  // By default, the agent derives the SCSI id and the serial number from the resource id. iSCSI
+  // initiators identify the disk by these two values, so the import must not change them.
   'heartbeat:iSCSILogicalUnit': (id) => [
     ['scsi_id', id.slice(0, 16)],
     ['scsi_sn', md5(id).slice(0, 8)],

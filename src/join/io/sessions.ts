@@ -1,4 +1,7 @@
-/** Both sides of a join. If the join fails, `why` in the result has the reason. */
+/**
+ * Runs the exchange by which a new node joins the cluster, both on the inviting node and on the new
+ * node. If the join fails, the field `why` of the result has the reason.
+ */
 
 import {joinProtocol, type Introduction, type JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';

@@ -1,7 +1,8 @@
 /**
- * Writes the journal. A record is confirmed when it is on disk. Records that arrive together are
- * written together. If a write fails, the next write first removes the incomplete data. So the
- * journal continues automatically when there is free space again.
+ * Writes the journal. A record is confirmed only after it has reached the disk. Records that arrive
+ * together are written together. If a write fails, for example on a full disk, the next write first
+ * removes the incomplete data. So the journal continues automatically once there is free space
+ * again.
  */
 
 import {constants} from 'node:fs';

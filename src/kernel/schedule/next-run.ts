@@ -25,8 +25,9 @@ export interface RunQuestion {
 /** The number of days that are searched. The next 29th of February is at most eight years away. */
 const aheadDaysMax = 3_000;
 /**
- * If a start time falls into an exclusion (a `!` entry), the search moves to the end of that
- * exclusion, where the next one may begin. After this many moves it gives up on the time window.
+ * Maximum number of exclusions (`!` entries) that the search skips within one time window. A start
+ * time inside an exclusion is moved to the end of that exclusion, but the new time can lie inside
+ * another exclusion. After this many moves, the search gives up on the window.
  */
 const exclusionsMax = 64;
 
@@ -73,8 +74,8 @@ function momentIn(
   if (isOnce && hasRun) return null;
   const spreadMs = range.isSpread && isOnce ? share(question.spread, day) * lengthMs : 0;
   const againMs = lastMs === null ? fromMs : lastMs + range.intervalMs;
-  // The run may start later than the beginning of its window. This catches up on a run that was
-  // missed because no daemon was running.
+  // If the window has already begun at `fromMs`, the run is placed in the rest of the window. This
+  // catches up on a run that was missed because no daemon was running.
   let atMs = Math.max(fromMs, againMs, window.beginMs + Math.floor(spreadMs));
   for (let count = 0; count < exclusionsMax && atMs < window.endMs; count += 1) {
     const leaveMs = endOfExclusion(exclusions, atMs, clock);
@@ -124,7 +125,10 @@ function fitsDay({weekdays, monthDay}: DayRule, number: number): boolean {
   return date.day === (monthDay > 0 ? monthDay : daysOfMonth(date) + 1 + monthDay);
 }
 
-/** Returns a pseudo-random number from 0 to 1, derived only from the name and the day. */
+/**
+ * Returns a pseudo-random number from 0 to 1, used to spread runs over a time window. The same name
+ * and day always give the same number.
+ */
 function share(name: string, day: number): number {
   return hashName(`${name} ${day}`) / 2 ** 32;
 }

@@ -27,9 +27,9 @@ export class ByHand implements Observer {
   /** The frozen or drained nodes as `node`, and the frozen services as `node/service`. */
   readonly #frozen = new Set<string>();
   /**
-   * Manually started instances that are no longer exempt from rule S1, as `node/service`. An
-   * instance loses its exemption if a daemon should have known of it, but started the service on
-   * another node anyway.
+   * Manually started instances that a daemon has ignored, as `node/service`: the daemon should have
+   * known of the instance, but started the service on another node anyway. These instances are no
+   * longer exempt from rule S1 ("at most one node runs a service").
    */
   readonly #ignored = new Set<string>();
 
@@ -124,8 +124,9 @@ export class ByHand implements Observer {
   }
 
   /**
-   * Returns the time by which a probe on `node` must have detected the manually started service.
-   * Probes run at regular intervals, and when a freeze ends.
+   * Returns the deadline for `node` to detect the manually started service. The deadline follows
+   * from the end of a freeze, which triggers a probe, or else from the regular probe interval.
+   * Infinity if neither leads to a probe.
    */
   #seenMs(node: NodeName, service: ServiceConfig, sinceMs: number): number {
     const fromMs = this.#visibleMs(node, service, sinceMs);

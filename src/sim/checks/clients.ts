@@ -23,8 +23,8 @@ interface Way {
   isOpen: boolean;
   sinceMs: number;
   /**
-   * The time of the last change of `isOpen`. Equal to `sinceMs`, except that it is -Infinity before
-   * the first change.
+   * The last time at which `isOpen` had the opposite value. This equals `sinceMs`, or is -Infinity
+   * if `isOpen` has never changed.
    */
   otherMs: number;
 }
@@ -36,8 +36,8 @@ const lookEveryMs = 1_000;
  */
 const orderMs = 60_000;
 /**
- * Rule L10 demands a minimum time between two moves. That time is multiplied by this factor, so
- * that a node whose clock runs slightly fast does not violate the rule.
+ * Rule L10 demands a minimum time between two moves of a service. The check shortens that time by
+ * this factor, so that it does not report a node only because its clock runs slightly fast.
  */
 const clockShare = 0.998;
 
@@ -107,9 +107,9 @@ export class Clients implements Observer {
     const service = services.find((one) => one.name === name);
     if (service?.track === undefined || name === null) return;
     const {to} = data['command'] as {readonly to: NodeName};
-    // The longest time that a node needs to notice that clients can no longer reach it, or can
-    // reach it again. To find out, the node checks its network interface, and then sends up to
-    // three pings to a gateway.
+    // The longest time that a node needs to notice that it has become unreachable for clients, or
+    // reachable again. This covers a check of its network interface, followed by up to three pings
+    // to a gateway.
     const newsMs = interfaceLookMs + 4 * timing.beatMs + timing.stallMs;
     const wordMs = newsMs + 3 * timing.deadMs;
     if (atMs - this.#lastMs(node, false, atMs) > newsMs) {

@@ -45,9 +45,9 @@ export class FenceFirst implements Observer {
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
     this.#shots.delete(`${node}/${over}`);
-    // `#ordered` holds the saved decisions to fence. Each call of the fence agent needs its own
-    // decision, so delete the entry when it is used. A restarted daemon reuses attempt numbers, and
-    // could otherwise pass this check with a decision of the previous daemon.
+    // Each call of the fence agent needs its own saved decision to fence, and uses it up. A
+    // restarted daemon reuses attempt numbers, so a decision left in `#ordered` by the previous
+    // daemon could let it pass this check.
     if (this.#ordered.delete(`${node}/${over}/${attempt}`)) return;
     this.#fail(
       node,
@@ -77,9 +77,9 @@ export class FenceFirst implements Observer {
       );
       return;
     }
-    // The takeover is wrong if the peer has sent a heartbeat after it was reported off. Use the
-    // time at which the heartbeat was created, because one from before the power-off may arrive
-    // later.
+    // The takeover is wrong if the peer sent a heartbeat after the fence agent had reported the
+    // peer as off. Compare the time at which the heartbeat was created, because a heartbeat sent
+    // before the power-off can arrive after the report.
     const spoke = this.#ledger.heardMade(node, over).atMs > shot.atMs;
     if (spoke && this.#ledger.heardMs(node, over) > shot.atMs)
       this.#fail(node, `this node took over although ${over} sent a heartbeat after being fenced`);

@@ -34,8 +34,8 @@ export class FrozenSilence implements Observer {
   }
 
   /**
-   * Reloads the saved freezes when a daemon starts. An unsaved freeze was lost when the previous
-   * daemon exited.
+   * When a daemon starts, resets this check's record of the node's freezes to what the node has
+   * saved. A freeze that the previous daemon did not save no longer applies.
    */
   onDaemon(node: NodeName, event: DaemonEvent): void {
     if (event !== 'up') return;

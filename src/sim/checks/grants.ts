@@ -31,8 +31,8 @@ export class Grants implements Observer {
   readonly #decided = new Map<string, Known>();
   readonly #begun = new Set<string>();
   /**
-   * For each `node/service` with a failed stop, the value of `Ledger.turn` when the service entered
-   * STOP_FAILED.
+   * When each service entered STOP_FAILED, as a value of the logical clock `Ledger.turn`. The key
+   * is `node/service`.
    */
   readonly #latched = new Map<string, number>();
 
@@ -69,8 +69,8 @@ export class Grants implements Observer {
   }
 
   /**
-   * Before the first script of an action is called, the action and its reason must be saved. For a
-   * start, the epoch must be saved too.
+   * Checks that the daemon has saved an action and its reason before it calls the action's first
+   * script. For a start that is not a repair, the epoch must have been saved too.
    */
   onScript({node, plan, atMs}: ScriptCall): void {
     const key = `${node}/${plan.id}`;
@@ -229,7 +229,8 @@ interface Start {
 /** What the starting node knew at the moment when it decided to start the service. */
 interface Known {
   /**
-   * For each peer, the creation time of its newest heartbeat that had reached the starting node.
+   * For each peer: the time at which that peer created the newest heartbeat that the starting node
+   * had received from it.
    */
   readonly heardMs: ReadonlyMap<NodeName, number>;
   /**

@@ -21,8 +21,8 @@ import type {Report} from './rule.ts';
 
 const lookEveryMs = 1_000;
 /**
- * Rule L7 is suspended for this many ms after an operator's command, because the command may be the
- * reason why the service is stopped.
+ * For this many ms after an operator's command, a service that stays stopped does not violate rule
+ * L7, because the command might be what stopped it.
  */
 const orderMs = 60_000;
 
@@ -122,14 +122,18 @@ export class Idle implements Observer {
     return !barred && self?.frozen === false && !self.drained && seen.clusterFrozen === null;
   }
 
-  /** True if the disaster site ran the service last. Then only an operator can start it. */
+  /**
+   * True if the service last ran on a node of the disaster site (`drpnodes`). Only an operator can
+   * then start the service again.
+   */
   #isOfDisasterSite({name, drpnodes}: ServiceConfig): boolean {
     return drpnodes.some((node) => this.#ledger.facts(node, name)?.owner === true);
   }
 
   /**
-   * False if an earlier start has failed on this node and no retry can succeed yet, because an
-   * operator must first run `ha clear` or the start script is still broken. Otherwise true.
+   * True if the service can be expected to start on this node. It can not if a start has already
+   * failed here, and either an operator must first run `ha clear` or the start script is still
+   * broken.
    */
   #canStart(node: NodeName, {name, resources, retry, failureMemoryMs}: ServiceConfig): boolean {
     const {world} = this.#ledger;

@@ -231,8 +231,8 @@ export class Ledger implements Observer {
 
   /**
    * True if a fence device has falsely reported `node` as off, and the daemons had no way to detect
-   * that. A device in mode `stranger` (see bmc.ts) does not count, because the daemons must detect
-   * that it is not connected to the node.
+   * that. A false report from a device that is not connected to the node at all (mode `stranger` in
+   * bmc.ts) does not count: the daemons are expected to detect that fault.
    */
   isLiedAbout(node: NodeName): boolean {
     return this.#liedAbout.has(node);

@@ -103,8 +103,8 @@ function checkTrue(
     const state = instance(seen, service, node)?.state;
     const active = world.machine(node).isActive(service.name);
     const self = seen.nodes.find((one) => one.local);
-    // A frozen node does not react to a failed resource, so it may report STARTED for a service
-    // that is down.
+    // A frozen node does not react to a failed resource. It can therefore report STARTED for a
+    // service that is down, and this check does not count that as an error.
     const frozen = self?.frozen === true || seen.clusterFrozen !== null;
     const wrong =
       (state === 'STARTED' && !active && !frozen) ||

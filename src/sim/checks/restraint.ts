@@ -68,8 +68,8 @@ export class Restraint implements Observer {
   }
 
   #noteRecord({kind, node, service, cause, data}: RecordEntry, atMs: number): void {
-    // Ignore commands that the daemon has issued itself. A command lifts the ban on a quick second
-    // takeover (rule L3), but only if it comes from an operator.
+    // Rule L3 forbids a second takeover soon after the first, unless an operator has given a
+    // command in between. Commands that the daemon has issued itself do not count, so ignore them.
     if (data['actor'] === 'understudy') return;
     if (service === null) {
       // A command for a whole node also counts for each of its services.
@@ -81,7 +81,8 @@ export class Restraint implements Observer {
       this.#checkDamping(node, service, atMs);
     } else if (kind === 'transition') {
       if (cause.reason === 'lease-lost') this.#checkLease(node, service);
-      // A restarted daemon may find the service already running. That does not count as a start.
+      // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
+      // for example, if a restarted daemon finds the service already running.
       const isFound = data['from'] !== 'STARTING' && data['to'] === 'STARTED';
       if (!isFound) this.#noteState(node, service, {to: String(data['to']), atMs});
     }
@@ -118,8 +119,8 @@ export class Restraint implements Observer {
     const taken = this.#taken.get(key);
     if (taken === undefined) return;
     const sinceMs = atMs - taken.atMs;
-    // It counts as a repeated takeover only if another node ran the service in between, and this
-    // node has learned that from a heartbeat.
+    // This takeover counts as a repeated one only if another node has started the service since
+    // this node's previous takeover, and this node has learned of that start from a heartbeat.
     const isMove = [...taken.since].some(
       ([other, turn]) => this.#ledger.heardMade(node, other).turn >= turn,
     );

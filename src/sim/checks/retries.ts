@@ -20,9 +20,10 @@ export class Retries implements Observer {
   constructor(services: readonly ServiceConfig[], report: Report) {
     this.#report = report;
     for (const {name, retry, failureMemoryMs} of services) {
-      // Add up how often a start can fail and how often it can be refused, since both lead to
-      // START_FAILED. If `retry` is configured, its delays apply to both. Otherwise a failed start
-      // is retried after `failureMemoryMs`, and a refused start with the default delays.
+      // `most` is how often the service is allowed to reach START_FAILED within `windowMs`. Both
+      // failed and refused starts lead to that state. If `retry` is configured, its delays apply to
+      // both. Otherwise the two counts are added: a failed start is retried after
+      // `failureMemoryMs`, and a refused start with the default delays.
       const failures = retry === undefined ? triesWithin(failureMemoryMs) : 0;
       const most = failures + pausesWithin(retry ?? retryDefaults);
       this.#mostOf.set(name, most);
@@ -70,9 +71,10 @@ function triesWithin(memoryMs: number): number {
 }
 
 /**
- * Returns how many failed starts are allowed in ten minutes, given the retry delays, which double
- * after each failure. The result is twice the computed number, for two reasons: the delay is reset
- * after a period without failures, and refused starts have a separate series of delays.
+ * Returns the limit for failed starts within ten minutes. It first counts the attempts that fit
+ * into that time when the retry delay doubles after each failure. The limit is twice this count,
+ * because a correct daemon can try more often: it resets the delay after a period without failures,
+ * and it keeps a separate delay for refused starts.
  */
 function pausesWithin({startRetries, retryDelayMs, retryDelayMaxMs}: StartRetries): number {
   let pauses = 0;

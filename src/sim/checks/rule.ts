@@ -38,8 +38,8 @@ export interface Violation {
   readonly service: ServiceName | null;
   readonly text: string;
   /**
-   * Identifies a defect that can produce different messages. If `kind` is set, `isSameDefect`
-   * compares it instead of `text`.
+   * A fixed name for a defect whose `text` can differ from one violation to the next. If it is set,
+   * `isSameDefect` compares this name instead of `text`.
    */
   readonly kind?: string;
 }

@@ -22,7 +22,10 @@ import type {ByHand} from './by-hand.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
-/** While a service runs on two nodes, the exceptions are checked at this interval, in ms. */
+/**
+ * A service is allowed to run on two nodes only in the cases listed above. For as long as it runs
+ * on two, the simulator checks at this interval, in ms, that one of those cases still applies.
+ */
 const lookMs = 50;
 /** The timeout for a write to disk, in ms. */
 const commitMsMax = 5_000;
@@ -30,9 +33,9 @@ const commitMsMax = 5_000;
 interface Dual {
   readonly sinceMs: number;
   /**
-   * Nodes that run the service while it is frozen there, and are exempt from rule S1. A node is
-   * added if a second node runs the service too, and has not yet received a heartbeat that reports
-   * the freeze.
+   * Nodes that are exempt from rule S1 (a service runs on one node only) because the service is
+   * frozen on them. A node is added if a second node also runs the service and that second node has
+   * not heard of the freeze yet.
    */
   readonly frozen: Set<NodeName>;
 }
@@ -101,9 +104,10 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service violates rule S1. `bare` lists the nodes that run the service without an
-   * exemption. Two such nodes violate the rule. For the classes `address` and `none`, they must
-   * also have been in contact for some time.
+   * True if the service runs on two nodes in violation of rule S1 (docs/simulator.md). `bare` lists
+   * the nodes that run the service and are not exempt from the rule. For the classes `data` and
+   * `exclusive`, any two such nodes are a violation. For `address` and `none`, they are a violation
+   * only after they have been in contact long enough to resolve the conflict.
    */
   #clash(service: ServiceConfig, bare: readonly NodeName[]): boolean {
     if (service.serviceClass === 'data' || service.serviceClass === 'exclusive') {
@@ -121,8 +125,8 @@ export class SingleEffect implements Observer {
     node: NodeName,
     seen: {readonly active: readonly NodeName[]; readonly dual: Dual},
   ): boolean {
-    // The fence device has falsely reported `node` as off, so the other nodes can not know that
-    // `node` is still running.
+    // A second instance is excused if the fence device has falsely reported `node` as off. The
+    // other nodes can not know that `node` is still running.
     if (this.#ledger.isLiedAbout(node)) return true;
     if (this.#byHand.isExcused(service, node, seen.active)) return true;
     switch (service.serviceClass) {
@@ -167,9 +171,10 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * Returns how many ms a daemon gets, after a pause or a restart, to begin stopping a service that
-   * now also runs on another node: one lease duration, one probe and a few seconds. If the previous
-   * daemon was killed during a start or stop, the timeouts of all start and stop scripts are added.
+   * Returns how many ms a daemon has to begin stopping a service that now also runs on another
+   * node. The time counts from the end of the daemon's pause, or from its restart. It is one lease
+   * duration, plus one probe, plus a few seconds. If the previous daemon was killed during a start
+   * or stop, the timeouts of all start and stop scripts are added.
    */
   #returnMs(service: ServiceConfig, node: NodeName): number {
     const leases = leasesOf(this.#ledger.world.config);
@@ -186,9 +191,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service still runs on this node only because its stop has failed, or began on time
-   * but is slow. A node should begin the stop early enough to finish it before its lease expires
-   * (inequality I4 in docs/safety.md).
+   * True if the service is still active on this node only because of a failed or slow stop. A slow
+   * stop counts only if it began on time: early enough that it should have finished before the
+   * node's lease expired (inequality I4 in docs/safety.md).
    */
   #stopsTooLong(service: ServiceConfig, node: NodeName, dual: Dual): boolean {
     const known = this.#ledger.state(node, service.name);
@@ -203,8 +208,9 @@ export class SingleEffect implements Observer {
   }
 
   /**
-   * True if the service is frozen on `node`, and another node runs it too without having heard of
-   * that freeze. The result then stays true until an operator unfreezes the service.
+   * True if the service is frozen on `node` and also runs on another node, which has not yet heard
+   * of the freeze. During this double run, the result stays true even after the other node has
+   * heard, for as long as the service is frozen.
    */
   #isFrozenUnheard(
     service: ServiceConfig,

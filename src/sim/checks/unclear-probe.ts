@@ -1,8 +1,10 @@
 /**
- * Detects a probe that could not determine whether the service runs, because the status script
- * hangs or gave an unclear result. The liveness checks accept that the service stays down in this
- * case: if a node's probe is unclear when the service is unfrozen, no other node starts the service
- * until an operator has checked the node with the unclear probe.
+ * Detects an unclear probe: one that could not determine whether the service runs, for example
+ * because the status script hangs.
+ *
+ * The liveness checks use this to accept that a service stays down. If the probe on one node is
+ * unclear when the service is unfrozen, the other nodes do not start the service until an operator
+ * has checked that node.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';

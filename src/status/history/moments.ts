@@ -24,9 +24,9 @@ type Told = Pick<Moment, 'tone' | 'title'> | null;
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
   /**
-   * A start appears in the journal before the records that hold its proof (`verdict` and `plan`).
-   * To add the proof to the start later, this map remembers where the latest start is: it maps
-   * "SERVICE NODE" to an index in `moments`.
+   * Maps "SERVICE NODE" to the index in `moments` of the service's latest start on that node. The
+   * journal records the proof (`verdict` and `plan`) only after the start, so the start must be
+   * found again to add the proof to it.
    */
   const starts = new Map<string, number>();
   for (const record of records) {

@@ -76,8 +76,8 @@ interface Open {
 const goneStates = new Set(['silent', 'dead', 'left']);
 
 /**
- * Returns the periods of all services, except those in which a service was stopped. `records` must
- * be sorted by time.
+ * Splits the history of each service on each node into periods with the same state. Periods in
+ * which the service was stopped are left out. `records` must be sorted by time.
  */
 export function stretchesOf(records: readonly EventRecord[], present: Present): readonly Stretch[] {
   const ledger = new Ledger();
@@ -98,9 +98,10 @@ class Ledger {
     const atMs = Date.parse(record.at);
     if (!this.#firstMs.has(node)) this.#firstMs.set(node, atMs);
     if (kind === 'peer') this.#hear(data, atMs);
-    // A daemon start means that the node's previous daemon exited at some unknown time, and may
-    // have left services running. Mark these services as unknown until the new daemon reports their
-    // state.
+    // A daemon start means that the node's previous daemon has exited, and may have left services
+    // running. Mark these services as unknown until the new daemon reports their state. The time of
+    // the exit is not known, so use the time at which the other nodes lost contact with the node,
+    // or else the time of this start.
     if (isDaemonStart(record)) this.#lose(node, this.#goneMs.get(node) ?? atMs);
     if (kind !== 'transition' || service === null) return;
     const {from, to} = data;

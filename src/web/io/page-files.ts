@@ -49,7 +49,10 @@ export async function readPage(folder = pageFolder()): Promise<PageFiles> {
   return files;
 }
 
-/** Returns the directory of the built page. Its relative path is the same from `src` and `dist`. */
+/**
+ * Returns the directory of the built page, `dist/page`. The relative path below works whether this
+ * module runs from `src` or from `dist`.
+ */
 function pageFolder(): string {
   return fileURLToPath(new URL('../../../dist/page/', import.meta.url));
 }

@@ -58,9 +58,9 @@ export function watchTls(
   {renew, say}: {readonly renew: (tls: TlsTexts) => void; readonly say: (text: string) => void},
 ): NodeJS.Timeout {
   let used = first;
-  // The system time at which the current certificate was created, used to compute its age. If the
-  // age is negative, the clock was set back and the certificate may not be valid yet. So it is
-  // renewed in that case too.
+  // The system time at which the certificate in use was loaded or created. A certificate derived
+  // from the cluster key is renewed once its age reaches `ownMsMax`. It is also renewed if its age
+  // is negative: the clock was then set back, so the certificate might not be valid yet.
   let sinceMs = Date.now();
   const look = async (): Promise<void> => {
     const ageMs = Date.now() - sinceMs;

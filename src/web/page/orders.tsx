@@ -57,8 +57,8 @@ function choicesFor({kind, name, status}: OrdersProps): readonly Choice[] {
 }
 
 /**
- * The HTTP status of a command that needs a confirmation. The same request is accepted with
- * `confirm`.
+ * The HTTP status with which the server refuses a command that needs a confirmation. To confirm,
+ * send the same request again with `confirm: true`.
  */
 const needsConfirm = 428;
 

@@ -18,8 +18,8 @@ interface Known extends Advertiser {
   /** The number of advertisements from other senders since the last one from this sender. */
   readonly others: number;
   /**
-   * How often this sender has sent again after another host had sent in between. For example, after
-   * advertisements from the hosts A, B, A, the count for A is 1.
+   * Counts how often this host's advertisements have resumed after one from another host. For
+   * example, after advertisements from the hosts A, B, A, the count for A is 1.
    */
   readonly turns: number;
 }

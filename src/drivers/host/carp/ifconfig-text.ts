@@ -17,8 +17,9 @@ export interface CarpLine {
 const states: readonly string[] = ['MASTER', 'BACKUP', 'INIT'] satisfies CarpState[];
 
 /**
- * Parses the lines about CARP groups, and skips lines in an unknown format. So a group that is
- * missing from the result may still exist: see `isWhole`.
+ * Parses the lines about CARP groups in the output of ifconfig. Lines in an unknown format are
+ * skipped, so a group can exist although it is missing from the result. Check the output with
+ * `isWhole` before you conclude that a group does not exist.
  */
 export function parseCarpLines(text: string): readonly CarpLine[] {
   const found: CarpLine[] = [];

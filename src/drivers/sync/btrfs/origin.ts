@@ -75,10 +75,11 @@ async function promote(
 }
 
 /**
- * True if all other nodes respond, and none has newer data than this node. `last` is the epoch of
- * the local data, and it is compared with the epoch of each other node's data. The service's
- * current epoch is not used for this test: it also grows with a start that fails before writing
- * anything, so up-to-date local data could look outdated.
+ * True if all other nodes respond, and none has newer data than this node. The test compares
+ * `last`, the epoch of the local data, with the epoch of each other node's data.
+ *
+ * Comparing `last` with the service's current epoch would be wrong. Even a start that fails before
+ * writing anything raises the service's epoch, so up-to-date local data could look outdated.
  */
 async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -96,9 +97,9 @@ async function hasNobodyMore(job: BtrfsJob, last: number | null): Promise<boolea
 }
 
 /**
- * True if the subvolume on `node` is missing or empty. Normally, the recorded epochs show whose
- * data is newer. This test is used when neither node has one, because `node` might still hold data
- * from before replication was configured.
+ * True if the subvolume on `node` is missing or empty. This test is used if neither this node nor
+ * `node` has recorded an epoch, so that epochs can not show whose data is newer. Even without an
+ * epoch, `node` could hold data from before replication was configured.
  */
 async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boolean> {
   const {path} = job.resource.dst;
@@ -110,8 +111,10 @@ async function isEmpty(job: BtrfsJob, node: NodeName, store: Store): Promise<boo
 
 /**
  * Makes this node the replication source. If `copy` is not null, the subvolume is first restored
- * from that snapshot. Returns an error message, or null on success. The epoch is written LAST, so
- * that the next start repeats all steps after an interruption.
+ * from that snapshot. Returns an error message, or null on success.
+ *
+ * `writeRun` records the current epoch, which marks the work as done. It must come LAST, so that
+ * the next start repeats all steps after an interruption.
  */
 async function takeUp(job: BtrfsJob, store: Store, copy: CopyPoint | null): Promise<string | null> {
   return (

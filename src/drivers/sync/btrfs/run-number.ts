@@ -1,6 +1,7 @@
 /**
- * Records the epoch of the last start that used the subvolume on this node. The number is stored as
- * the target of a symbolic link, because a link, unlike a file, can not be half written.
+ * Records the epoch of the last start that used the subvolume on this node. The epoch is a number
+ * that grows with each start of the service. It is stored as the target of a symbolic link, because
+ * a link, unlike a file, can not be half written.
  */
 
 import {lookAt, order, type BtrfsJob, type Store} from './store.ts';
@@ -15,8 +16,9 @@ export async function writeRun(job: BtrfsJob, {top, folder}: Store): Promise<str
 }
 
 /**
- * Records the current epoch if none is recorded yet. Normally the start records it. It is missing
- * if replication was configured while the service was already running.
+ * Records the current epoch if none is recorded yet. Normally the epoch is recorded when the
+ * service starts. That has not happened if replication was configured while the service was already
+ * running.
  */
 export async function noteRun(job: BtrfsJob): Promise<void> {
   const {src} = job.resource;

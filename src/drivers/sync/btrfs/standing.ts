@@ -13,15 +13,15 @@ interface Standing {
    */
   readonly copy: CopyPoint | null;
   /**
-   * The epoch of the data that a start on this node would use, provided that this node has all
-   * writes of that epoch. 0 if this node has no data from any run of the service. Null if the
-   * received snapshot is not final, so that later writes could be missing.
+   * The epoch of the data that a start on this node would use. 0 if this node has no data from any
+   * run of the service. Null if the start would use a received snapshot that is not final (taken
+   * when the service stopped), because such a snapshot may lack the last writes of its epoch.
    */
   readonly last: number | null;
   /**
-   * The time up to which this node has the service's data: the time of the received snapshot, or of
-   * the final snapshot that this node took when it stopped the service. Null if a start would use
-   * the local subvolume and there is no such final snapshot.
+   * The time up to which this node has the service's data. If `copy` is set, this is the time of
+   * that snapshot. Otherwise it is the time of the final snapshot that this node took when it
+   * stopped the service, or null if there is no such snapshot.
    */
   readonly asOfMs: number | null;
 }

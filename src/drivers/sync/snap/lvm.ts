@@ -62,8 +62,9 @@ function volumeOf(job: PlaceJob, origin: Row, fsType: string): Volume {
   const name = snapshotName(job, path);
   const snapshot = `${origin.group}/${name}`;
   const tag = `ha_snap:${context.service.name}:${resource.rid}`.replaceAll(/[^\w+.:#-]/g, '_');
-  // A volume that is tagged with this node's name indicates that LVM only activates volumes with
-  // this tag. So give the snapshot the same tag, or it could not be activated.
+  // If the origin volume has this node's name as a tag, give the snapshot that tag too. Such a tag
+  // suggests that LVM on this node activates only volumes that have it, so an untagged snapshot
+  // could not be activated.
   const tags = [tag, ...(origin.tags.includes(host.node) ? [host.node] : [])];
   // The snapshot of a thin volume (type `V`) gets LVM's "activation skip" flag, so that activating
   // the volume group later leaves it inactive. `--ignoreactivationskip` still activates it this one

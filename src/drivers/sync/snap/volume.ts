@@ -23,8 +23,9 @@ export interface Volume {
   /** Returns whether the snapshot exists, or an error if its name is in use for something else. */
   exists(job: PlaceJob): Promise<Result<boolean, string>>;
   /**
-   * Returns an error message if a part of the folder `inside` would be missing from the snapshot.
-   * Otherwise returns null.
+   * Checks that the snapshot has the whole content of the source folder. `inside` is that folder's
+   * path within the volume. Returns an error message if something is missing, such as the files of
+   * a nested btrfs subvolume. Otherwise returns null.
    */
   lacks?(job: PlaceJob, inside: string): Promise<string | null>;
   /** Why the snapshot has become unusable. Null if it is intact. */

@@ -1,6 +1,6 @@
 /**
- * Lists what a sync would send and delete, and why it would keep the other snapshots. This changes
- * nothing.
+ * The dry run of a ZFS sync. It lists which snapshots the sync would send, which it would delete,
+ * and why it would keep the rest.
  */
 
 import type {KeepRule} from '../../../kernel/retention.ts';

@@ -44,8 +44,9 @@ export async function keepCommon(
   const copy = copyNameOf(job);
   const there = holdTag(copy, null);
   const {nodes, drpnodes} = context.service;
-  // If the service once ran on the receiver, the receiver was the sender then, and set one hold for
-  // each node that it sent to. Collect the tags of those holds, so that they are released too.
+  // The receiving node may have run the service earlier. As the sender of that time, it set one ZFS
+  // hold for each node that it sent to. Collect the tags of those old holds, so that they are
+  // released too.
   const former = [...new Set([...nodes, ...drpnodes])].map((node) => holdTag(copy, node));
   const held = ['zfs', 'hold', ...below(resource), there, `${resource.dst}@${goal.name}`];
   await quietly(job, place, held);
@@ -70,8 +71,9 @@ const bookmarksMax = 3;
 const markedAtOnce = 4;
 
 /**
- * Bookmarks the common snapshot, in case somebody deletes it in spite of its hold. With a bookmark,
- * the next transfer can still be incremental. A bookmark needs no disk space.
+ * Bookmarks the snapshot that the sender and the receiver have in common. A hold protects that
+ * snapshot, but somebody could release the hold and delete the snapshot here. With a bookmark, the
+ * next transfer can still be incremental. A bookmark needs no disk space.
  */
 export async function markCommon(
   job: CopyJob,
@@ -106,9 +108,9 @@ interface Held {
 }
 
 /**
- * Runs `zfs release` for each tag. Returns the snapshots with their remaining number of holds.
- * Once a snapshot has no holds, its remaining tags are skipped: there is nothing left to release,
- * and each needless `zfs release` would cost a new process.
+ * Removes the holds named in `tags` from each snapshot, with one `zfs release` per snapshot and
+ * tag. As soon as a snapshot has no holds left, the other tags are skipped, to avoid starting
+ * needless processes. Returns the snapshots with their remaining number of holds.
  */
 async function release(
   job: CopyJob,
@@ -180,8 +182,8 @@ async function destroyOld(job: CopyJob, place: Place, {dataset, own, rules}: Old
     const some = names.slice(from, from + size);
     const fault = await order(job, place, [...words, `${dataset}@${some.join(',')}`]);
     if (fault === null || some.length === 1) continue;
-    // If one of the snapshots has a clone, the command deletes none of them. So each one is then
-    // deleted separately.
+    // The command for the whole list has failed. One snapshot with a clone is enough for that, and
+    // ZFS then deletes none of them. So try each snapshot separately.
     for (const name of some) await order(job, place, [...words, `${dataset}@${name}`]);
   }
 }

@@ -137,10 +137,10 @@ async function takeUp(job: CopyJob, wasOriginal: boolean): Promise<string | null
 }
 
 /**
- * True if it is certain that no other node has newer data than this node.
- * `last` is the epoch of the last start that used this node's dataset. If a later start has written
- * data on another node, that node's dataset has a higher epoch. A node that does not answer may
- * have newer data.
+ * True if it is certain that no other node has newer data than this node. This compares epochs:
+ * `last` is the epoch of the last start that used this node's dataset, and a dataset that a later
+ * start has written to has a higher one. If a node does not answer, the result is false, because
+ * that node could have newer data.
  */
 async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean> {
   if (last === null) return false;
@@ -154,10 +154,12 @@ async function hasNobodyMore(job: CopyJob, last: number | null): Promise<boolean
     const theirs = await standingOf(job, node, {dataset: resource.dst, tree});
     if (typeof theirs === 'string') return false;
     if (theirs.last !== null) return theirs.last <= last;
-    // The other node's dataset has no epoch to compare with ours, so reason from its origin. If the
-    // service has run on this node (`last` is not 0), a copy on the other node was made from our
-    // dataset and can not be newer. If the service has never run here, that copy came from a third
-    // node, which could have newer data.
+    // The other node's dataset has no epoch to compare with ours, so decide by whether it is a
+    // copy.
+    //
+    // If the service has run here (`last` is not 0), a copy was made from our dataset and can not
+    // be newer. If the service has never run here, a copy must have come from a third node, which
+    // could have newer data.
     if (last !== 0) return theirs.isCopy;
     // If the other node has snapshots taken by this resource, the service has run on that node.
     // OpenSVC's snapshots do not count, because all nodes have them.
@@ -201,7 +203,8 @@ async function takeMarkOff(job: CopyJob): Promise<string | null> {
 
 /**
  * Returns the `fs` resources of the service that use the replicated dataset or one of its children.
- * A copy has no mount points, so the start must set them.
+ * Replication does not transfer mount points, so a start on a replica must set them from these
+ * resources.
  */
 function mountsIn({
   resource,
@@ -265,9 +268,10 @@ const unsent = (why: string): Untimed => ({
 });
 
 /**
- * Sends the last changes to `node`, and marks its copy as complete by storing the epoch in it. If
- * the service may still be running, 0 is stored instead. Returns null if this succeeded, otherwise
- * an error message.
+ * Sends the last changes to `node`, and marks the copy there as complete by storing the epoch in a
+ * ZFS property. If the service might still be running here, more changes could follow, so 0 is
+ * stored instead: the copy does not count as complete. Returns null on success, otherwise an error
+ * message.
  */
 async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   const {kind, detail, hasArrived} = await copyTo(job, node);

@@ -49,8 +49,8 @@ export async function standingOf(
 }
 
 /**
- * Writes the current epoch to the dataset if it has none. That is the case if the [sync#N] section
- * was added while the service was running.
+ * Writes the current epoch to the dataset, unless the dataset already has an epoch of its own. The
+ * epoch is missing if the [sync#N] section was added while the service was running.
  */
 export async function noteRun(job: CopyJob): Promise<void> {
   const {src} = job.resource;

@@ -16,8 +16,8 @@ export async function takeSnapshot(job: CopyJob): Promise<Untimed> {
 }
 
 /**
- * Deletes the new snapshot from the excluded datasets. The snapshot includes them because it must
- * be recursive to capture all datasets atomically.
+ * Deletes the new snapshot from the excluded datasets. To capture all datasets atomically, the
+ * snapshot is taken recursively, and a recursive snapshot can not leave any dataset out.
  */
 async function dropExcluded(job: CopyJob, name: string): Promise<void> {
   const {src, exclude} = job.resource;

@@ -37,9 +37,9 @@ export async function transfer(
     return {kind: 'broken', text: sentence({program, result, deadlineMs})};
   }
   const [receiver = '', ...others] = results.map(({stderr}) => complaintsOf(stderr));
-  // `zfs receive -o` sets the property that marks the dataset as a replica. If the receiver runs an
-  // older version of `ha dr serve`, it refuses the options -o and -x. Then repeat the transfer
-  // without them. The property is set after the transfer instead.
+  // Normally, `zfs receive -o` sets the property that marks the dataset as a replica. An older
+  // version of `ha dr serve` on the receiver refuses the options -o and -x. In that case, repeat
+  // the transfer without these options. The property is then set after the transfer.
   if (what.mark !== null && /^ha: refused: receive -[ox] /m.test(receiver)) {
     return transfer(job, place, {...what, mark: null});
   }

@@ -1,8 +1,9 @@
 /**
- * `[sync#N]` with `type = zfs`. Each sync takes one snapshot of all datasets. Then each node
- * receives the changes since the last snapshot that it shares with this node.
- * The new snapshot is held BEFORE it is sent, because both resuming an interrupted transfer and the
- * next incremental transfer need it.
+ * The driver for `[sync#N]` with `type = zfs`. Each sync takes one snapshot of all datasets. Then
+ * each receiver gets the changes since the last snapshot that it shares with this node.
+ *
+ * `zfs hold` protects the new snapshot from deletion BEFORE it is sent. The snapshot is needed to
+ * resume an interrupted transfer, and as the base of the next incremental transfer.
  */
 
 import type {ZfsCopyResource} from '../../../config/resources/sync-zfs.ts';
