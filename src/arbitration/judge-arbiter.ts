@@ -28,7 +28,7 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
     return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
   }
   if (member.keeping) {
-    const detail = `${peer.node} has recorded in ${medium} that it left its services running on purpose`;
+    const detail = `${peer.node} has recorded in ${medium} that it left its services running`;
     return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;

@@ -34,9 +34,7 @@ export function checkStored(
       told.add(path);
       if (fault.isMissing) {
         const command = fillCommand(value, value.path ?? objectPath(value));
-        const hint =
-          'Write the value into the file. On an OpenSVC node, ' +
-          `you can do that with: ${command}`;
+        const hint = `Write the value into the file. On an OpenSVC node, type: ${command}`;
         report(
           'HA_CONF_VALUE_MISSING',
           place,

@@ -96,5 +96,7 @@ const typeOfKey = new Map([
  */
 export function typeHint(key: string, section: string): string | null {
   const type = typeOfKey.get(`${section.split('#')[0]} ${key}`);
-  return type === undefined ? null : `This key is valid only in a section that has type = ${type}.`;
+  return type === undefined
+    ? null
+    : `This key belongs to another resource type. Write type = ${type}.`;
 }

@@ -1,7 +1,7 @@
 /**
  * Checks each heartbeat that comes from a link or a shared disk, and records what the heartbeat
  * proves in the sender's `PeerTrack`. Every heartbeat must pass the same checks. A heartbeat that
- * fails a check is counted, and changes nothing else.
+ * fails a check is counted, and never proves that its sender is alive.
  *
  * A heartbeat only proves that its sender is alive if it acknowledges a recent heartbeat of ours.
  * So replays, links that work in one direction only, and delayed packets prove nothing.

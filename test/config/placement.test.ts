@@ -72,13 +72,13 @@ describe('the placement of a service', () => {
       'a circle of parents',
       {a: 'parents = b\n', b: 'parents = c\n', c: 'children = b\nparents = a\n'},
       'these services wait for each other through the key "parents", ' +
-        'so none of them can start: a -> b -> c -> a',
+        'so none of them can\n  start: a -> b -> c -> a',
     ],
     [
       'a circle over nodes',
       {a: 'parents = b@node1\n', b: 'parents = a@node2\n'},
       'these services wait for each other through the key "parents", ' +
-        'so none of them can start: a -> b -> a',
+        'so none of them can\n  start: a -> b -> a',
     ],
     ['an unknown policy', {web: 'placement = best\n'}, '"placement" must be'],
     ['no policy at all', {web: 'placement = none\n'}, '"placement" must be'],

@@ -64,7 +64,8 @@ describe('a driver that answers nonsense', () => {
     expect(gradeWatchdog({...device, ...armed})).toEqual({
       proof: 'P2',
       detail:
-        'new_wdt: if the daemon is killed, the watchdog might be disarmed and not reset the node',
+        'new_wdt: if the daemon is killed, ' +
+        'the watchdog might be disarmed and fail to reset the node',
     });
     await device.release();
     expect(await kernel.state()).toBe('inactive');

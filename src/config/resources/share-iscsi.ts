@@ -209,7 +209,7 @@ function faultOf({
     if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[key]) continue;
     const most = charsMax[key];
     const message = `consist of at most ${most} letters and digits, but is ${quote(value)}`;
-    const valid = value.replaceAll(/[^\w.:-]/g, '_').slice(0, charsMax[key]);
+    const valid = value.replaceAll(/[^\w.:-]/g, '_').slice(0, most);
     return {key, message, hint: `Write ${key} = ${valid}. The characters _ . : - are allowed too.`};
   }
   return null;

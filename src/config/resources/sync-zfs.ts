@@ -114,7 +114,7 @@ function readZfsCopy(
     return null;
   }
   if (targets.includes('local') && !areApart(src, dst)) {
-    const message = `src and dst must not overlap, but src is ${quote(src)} and dst is ${quote(dst)}`;
+    const message = `src and dst must not overlap, but they are ${quote(src)} and ${quote(dst)}`;
     const hint = 'With target = local, both datasets are on this node. Choose a separate dst.';
     report('HA_CONF_BAD_VALUE', values.placeOf('dst'), message, hint);
     return null;

@@ -161,7 +161,7 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     expect(unproved).toMatchObject({kind: 'failed', untouched: true});
     expect(unproved.detail).toContain('node1 is not connected, and there is no proof');
     const alive = await act('node2', 'start', agreed);
-    expect(alive.detail).toContain('Its replica might have newer data');
+    expect(alive.detail).toContain('node1 is not connected, and its replica might have newer data');
     expect(await act('node2', 'start', alone)).toMatchObject({kind: 'done'});
     const seen = await probe('node2');
     expect(seen).toMatchObject({state: 'up', impaired: true});

@@ -144,7 +144,9 @@ describe('the other copy', () => {
       expect(await probe('node1')).toMatchObject({state: 'up', behind: true}),
     );
     writeFileSync(pair.pathOf('node1', 'd1'), Buffer.alloc(131_072, 'newer'));
-    await eventually(async () => expect((await probe('node1')).detail).toContain('not on the'));
+    await eventually(async () =>
+      expect((await probe('node1')).detail).toContain('MB not yet replicated'),
+    );
     await pair.halt('node1');
     await pair.boot('node2');
     await act('node2', 'stop');
