@@ -202,9 +202,8 @@ function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
  */
 function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
   if (own.said !== 'nothing') return false;
-  // A fault can recur, so the other node's note might be about an earlier occurrence. While the
-  // fault lasts, accept only a `problem` note, and treat a `clear` note as old. After the fault has
-  // ended, accept a note only if this node is still retrying its own alert, because the note makes
-  // the retry unnecessary.
+  // The note says that another node has sent an alert, but it might be about an earlier occurrence
+  // of this fault. While the fault lasts, only a `problem` note can be about this occurrence. After
+  // the fault has ended, a note matters only if this node is still retrying its own alert.
   return overMs === null ? said === 'problem' : own.tries > 0;
 }

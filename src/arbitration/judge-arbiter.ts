@@ -42,7 +42,7 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
     const detail = arbiter.present
       ? `${peer.node} holds its lease in ${medium}`
       : `the lease of ${peer.node} in ${medium} has ended, ` +
-        `but this node has not yet marked ${peer.node} as dead there`;
+        `but this node has not yet marked ${peer.node} as dead in ${medium}`;
     return {...wait, detail};
   }
   return attested(peer, arbiter.markedMs);
@@ -57,7 +57,7 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
 function attested(peer: PeerEvidence, markedMs: number): Part {
   const {medium, resetMs} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const noted = `this node marked ${peer.node} as dead there ${ago} ago`;
+  const noted = `this node marked ${peer.node} as dead in the arbiter ${ago} ago`;
   const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};

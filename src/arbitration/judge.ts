@@ -10,6 +10,7 @@
  */
 
 import {formatAge} from '../kernel/duration.ts';
+import {proofMeanings} from '../kernel/proof.ts';
 import type {ReasonCode} from '../kernel/reasons.ts';
 import {judgeArbiter, judgeLeases} from './judge-arbiter.ts';
 import {judgeDisks} from './judge-disk.ts';
@@ -158,7 +159,7 @@ function judgeSilence(peer: PeerEvidence): Part | null {
   if (waitMs === 0) return null;
   const detail =
     `${peer.node} is silent, ` +
-    'but on at least one link or disk the dead time has not passed yet';
+    'but the dead time has not passed yet on at least one link or disk';
   return {...refusal('wait', 'peer-silent-briefly', detail, 'D2'), waitMs};
 }
 
@@ -242,9 +243,8 @@ function enough(question: JudgeQuestion, part: Part): Part {
   if (part.decision !== 'take') return part;
   if (proofRank(proof) < proofRank(need)) {
     const detail =
-      `${question.peer.node} is silent, and the proof that it has stopped the service is too ` +
-      `weak: class ${question.serviceClass} needs ${need}, but there is only ${proof} ` +
-      `(${part.detail})`;
+      `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
+      `${proofMeanings[need]} (${need}). There is only the weaker proof ${proof} (${part.detail})`;
     const reason = weaknessOf(question, proof);
     return {
       ...part,

@@ -104,7 +104,7 @@ export const copyReasons = {
   'primary': 'the volumes on the local array are already writable',
   'promoted-elsewhere': 'the other array was promoted and has newer data',
   'reached': 'the group is already in the requested state',
-  'reverse': 'replication is stopped and the replica is complete, so replication will be reversed',
+  'reverse': 'replication is stopped, and ha now reverses its direction',
   'roles-conflict': 'the two arrays report contradictory states of the group',
   'split': 'the links between the arrays are down, but this command needs both arrays',
   'step': 'ha sends the next command of the operation to the array',

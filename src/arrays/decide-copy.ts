@@ -151,8 +151,8 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
     const hint =
       role === 'Primary-Rev'
         ? '. The group was promoted by a failover. To discard the data written ' +
-          `on ${here.array} since then, run: ${loss}. To keep that data and overwrite ` +
-          'the other array with it, run: ' +
+          `on ${here.array} since the failover, run: ${loss}. To keep that data and overwrite ` +
+          'the copy on the other array, run: ' +
           recoverLine(here)
         : '';
     const text =

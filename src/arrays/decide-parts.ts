@@ -111,5 +111,5 @@ export function lossText(group: CopyGroup, nowMs: number): string {
   }
   if (group.mode.known !== 'Periodic')
     return 'the local copy lacks the data written since replication stopped';
-  return 'the array does not report its last sync, so the local copy might be far out of date';
+  return 'the array does not report the last sync time, so the local copy might be far out of date';
 }

@@ -74,11 +74,11 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
   const reason = wasPromoted ? 'promoted-elsewhere' : 'roles-conflict';
   const force = wasPromoted ? '' : ' --force';
   const there =
-    `To use the data on ${group.target}: ha start ${service} --node ` +
+    `To use the data on ${group.target}, type: ha start ${service} --node ` +
     `${nodeOf(group, order)}${force}`;
   const ways =
     `${there}. To use the data on ${here.array} and lose what was written on ` +
-    `${group.target}: ${forcedStart(order)}`;
+    `${group.target}, type: ${forcedStart(order)}`;
   return decide('refused', reason, `${text}. ${ways}`);
 }
 
@@ -164,7 +164,7 @@ function whileStarted(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
   }
   const text =
     `the array ${order.here.array} can reach the array ${partner.at.array}: ` +
-    'stopping replication in order to reverse it';
+    'stopping replication to reverse its direction';
   return run('stop', where, {reason: 'step', text});
 }
 

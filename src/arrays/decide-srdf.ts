@@ -60,7 +60,7 @@ const run = ({side, state}: Known, line: string, takes = false): SrdfDecision =>
 };
 const unfit = ({side, state}: Known, {intent}: SrdfOrder): SrdfDecision =>
   refuse(
-    `${side} on this node, and its pair state is ${state}; ` +
+    `${side} on this node, and the pair state is ${state}; ` +
       `the action "${intent}" is not possible in this state`,
   );
 
@@ -75,7 +75,7 @@ function startFirst(known: Known): SrdfDecision {
   // was promoted. A promotion of R2 also makes the local devices read-only, so check for that too.
   if (word === 'failedover' || writable === false) {
     const text =
-      `R1 on this node, and its pair state is ${state}; ` +
+      `R1 on this node, and the pair state is ${state}; ` +
       'the R2 side was promoted and has newer data';
     return refuse(
       `${text}. Start the service on a node that uses the R2 array, or copy the data back to R1: ` +
@@ -86,7 +86,7 @@ function startFirst(known: Known): SrdfDecision {
   return fine.includes(word)
     ? done(known)
     : refuse(
-        `R1 on this node, and its pair state is ${state}; a start is not possible in this state`,
+        `R1 on this node, and the pair state is ${state}; a start is not possible in this state`,
       );
 }
 
@@ -100,7 +100,7 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
     return order.forced
       ? done(known)
       : refuse(
-          `R2 on this node, and its pair state is ${state}; ` +
+          `R2 on this node, and the pair state is ${state}; ` +
             `both R1 and R2 are writable, so their data might differ. ${way}`,
         );
   }
@@ -111,18 +111,18 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
     if (known.writable === true) return done(known);
     if (known.writable === null)
       return refuse(
-        `R2 on this node, and its pair state is ${state}; ` +
+        `R2 on this node, and the pair state is ${state}; ` +
           'ha can not tell whether the local devices are writable, ' +
-          'because their states differ or are unknown',
+          'because they are not all in the same state, or ha does not recognize their state',
       );
     if (order.forced) return run(known, 'failover', true);
     return refuse(
-      `R2 on this node, and its pair state is ${state}; ` +
+      `R2 on this node, and the pair state is ${state}; ` +
         `the local copy lacks the data written since replication stopped. ${way}`,
     );
   }
   return refuse(
-    `R2 on this node, and its pair state is ${state}; a start is not possible in this state`,
+    `R2 on this node, and the pair state is ${state}; a start is not possible in this state`,
   );
 }
 

@@ -16,7 +16,7 @@ export const agentCodes = {
   HA_CONF_OCF_PARAMETER: {
     severity: 'warning',
     sentence: 'An [ocf#N] section has a key that neither ha nor the agent knows.',
-    remedy: 'Correct the key\'s name. To list the agent\'s parameters, run it with "meta-data".',
+    remedy: 'Correct the key\'s name. Run the agent with "meta-data" to list its parameters.',
   },
   HA_CONF_OCF_REQUIRED: {
     severity: 'error',
@@ -25,7 +25,7 @@ export const agentCodes = {
   },
   HA_CONF_OCF_VALUE: {
     severity: 'warning',
-    sentence: 'A parameter of an agent has the wrong type.',
+    sentence: 'The value of an agent parameter has the wrong type.',
     remedy: 'Correct the value.',
   },
   HA_CONF_OCF_DEPRECATED: {

@@ -168,13 +168,14 @@ function mailOf(values: Values, report: Report): MailWay | null {
   const strange = to.find((word) => !isAddress(word));
   if (to.length === 0 || strange !== undefined) {
     const found = quote(strange ?? '');
-    const message = `the key "mail" must list addresses such as ops@example.com, found ${found}`;
+    const rule = 'the key "mail" must list addresses such as ops@example.com';
+    const message = `${rule}, but ${strange === undefined ? 'lists none' : `contains ${found}`}`;
     report('HA_CONF_BAD_VALUE', values.placeOf('mail'), message);
     return null;
   }
   const from = values.get('from');
   if (from !== null && !isAddress(from)) {
-    const found = `found ${quote(from)}`;
+    const found = `but is ${quote(from)}`;
     const message = `the key "from" must be an address such as ha@example.com, ${found}`;
     report('HA_CONF_BAD_VALUE', values.placeOf('from'), message);
     return null;

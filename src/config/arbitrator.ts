@@ -114,7 +114,7 @@ function checkEndpoints(endpoints: readonly string[], place: Place, report: Repo
   if (endpoints.length === 2) {
     const message =
       '"endpoints" lists two etcd members. ' +
-      'An etcd cluster of two stops working if either member fails';
+      'With only two members, etcd stops working if either one fails';
     report('HA_CONF_ARBITER_FEW', place, message);
   }
 }

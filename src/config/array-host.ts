@@ -31,7 +31,10 @@ export function arrayProgram({access}: ArrayConfig): readonly string[] {
   return access.method === 'cli' ? [access.program] : [];
 }
 
-/** Checks the files and programs of all arrays. Skips those that are not in `facts`. */
+/**
+ * Checks the files and programs that the storage arrays need. A file or program is skipped if
+ * `facts` has no information about it.
+ */
 export function checkArrayHost(
   arrays: readonly ArrayConfig[],
   facts: HostFacts,

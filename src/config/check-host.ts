@@ -151,7 +151,7 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
       `but its size must be a multiple of ${blocks} blocks`;
     const hint =
       `Make the distance between the slots a multiple of ${blocks} blocks, because ${why}. ` +
-      'The configuration counts in blocks of 512 bytes.';
+      'In the configuration, a block is always 512 bytes.';
     report('HA_CONF_SLOT_UNALIGNED', place, message, hint);
   }
   for (const [node, slot] of disk.config.slotBlock) {
@@ -263,7 +263,9 @@ function checkAnyProgram(
 ): void {
   const faults = any.map((program) => programs?.get(program) ?? '');
   if (any.length === 0 || faults.includes('')) return;
-  const message = `${rid} needs one of the programs ${any.join(', ')}: ${faults.join('; ')}`;
+  const message =
+    `${rid} needs one of the programs ${any.join(', ')}, but none of them can run: ` +
+    faults.join('; ');
   report('HA_CONF_PROGRAM_MISSING', place, message);
 }
 

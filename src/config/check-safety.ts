@@ -3,7 +3,7 @@
  * service needs.
  */
 
-import {proofNeeded, proofRank, type ProofClass} from '../kernel/proof.ts';
+import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../kernel/proof.ts';
 import type {ClusterDraft} from './draft.ts';
 import type {Report} from './findings.ts';
 import {inequalityCodes} from './inequalities.ts';
@@ -80,10 +80,10 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     );
     const [first] = lacking;
     if (first === undefined) continue;
+    const given = proofOf(first);
     const expected =
-      'needs proof that the failed node has stopped its services. Proofs range from P0 (the node ' +
-      `is silent) to P4 (it is off). This class needs ${needed}, ` +
-      `but this configuration can give only ${proofOf(first)}`;
+      `needs proof that ${proofMeanings[needed]} (${needed}). ` +
+      `This configuration can prove only that ${proofMeanings[given]} (${given})`;
     const message = `a takeover of ${named(lacking)} (class ${serviceClass}) ${expected}`;
     report('HA_CONF_PROOF_MISSING', first.place, message);
   }

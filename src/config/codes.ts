@@ -19,7 +19,7 @@ const fileCodes = {
     'Type "chmod o-w" with the path of the directory.',
   ),
   HA_CONF_FILE_WRITABLE: error(
-    'Another user can change a file that the daemon uses, or one of its parent folders.',
+    'Another user can change a file that the daemon uses, or a folder above that file.',
     'Type the command that the finding shows. Then check whether anyone has altered the file.',
   ),
   HA_CONF_FILE_UNREADABLE: error(
@@ -27,7 +27,7 @@ const fileCodes = {
     'The path must be a regular file that the daemon can read.',
   ),
   HA_CONF_FILE_TOO_LARGE: error(
-    'A file is too large for a configuration.',
+    'A configuration file is too large.',
     'Check that this is really a configuration file, and not a log or other data.',
   ),
   HA_CONF_NOT_UTF8: warning(
@@ -76,7 +76,7 @@ const fileCodes = {
   ),
   HA_CONF_MISSING_KEY: error('A required key is missing.', 'Add the key.'),
   HA_CONF_REFERENCE: error(
-    'A {reference} is not allowed in this key, or it names something that does not exist.',
+    'This key does not allow a {reference}, or the reference names something that does not exist.',
     'Correct the name, or replace the reference with a literal value.',
   ),
   HA_CONF_CIRCULAR: error(
@@ -88,7 +88,7 @@ const fileCodes = {
     'Use only numbers, references, quoted text and the operators listed in docs/configuration.md.',
   ),
   HA_CONF_VALUE_TOO_LONG: error(
-    'A value is too long after its references are replaced.',
+    'A value becomes too long when the references in it are expanded.',
     'Shorten the value, or move the commands into a script and set the key to its path.',
   ),
   HA_CONF_SHELL: error(
@@ -96,7 +96,8 @@ const fileCodes = {
     'Put the command into a script, or write: /bin/sh -c "COMMAND".',
   ),
   HA_CONF_ONLY_TASKS: warning(
-    'A service has tasks, but nothing to start. Unlike OpenSVC, ha runs tasks on one node only.',
+    'A service has tasks, but no resource to start. ha runs the tasks on one node only, ' +
+      'while OpenSVC allows them on every node.',
     'To silence this warning, add [fs#1] with type = flag. To run the tasks on every node, ' +
       'define one service per node.',
   ),
@@ -107,7 +108,7 @@ const fileCodes = {
   ),
   HA_CONF_IN_SHELL: note(
     'The command of an application or a task combines several programs, so it runs in /bin/sh.',
-    'No action is needed. But "ha check" does not check programs that run in /bin/sh.',
+    'No action is needed. Note that "ha check" does not check the programs in this command.',
   ),
   HA_CONF_VALUE_REPLACED: warning(
     'ha can not use this OpenSVC setting as written, and uses a substitute value.',
@@ -187,7 +188,7 @@ const openhaCodes = {
     'Use the OpenHA commands to list the lines: "service -s" for services, "hb -s" for heartbeats.',
   ),
   HA_CONF_NO_CHECK_SCRIPT: warning(
-    'A line of the services file has no check script.',
+    'A line of the services file does not name a check script.',
     'Write /bin/true as its fifth field.',
   ),
 } as const satisfies Record<string, CodeEntry>;
@@ -295,7 +296,7 @@ const serviceCodes = {
   ),
   HA_CONF_NO_CHECK: note(
     'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
-    'Write check = true, or check = COMMAND, or add a script such as C10web to SERVICE.d.',
+    'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
     'Two resources of a service would both run the scripts in SERVICE.d.',
@@ -310,8 +311,8 @@ const serviceCodes = {
     'Set "ipdev" to an existing interface. If the name differs between nodes, set ipdev@NODE.',
   ),
   HA_CONF_ENGINE: note(
-    'A container section does not specify podman or docker. Each node uses podman if it ' +
-      'is installed, else docker.',
+    'A container section does not say which engine to use. Each node uses podman if podman ' +
+      'is installed there, and docker otherwise.',
     'Write type = podman or type = docker, so that all nodes use the same engine.',
   ),
   HA_CONF_CONTAINER_NAME: error(
@@ -333,7 +334,7 @@ const serviceCodes = {
   ),
   HA_CONF_ENCAP: error(
     '"encap" is set, but the resource can not run in a container, or the container is unknown.',
-    'Remove "encap" from the resource\'s section, or name a container of the service.',
+    'Remove "encap" from the resource\'s section, or set it to a container of the service.',
   ),
   HA_CONF_STOP_ORDER: warning(
     'The numbers in "stop" give a stop order that is not the reverse of the start order.',
@@ -378,7 +379,7 @@ const serviceCodes = {
     'Correct the reported fault. Until then the resource can not be started or stopped.',
   ),
   HA_CONF_LAUNCHER_NAME: warning(
-    'A script in SERVICE.d is skipped, because its name is invalid or suggests a backup file.',
+    'A script in SERVICE.d is skipped, because it has an invalid name or looks like a backup.',
     'Remove the script, or give it a name such as S10web.',
   ),
   HA_CONF_RUN_AS: warning(
@@ -422,7 +423,7 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_PARAMETER: warning(
     'A section [fence#NODE] has a key that neither ha nor the fence agent knows.',
-    'Correct the name; to list the parameters, call the agent with "-o metadata".',
+    'Correct the key name. To list the keys of the agent, run the agent with "-o metadata".',
   ),
   HA_CONF_FENCE_PASSWORD_MISSING: warning(
     'This host does not have the password file, so this fence level will fail.',

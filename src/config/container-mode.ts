@@ -51,7 +51,7 @@ export function withModeContainer(
   const message =
     'mode = lxc is read as [container#0] with type = lxc; ' +
     'ha does not run the start scripts in /svc/etc/init.d inside the container';
-  const hint = 'Configure the container to start its own programs.';
+  const hint = 'Configure the container so that it starts these scripts itself.';
   report('HA_CONF_VALUE_REPLACED', mode, message, hint);
   const written = document.sections.find(isDefaults)!.entries.filter(({key}) => key === 'vm_name');
   const names = written.some(({scope}) => scope === null)

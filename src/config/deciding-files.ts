@@ -77,7 +77,7 @@ export const otherFiles = {
   proxy: {
     files:
       '`array-proxy.ini`, its certificate and its key. ' +
-      'The certificate and the key may belong to the account that `user` names',
+      'The certificate and the key may belong to the account set in `user`',
     code: null,
   },
   tokens: {files: '`web-tokens`', code: null},

@@ -121,7 +121,8 @@ function faultOf(path: KeyPath, value: string): Result<never> | null {
     );
   }
   if (/\p{Cc}/u.test(value) || value.length > valueCharsMax || value !== value.trim()) {
-    const expected = `one line of at most ${valueCharsMax} characters, not padded with spaces`;
+    const length = `at most ${valueCharsMax} characters`;
+    const expected = `one line of ${length}, without leading or trailing spaces`;
     return refusal('HA_CONF_BAD_VALUE', `expected ${expected}, found ${quote(value)}`);
   }
   return null;

@@ -228,8 +228,8 @@ function commandOf(
   }
   if (trustsExit) {
     const message =
-      'with verify = exit, the exit code of the fence command alone ' +
-      'counts as proof that the node is off';
+      'with verify = exit, ha trusts the exit code of the fence command ' +
+      'and does not check that the node is off';
     report('HA_CONF_FENCE_UNVERIFIED', values.placeOf('verify'), message);
   }
   return off === null ? null : {kind: 'command', off, status: trustsExit ? null : status};

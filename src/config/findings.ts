@@ -88,7 +88,7 @@ function byPlace(left: Finding, right: Finding): number {
 function overflow(count: number): Finding {
   const code: ConfigCode = 'HA_CONF_MORE_FINDINGS';
   const {severity, remedy} = configCodes[code];
-  const limit = `ha shows at most ${findingsMax} of each severity`;
+  const limit = `ha shows at most ${findingsMax} findings of each severity`;
   const message = `${count} more findings are not shown: ${limit}`;
   return {file: '', line: 0, severity, code, message, hint: remedy};
 }

@@ -23,7 +23,7 @@ export interface InitialChoice {
 export function initialClusterConf(choice: InitialChoice): string {
   const {nodes} = choice;
   return `# Configuration of the cluster; the same file on every node.
-# Each key, its range and what it changes: docs/configuration.md. After a change: ha check.
+# Each key, its range and what it changes: docs/configuration.md. Run "ha check" after edits.
 
 [cluster]
 name = ha
@@ -54,7 +54,7 @@ ${nodes.map(fenceOf).join('\n')}
 
 function nodeLines({nodes, openha = []}: InitialChoice): string {
   if (openha.includes('nodes')) return `# The nodes are read from OpenHA's file "nodes".`;
-  const order = 'A service prefers the first node that can run it.';
+  const order = 'A service prefers the first listed node that can run it.';
   return `# Names as "uname -n" prints them. ${order}\nnodes = ${nodes.join(' ')}`;
 }
 
@@ -71,7 +71,7 @@ const proofs = `\
 function heartbeats(choice: InitialChoice): string {
   const {nodes, interfaces = [], disk = null, openha = []} = choice;
   const links = openha.includes('monitor')
-    ? [`# The heartbeats are read from OpenHA's file "monitor". Others can be added here.\n`]
+    ? [`# The heartbeats are read from OpenHA's file "monitor". You can add more here.\n`]
     : [
         '# Heartbeats. Use at least two. They must not share a cable, switch or power supply.\n',
         ...networks(interfaces),

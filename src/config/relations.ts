@@ -105,7 +105,8 @@ function relationFault(
       service === own
         ? `must not name the service ${own} itself`
         : `names the service ${service}, which does not exist`;
-    const hint = didYouMean(service, [...nodesOf.keys()], 'Correct the name, or remove it.');
+    const others = [...nodesOf.keys()].filter((name) => name !== own);
+    const hint = didYouMean(service, others, 'Correct the name, or remove it.');
     return {message, hint};
   }
   if (node === null || nodes.includes(node)) return null;

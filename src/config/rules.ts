@@ -110,7 +110,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I7: {
     formula: 'G >= 2h + d + S',
     protects:
-      'before a node starts a service, it waits for two heartbeats, so that it notices if ' +
+      'a node waits for two heartbeats before it starts a service, to see whether ' +
       'another node is about to start the same service',
     duty: 'must',
     rows: graceRows,
@@ -123,11 +123,11 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       'starts them',
     duty: 'must',
     rows: turnedDownRows,
-    absent: because('neither a lease in etcd nor a lease from a node majority is configured'),
+    absent: because('this cluster does not use leases from etcd or from a node majority'),
   },
   I9: {
     formula: 'T_fence >= sum of delay + timeout x tries',
-    protects: 'a takeover waits for every level of fencing',
+    protects: 'a takeover waits long enough for all fencing attempts',
     duty: 'must',
     rows: none,
     absent: (config) =>
@@ -143,7 +143,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     duty: 'must',
     rows: none,
     absent: fenced(
-      'fencing a peer that was not heard yet needs 3+ nodes and a majority (see startup_fencing)',
+      'a peer that was not heard yet is fenced only by a majority, in a cluster of 3+ nodes ' +
+        '(see startup_fencing)',
     ),
   },
   I11: {
@@ -163,8 +164,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I13: {
     formula: 'dead >= 3h + 2d + S',
     protects:
-      'between healthy nodes, each heartbeat acknowledgement arrives before the previous one ' +
-      'expires',
+      'a healthy node renews its promise not to take over (an acknowledged heartbeat) before ' +
+      'that promise expires',
     duty: 'must',
     rows: promiseRows,
     absent: noLink,
@@ -179,7 +180,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       disks.length > 0 && watchdogs.size > 0
         ? `the storage gets ${time(waitMarginMs)} to finish pending writes; ` +
           `ha can not check that this is enough`
-        : 'no lease with a watchdog is configured',
+        : 'applies only if both a disk lease and a watchdog are configured',
   },
   I15: {
     formula: 'window >= 2 x skew',

@@ -55,7 +55,7 @@ export const safetyCodes = {
   ),
   HA_CONF_ARBITER_FILE: error(
     'This host can not read a certificate, key or password file of the arbiter.',
-    'Install the file so that the user of the daemon can read it.',
+    'Make sure that the file exists and that the daemon can read it.',
   ),
   HA_CONF_ARBITER_WRITABLE: warning(
     'Another user can change a key, password or certificate file of the arbiter.',

@@ -149,9 +149,9 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
   const found =
     resources.length === 0
       ? 'neither'
-      : `neither. Its resources (${rids}) do not count, because they have no up or down state`;
-  const expected = `a section [app#N] or launchers in ${source.folderPath}`;
-  return `the service has nothing to start: it needs ${expected}, but has ${found}`;
+      : `neither. Resources without an up or down state do not count: ${rids}`;
+  const expected = `a section [app#N], or start scripts in ${source.folderPath}`;
+  return `the service has nothing to start: it needs ${expected}. It has ${found}`;
 }
 
 /**

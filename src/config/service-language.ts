@@ -176,7 +176,7 @@ function reportSvcmgr({sections}: IniDocument, report: Report): void {
     if (!entry.raw.includes('{svcmgr}') || entry.key.endsWith('provision')) continue;
     const message =
       `"${entry.key}" contains {svcmgr}, which now calls ha instead of OpenSVC's svcmgr. ` +
-      'Actions such as start, stop and run work, but the actions docker, oci and compliance do not';
+      'ha supports actions such as start, stop and run, but not docker, oci or compliance';
     report('HA_CONF_VALUE_REPLACED', entry, message, hint);
   }
 }

@@ -237,7 +237,7 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
     );
   return nodes.map((node) => [
     {what: `silence of ${node} on every link`, durationMs: silenceMs},
-    {what: 'delay to let the node with more services fence first', durationMs: turnMs(node)},
+    {what: 'delay, so that the node with more services fences first', durationMs: turnMs(node)},
     {what: `fence ${node}, including all retries`, durationMs: fenceMsMax(config, node)},
   ]);
 }

@@ -175,7 +175,7 @@ function checkPeriod(entry: IniEntry, report: Report): number | null {
   const text = entry.raw.startsWith('@') ? entry.raw.slice(1) : entry.raw;
   const valueMs = parseDuration(text, entry.raw.startsWith('@') ? 'm' : 's');
   const hint =
-    'Write only an interval, such as "@1" for one minute. Time windows are not allowed here.';
+    'Write only an interval, such as "@1" (every minute). Time windows are not allowed here.';
   return valueMs ?? bad(entry, 'an interval such as "@10"', report, hint);
 }
 

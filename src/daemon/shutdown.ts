@@ -47,7 +47,9 @@ export function createShutdown(ports: ShutdownPorts): Shutdown {
     orderEnd(actor, ports);
     const deadlineMs = shutdownMs(ports.services());
     setTimeout(() => {
-      log.error(`shutdown timed out after ${deadlineMs} ms: exiting, but services may still run`);
+      log.error(
+        `shutdown timed out after ${deadlineMs} ms: exiting, but services might still be running`,
+      );
       void end(exitCodes.failed);
     }, deadlineMs).unref();
   }

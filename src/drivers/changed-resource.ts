@@ -98,7 +98,7 @@ export class ChangedResources {
     const what = `${old.label(former)} was started before its configuration was changed`;
     return answer(
       'unknown',
-      `${what}, and is still ${seen.state}. To apply the change, type: ` +
+      `${what}. It is still ${seen.state} with the old settings. To apply the change, type: ` +
         `ha restart ${context.service.name}`,
     );
   }

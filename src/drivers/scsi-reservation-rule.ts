@@ -105,9 +105,14 @@ export function judgeLun({keys, holder}: LunSeen, self: Self, paths: number): Lu
   const by = holder === null ? 'nobody' : whose(holder.key, self);
   if (ours > 0 && held)
     return {state: 'up', lost: false, says: coverage(keys, self, {ours, paths})};
+  if (holder !== null && holder.type !== registrantsOnly && isOurs(holder.key)) {
+    const type = holder.type ?? 'unknown';
+    const says = `this node's reservation has type ${type}, but ha uses type ${registrantsOnly}`;
+    return {state: 'unknown', lost: true, says};
+  }
   if (keys.some(anyOurs) || (holder !== null && anyOurs(holder.key))) {
     const says =
-      `this node has an old or current key on the disk, but the reservation is held by ${by}; ` +
+      `the disk has a key of this node (old or current), but the reservation is held by ${by}; ` +
       `this node's current key is registered on ${ours} of ${paths} paths`;
     return {state: 'unknown', lost: true, says};
   }

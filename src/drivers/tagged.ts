@@ -8,7 +8,7 @@ import {neutral} from './verdict.ts';
 
 const leftAlone: StepOutcome = {
   kind: 'done',
-  detail: 'nothing done, because of the tag noaction',
+  detail: 'nothing was done, because the resource has the tag "noaction"',
   durationMs: 0,
   untouched: true,
 };

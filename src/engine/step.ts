@@ -288,7 +288,7 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
   if (engine.storageFault === fault) return;
   engine.storageFault = fault;
   engine.announce = true;
-  const why = cause('journal-refused', fault ?? 'the state directory can be written again');
+  const why = cause('journal-refused', fault ?? 'the state directory is writable again');
   notice(engine, input.failed ? 'alarm' : 'info', null, why);
   // Update the alarms at once. An operator whose command could not be saved is likely to check them
   // next.

@@ -157,7 +157,7 @@ function summaryOf(ground: Ground, played: Played): string {
  */
 export function closedBy({condition}: Pick<FaultForecast, 'condition'>): string {
   return condition === null
-    ? 'Only class data, with a watchdog or fencing, prevents this.'
+    ? 'Only class "data", with a watchdog or fencing, prevents this.'
     : 'Set a lower stop_timeout, or a lease of at least twice the stop_timeout.';
 }
 
@@ -185,7 +185,7 @@ function splitText({owner}: Ground, played: Played): string {
     case 'unattended':
       return `still runs on ${owner}, until the daemon there is back and stops it`;
     case 'asleep':
-      return `also runs on ${owner} once that node resumes, until the daemon there stops it`;
+      return `also runs on ${owner} once that node resumes, until its daemon stops the service`;
     default:
       return `also runs on ${owner}, until the nodes are in contact again and one of them stops it`;
   }

@@ -116,9 +116,10 @@ function guardDays({config, service, weak}: Question): readonly Day[] {
   if (!possible || proofNeeded !== 'P3') return [];
   const isFenced = nodes.every((node) => config.fences.some((fence) => fence.node === node));
   const failing = isFenced
-    ? 'both fencing and its watchdog fail'
-    : 'its watchdog fails (because it is broken, or the node is a paused VM)';
-  const title = `a node loses its links and ${mainstay(config)}; at the same time, ${failing}`;
+    ? 'its watchdog fails and fencing fails too'
+    : 'its watchdog fails (because it is broken or the node is a paused VM)';
+  const lost = `the other nodes and from ${mainstay(config)}`;
+  const title = `a node is cut off from ${lost}; at the same time, ${failing}`;
   const remedy = isFenced ? '' : 'Fencing prevents this.';
   return [{kind: 'split', title, condition: null, remedy}];
 }

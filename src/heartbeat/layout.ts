@@ -140,7 +140,7 @@ export const headerFields: readonly FieldDoc[] = [
   {
     name: 'flags',
     bytes: 2,
-    meaning: 'leaving 1, keeping 2, frozen 4, drained 8, wantAll 16, unfit 32',
+    meaning: 'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {
@@ -153,7 +153,7 @@ export const headerFields: readonly FieldDoc[] = [
   {
     name: 'sequence',
     bytes: 6,
-    meaning: 'frame number, from 1 in each incarnation; all links and disks share one counter',
+    meaning: 'frame number, starts at 1 in each incarnation; all links and disks share one counter',
   },
   {name: 'decisionAge', bytes: 2, meaning: 'delay of the engine in ms, at most 65,535'},
   {name: 'peerPort', bytes: 2, meaning: 'TCP port of the peer channel; 0: none'},

@@ -137,7 +137,7 @@ export class PeerView {
     if (health.fault !== null || !this.hasStranger(node, nowMs)) return health;
     return {
       ...health,
-      fault: `a second machine, or an earlier daemon that has not exited, uses the name ${node}`,
+      fault: `the name ${node} is also used by a second machine or a leftover daemon`,
     };
   }
 

@@ -102,7 +102,8 @@ const elsewhere = 'it only acts on OpenStack instances, and does not power off t
  * way, all nodes also judge an agent alike, whichever version they have installed.
  */
 const unfit: Readonly<Record<string, string>> = {
-  fence_ack_manual: 'it only asks a person for confirmation; use "ha confirm-dead" for that',
+  fence_ack_manual:
+    'it only asks a person for confirmation; to confirm by hand, use "ha confirm-dead"',
   fence_brocade: fabric,
   fence_cisco_mds: fabric,
   fence_compute: elsewhere,

@@ -20,7 +20,7 @@ export function isMeantAsLauncher(name: string): boolean {
  * valid.
  */
 export function launcherNameFault(name: string): string | null {
-  if (leftoverPattern.test(name)) return 'looks like an editor or package manager backup file';
+  if (leftoverPattern.test(name)) return 'looks like a backup from an editor or package manager';
   return namePattern.test(name) ? null : 'is not a valid name for a launcher';
 }
 

@@ -164,7 +164,7 @@ const running = table({
     of: 'services that a node starts or stops at the same time (at most 28 may be starting)',
     beyond: 'The others wait.',
   },
-  tasks: {most: 4, of: 'tasks that run at once on a node', beyond: 'The others wait.'},
+  tasks: {most: 4, of: 'tasks that a node runs at the same time', beyond: 'The others wait.'},
   alertFaults: {
     most: 500,
     of: 'faults that a node tracks for alerts',

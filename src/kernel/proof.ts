@@ -7,6 +7,15 @@
 export const proofClasses = ['P0', 'P1', 'P2', 'P3', 'P4'] as const;
 export type ProofClass = (typeof proofClasses)[number];
 
+/** What each proof establishes, for use in messages. */
+export const proofMeanings: Readonly<Record<ProofClass, string>> = {
+  P0: 'the failed node is silent',
+  P1: 'the node that takes over has working network links',
+  P2: 'the failed node has stopped its services',
+  P3: 'the failed node was reset or is off',
+  P4: 'the failed node is off',
+};
+
 /** For each class of services: the weakest proof that permits a takeover. */
 export const proofNeeded = {
   none: 'P0',

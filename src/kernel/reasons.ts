@@ -155,8 +155,8 @@ export const reasons = {
     'progress report: data is being copied to another node (not saved in the journal)',
   'copy-ended':
     'progress report: a data transfer to another node has ended (not saved in the journal)',
-  'start-done': 'the service was started, and no probe has found it stopped since',
-  'stop-done': 'the service was stopped, and no probe has found it running since',
+  'start-done': 'the service was started, and no later probe has found it stopped',
+  'stop-done': 'the service was stopped, and no later probe has found it running',
   'start-failed-clean': 'a resource failed to start, and the start was undone',
   'not-possible-now':
     'the service can not start now; nothing was changed, and the start is retried later',

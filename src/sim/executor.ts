@@ -190,7 +190,7 @@ export class SimExecutor {
       if (this.#ports.storage.commit(this.#remembered)) {
         for (const effect of this.#remembered.splice(0)) this.#ports.onDurable(effect);
       }
-      this.#ports.storageState(false, 'the state directory can be written again');
+      this.#ports.storageState(false, 'the state directory is writable again');
       this.#commit();
       this.#pump();
     });

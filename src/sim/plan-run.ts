@@ -202,7 +202,7 @@ export class PlanRun {
     const isDown = seen.verifiable && seen.state === 'down';
     return isDown
       ? null
-      : 'the result of its start is unknown, and after the rollback no probe confirmed that the ' +
+      : 'the result of its start is unknown. After the rollback, no probe confirmed that the ' +
           `resource is down; ${lookText(seen)}`;
   }
 

@@ -270,7 +270,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
       ? isDownThere
         ? 'it can not fail over to a node where it is frozen'
         : 'no other node takes it over, even after a failure'
-      : 'it will not start there, and it is not running on any reachable node';
+      : 'it is not running on any reachable node, and will not start where it is frozen';
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {

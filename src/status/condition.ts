@@ -18,8 +18,8 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha takeover (?<service>\S+) --yes/,
     ({service}) =>
-      `Run the next command only if ${service} runs on no other node. On the other nodes, look ` +
-      `for processes and mounts of ${service}. ` +
+      `Run the next command only if ${service} is not running on any other node. ` +
+      `Check the other nodes for processes and mounts of ${service}. ` +
       `If ${service} is still running anywhere, it will run twice.`,
   ],
   [
@@ -31,8 +31,9 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha start (?<service>\S+) --force/,
     ({service}) =>
-      `Run the next command only if ${service} runs on no other node, and the other node's copy ` +
-      'of the data is lost for good. Changes that were not replicated from that copy will be lost.',
+      `Run the next command only if ${service} is not running anywhere else, and the other ` +
+      "node's copy of the data is permanently lost. Changes that were not replicated from that " +
+      'copy will be lost.',
   ],
   [
     /^ha fence (?<node>\S+) --yes/,

@@ -49,8 +49,8 @@ const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
     'needs proof P2 that the other node has stopped the service: an expired lease, a majority, ' +
     'a clean shutdown, fencing or confirm-dead',
   data:
-    'needs proof P3 that the other node has stopped the service: an expired lease with an ' +
-    'armed watchdog, a clean shutdown, fencing or confirm-dead',
+    'needs proof P3 that the other node was reset or is off: a clean shutdown, fencing, ' +
+    'confirm-dead, or an expired lease together with an armed watchdog',
 };
 
 export function explain(explanation: Explanation): readonly Line[] {
@@ -199,7 +199,7 @@ function probeText(local: LocalInstanceView): string {
   if (!local.verified)
     return (
       'the service can not be probed, so its state is assumed from its last completed start or ' +
-      `stop${local.probeAgeMs === null ? '' : `; last checked ${formatAge(local.probeAgeMs)} ago`}`
+      `stop${local.probeAgeMs === null ? '' : `; last attempt ${formatAge(local.probeAgeMs)} ago`}`
     );
   const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
   const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;

@@ -66,8 +66,8 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_disaster_node',
     type: 'gauge',
     help:
-      '1 for each disaster-site node of a service. Only an operator can start the service ' +
-      'there. Absent if the service has no disaster site.',
+      '1 if the node is at the disaster site of the service, where only an operator can start ' +
+      'the service. Absent for other nodes.',
     samples: ({services}) =>
       services.flatMap(({name, drpnodes = []}) =>
         drpnodes.map((node) => ({labels: {service: name, node}, value: 1})),
@@ -145,7 +145,7 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_copy_dataset_age_seconds',
     type: 'gauge',
-    help: 'Data age of each dataset of a replica. Lists only the 15 oldest and the newest one.',
+    help: 'Age of the data in a replica, per dataset. Lists only the 15 oldest and the newest.',
     samples: ({copies = []}) =>
       copies.flatMap(({service, rid, lags = []}) =>
         lags.flatMap(({node, datasets = []}) =>
@@ -263,14 +263,14 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_arbiter_lease_seconds',
     type: 'gauge',
-    help: 'Remaining time of the lease in the arbiter; absent if there is none.',
+    help: 'Remaining time of the lease in the arbiter; absent if this node holds no lease.',
     samples: ({arbiter}) =>
       typeof arbiter?.leftMs === 'number' ? one(seconds(arbiter.leftMs)) : [],
   },
   {
     name: 'ha_arbiter_answer_age_seconds',
     type: 'gauge',
-    help: 'Age of the last answer of the arbiter; absent if there was none.',
+    help: 'Time since the arbiter last answered; absent if it has not answered yet.',
     samples: ({arbiter}) =>
       typeof arbiter?.answeredAgeMs === 'number' ? one(seconds(arbiter.answeredAgeMs)) : [],
   },

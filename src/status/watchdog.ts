@@ -7,9 +7,11 @@ export function watchdogText({watchdog}: DaemonView): string | null {
   if (watchdog === undefined || (watchdog.mode === 'off' && watchdog.state === 'off')) return null;
   const {state, timeoutMs, proof, detail, mode} = watchdog;
   const time = timeoutMs === null ? '' : `, timeout ${formatSpan(timeoutMs)}`;
+  const proves =
+    proof === 'P3'
+      ? 'that this node was reset'
+      : 'only that this node must have stopped its services';
   const worth =
-    state === 'armed' && proof !== null
-      ? `, so if this node's lease expires, a takeover has proof of level ${proof}`
-      : '';
-  return `${state}${time}${worth} (mode = ${mode})${detail === '' ? '' : `: ${detail}`}`;
+    state === 'armed' && proof !== null ? `; an expired lease proves ${proves} (${proof})` : '';
+  return `${state}${time} (mode = ${mode})${worth}${detail === '' ? '' : `: ${detail}`}`;
 }

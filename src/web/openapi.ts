@@ -55,8 +55,8 @@ const check = (summary: string, parameters: readonly Json[]): Json => ({
     summary,
     ...(parameters.length === 0 ? {} : {parameters}),
     responses: {
-      200: answer('Yes. The body is one word', text),
-      503: answer('No. The body gives the reason in one word', text),
+      200: answer('The answer is yes. The body is one word', text),
+      503: answer('The answer is no. The body gives the reason in one word', text),
     },
   },
 });

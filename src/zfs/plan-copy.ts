@@ -156,8 +156,8 @@ function ahead({from, to}: Names, common: Point, newer: readonly Point[]): strin
   const more = newer.length > namesMax ? ` and ${newer.length - namesMax} more` : '';
   const back = commandLine(['zfs', 'rollback', '-r', `${to}@${common.name}`]);
   return (
-    `${to} has ${names.join(' ')}${more}, which ${from} does not have: a snapshot was ` +
-    'taken on the receiver, or the source was rolled back. To discard everything after ' +
+    `${to} has ${names.join(' ')}${more}, which ${from} does not have: either a snapshot was ` +
+    'taken on the receiver, or the source was rolled back. To discard all changes made after ' +
     `the last common snapshot, run this on the receiver: "${back}"`
   );
 }

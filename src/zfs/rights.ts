@@ -75,6 +75,6 @@ export function rightsFault(
   if (!exists || wide === undefined) return null;
   return (
     `the account still has rights on all datasets below ${wide.dataset}, ` +
-    'but needed them only for the first transfer: remove them with "zfs unallow"'
+    'although only the first transfer needed these rights. Remove them with "zfs unallow"'
   );
 }

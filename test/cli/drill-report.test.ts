@@ -45,7 +45,7 @@ test('says what went otherwise, what was not made, and what to do', () => {
   const partly = reportText({...whole, entries: [...whole.entries, skipped]});
   expect(partly).toMatch(/result +passed, but some faults were not tested\n/);
   expect(partly).toContain(
-    'The drill left out 1 fault that would make a service stay down or run twice.',
+    'The drill left out 1 fault that would cause a service to stay down or run twice.',
   );
 });
 

@@ -25,7 +25,7 @@ describe('ha replay', () => {
     const {exit, stdout} = await place.ha(['replay', `${directory}/journal-000000000001.jsonl`]);
     expect(exit).toBe(1);
     expect(stdout).toMatchInlineSnapshot(`
-      "this version contradicts the recorded decision in 1 of 3 cases; 1 can not be replayed (/tmp/ha/state/journal/journal-000000000001.jsonl)
+      "this version of ha would decide differently in 1 of 3 cases; 1 can not be replayed (/tmp/ha/state/journal/journal-000000000001.jsonl)
 
       at                        node   service  over   recorded
       2026-11-20T22:10:00.000Z  node2  web      node1  take P1 outside-sees-us (D4)  same

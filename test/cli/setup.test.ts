@@ -102,7 +102,7 @@ describe('ha check', () => {
       grade C: a takeover assumes that the silent node has stopped its services in time
       split   The daemon of a node dies and does not start again: web may run twice.
       split   A node hangs for a long time, then continues: web may run twice. Only
-              class data, with a watchdog or fencing, prevents this.
+              class "data", with a watchdog or fencing, prevents this.
 
       service  class      grade  needs  has  by          takeover, at worst
       web      exclusive  C      P2     P2   disk lease  15.009s
@@ -131,12 +131,12 @@ describe('ha check', () => {
       I7    cluster       3.05s >= 2 x 1s + 50ms + 1s          0 ms     OK
       I13   hb#1          5s >= 3 x 1s + 2 x 50ms + 1s         900 ms   OK
       I6    n/a: no watchdog is configured
-      I8    n/a: neither a lease in etcd nor a lease from a node majority is configured
+      I8    n/a: this cluster does not use leases from etcd or from a node majority
       I9    n/a: no fencing is configured
       I10   n/a: no fencing is configured
       I11   n/a: no fencing is configured
       I12   n/a: no etcd is configured
-      I14   n/a: no lease with a watchdog is configured
+      I14   n/a: applies only if both a disk lease and a watchdog are configured
       I15   n/a: heartbeats are ordered by counters, not by the wall clock
       I16   n/a: disk I/O times out after 1s; ha can not check that multipath fails over before then
 

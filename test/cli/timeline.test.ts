@@ -78,7 +78,7 @@ describe('ha timeline', () => {
                                   so that node must have stopped the service
         7.946s to 15.017s  node2  records the decision, then starts web
         It starts on node2 after 7.946s to 15.017s and still runs on node1, until the
-        daemon there is back and stops it. Only class data, with a watchdog or
+        daemon there is back and stops it. Only class "data", with a watchdog or
         fencing, prevents this.
 
       every fault: ha timeline web --all

@@ -102,10 +102,10 @@ async function endsHolders(place: Place): Promise<void> {
   const signals = stopped?.lines.filter((line) => line.startsWith('SIG')) ?? [];
   expect(signals).toHaveLength(2);
   expect(signals[0]).toMatch(
-    /^SIGTERM to the processes that use \S+: \d+ \(sleep: folder\), \d+ \(sleep: folder\)$/,
+    /^sending SIGTERM to the processes that use \S+: \d+ \(sleep: folder\), \d+ \(sleep: folder\)$/,
   );
   expect(signals[1]).toMatch(
-    /^SIGKILL to the processes that use \/srv\/ext41: \d+ \(sleep: folder\)$/,
+    /^sending SIGKILL to the processes that use \/srv\/ext41: \d+ \(sleep: folder\)$/,
   );
   expect(await driven(node, conf, 'probe fs#1')).toEqual(['probe fs#1: down']);
 }
@@ -128,7 +128,7 @@ async function outlastsNewHolders(place: Place): Promise<void> {
   expect(stopped).toMatchObject({kind: 'done'});
   const signals = stopped?.lines.filter((line) => line.startsWith('SIG')) ?? [];
   expect(signals[0]).toMatch(
-    /^SIGTERM to the processes that use \/srv\/ext41: .*(?:sleep|sh): folder/,
+    /^sending SIGTERM to the processes that use \/srv\/ext41: .*(?:sleep|sh): folder/,
   );
   await node.must(['touch', '/run/over']);
   await running.ended;

@@ -48,7 +48,7 @@ async function migration(cluster: Cluster): Promise<void> {
 
   const said = await node1.must(['ha', 'import', 'opensvc']);
   expect(said).toContain('/etc/ha/web.conf: written');
-  expect(said).toContain('web: orchestrate = no, as in OpenSVC');
+  expect(said).toContain('web: orchestrate = no was added, so the service');
   await node1.must(['ha', 'init']);
   for (const name of ['cluster.conf', 'web.conf', 'secret.key']) {
     node2.configure({[name]: await node1.must(['cat', `/etc/ha/${name}`])});

@@ -59,7 +59,7 @@ async function relocation(pair: Pair): Promise<void> {
       "INFO    SVC1.OPENSVC.COM.SYNC#1  updating the copy of MYRCG.r12345
     INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)
     INFO    SVC1.OPENSVC.COM.SYNC#1  Completed synchronization for group MYRCG
-    INFO    SVC1.OPENSVC.COM.SYNC#1  the array hp3par2.opensvc.com can reach the array hp3par1.opensvc.com: stopping replication in order to reverse it
+    INFO    SVC1.OPENSVC.COM.SYNC#1  the array hp3par2.opensvc.com can reach the array hp3par1.opensvc.com: stopping replication to reverse its direction
     INFO    SVC1.OPENSVC.COM.SYNC#1  stoprcopygroup -f MYRCG (on hp3par1.opensvc.com)
     INFO    SVC1.OPENSVC.COM.SYNC#1  MYRCG.r12345 is Stopped
     INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup reverse -f -waittask MYRCG.r12345
@@ -156,7 +156,7 @@ async function disaster(pair: Pair): Promise<void> {
   expect([unproved.code, unproved.stderr]).toMatchInlineSnapshot(`
     [
       106,
-      "ha: start svc1.opensvc.com on node2: svc1.opensvc.com is not started: node1 is silent, and the proof that it has stopped the service is too weak: class data needs P3, but there is only P1 (node1 is silent and our links have carrier)
+      "ha: start svc1.opensvc.com on node2: svc1.opensvc.com is not started: node1 is silent, but class data needs proof that the failed node was reset or is off (P3). There is only the weaker proof P1 (node1 is silent and our links have carrier)
        -> ha explain svc1.opensvc.com
     ",
     ]
@@ -210,7 +210,7 @@ async function disaster(pair: Pair): Promise<void> {
     [
       1,
       "",
-      "ha: sync#1: failed: both arrays are writable: MYRCG on hp3par1.opensvc.com is Primary, and MYRCG.r12345 on hp3par2.opensvc.com is Primary-Rev. To use the data on hp3par2.opensvc.com: ha start svc1.opensvc.com --node node2. To use the data on hp3par1.opensvc.com and lose what was written on hp3par2.opensvc.com: ha start svc1.opensvc.com --force (promoted-elsewhere)
+      "ha: sync#1: failed: both arrays are writable: MYRCG on hp3par1.opensvc.com is Primary, and MYRCG.r12345 on hp3par2.opensvc.com is Primary-Rev. To use the data on hp3par2.opensvc.com, type: ha start svc1.opensvc.com --node node2. To use the data on hp3par1.opensvc.com and lose what was written on hp3par2.opensvc.com, type: ha start svc1.opensvc.com --force (promoted-elsewhere)
     ",
     ]
   `);

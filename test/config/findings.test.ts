@@ -488,7 +488,7 @@ describe('each finding', () => {
     expect(findings.filter(({severity}) => severity === 'error')).toHaveLength(1);
     expect(findings.at(-1)).toMatchObject({
       code: 'HA_CONF_MORE_FINDINGS',
-      message: '300 more findings are not shown: ha shows at most 200 of each severity',
+      message: '300 more findings are not shown: ha shows at most 200 findings of each severity',
     });
   });
 

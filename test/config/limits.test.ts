@@ -56,8 +56,8 @@ describe('the limits', () => {
     expect(render(findings)).toMatchInlineSnapshot(`
       "services:1: warning HA_CONF_PROOF_MISSING
         a takeover of s0, s1, s2 and 2 more (class exclusive) needs proof that the failed
-        node has stopped its services. Proofs range from P0 (the node is silent) to P4 (it
-        is off). This class needs P2, but this configuration can give only P1
+        node has stopped its services (P2). This configuration can prove only that the
+        node that takes over has working network links (P1)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs."
     `);

@@ -67,9 +67,9 @@ describe('the failover pair of the getting started guide', () => {
   it('is understood, comments and all', () => {
     expect(own('p26.opensvc.com.env', pair)).toMatchInlineSnapshot(`
       "p26.opensvc.com.env:1: warning HA_CONF_PROOF_MISSING
-        a takeover of p26.opensvc.com (class data) needs proof that the failed node has
-        stopped its services. Proofs range from P0 (the node is silent) to P4 (it is off).
-        This class needs P3, but this configuration can give only P1
+        a takeover of p26.opensvc.com (class data) needs proof that the failed node was
+        reset or is off (P3). This configuration can prove only that the node that takes
+        over has working network links (P1)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       p26.opensvc.com.env:4: note HA_CONF_NOT_USED
@@ -169,12 +169,14 @@ schedule = ["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]
     [
       '000190300001:0B63',
       '0B63',
-      '"symdevs" must list SYMID:CLONE entries of one array, but contains "0B63"',
+      '"symdevs" contains "0B63", but each entry must have the form SYMID:CLONE, ' +
+        'and all entries must have the same SYMID',
     ],
     [
       '000190300001:0B63',
       '2:0B63',
-      '"symdevs" must list SYMID:CLONE entries of one array, but contains "2:0B63"',
+      '"symdevs" contains "2:0B63", but each entry must have the form SYMID:CLONE, ' +
+        'and all entries must have the same SYMID',
     ],
   ])('is refused with %j as %j in a group', (old, replacement, message) => {
     const said = own('svc1.env', grouped.replace(old, replacement)).replaceAll(/\s+/g, ' ');

@@ -85,6 +85,10 @@ describe('the placement of a service', () => {
   ])('refuses %s', (_name, files, message) => {
     expect(errors(files)).toContain(message);
   });
+
+  test('does not suggest the name that it has just refused', () => {
+    expect(errors({web: 'hard_affinity = web\n'})).toContain('-> Correct the name, or remove it.');
+  });
 });
 
 describe('who may and who goes first', () => {

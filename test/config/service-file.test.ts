@@ -333,9 +333,9 @@ type = OpenHA
 `;
     expect(complaints(text)).toMatchInlineSnapshot(`
       "web.conf:1: warning HA_CONF_PROOF_MISSING
-        a takeover of web (class data) needs proof that the failed node has stopped its
-        services. Proofs range from P0 (the node is silent) to P4 (it is off). This class
-        needs P3, but this configuration can give only P1
+        a takeover of web (class data) needs proof that the failed node was reset or is
+        off (P3). This configuration can prove only that the node that takes over has
+        working network links (P1)
         -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
            also needs watchdogs.
       web.conf:4: note HA_CONF_NOT_USED
@@ -419,6 +419,8 @@ nodes@node1 = node1
         -> Write script = PATH and start = true, or start = COMMAND."
     `,
     );
-    expect(complaints(head)).toMatch(/a section \[app#N\] or launchers in\s+\/etc\/ha\/web\.d/);
+    expect(complaints(head)).toMatch(
+      /a section \[app#N\], or start\s+scripts\s+in\s+\/etc\/ha\/web\.d/,
+    );
   });
 });

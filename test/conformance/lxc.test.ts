@@ -72,7 +72,7 @@ describe.skipIf(!canContain)('LXC', {timeout: 120_000}, () => {
     expect(left).toMatchObject({
       state: 'unknown',
       detail: expect.stringMatching(
-        /^c2 is STOPPED, but its first process \d+ still runs$/,
+        /^c2 is STOPPED, but its init process \(pid \d+\) is still running$/,
       ) as string,
     });
     expect(after).toMatchObject({state: 'down', detail: 'c2 is STOPPED'});

@@ -186,7 +186,7 @@ describe('clones within an array', () => {
     const stopped = new Desk();
     expect(await stopped.run(back)).toBe(
       `${exitCodes.unsafe} ` +
-        'restore overwrites the source devices (00B60 of ' +
+        'restore overwrites the source devices (00B60 on array ' +
         '000190300001) with their clones; make sure that no program uses the source devices. ' +
         'To continue, add --force',
     );

@@ -177,7 +177,7 @@ describe.runIf(canMount)('a state directory whose disk', {timeout: 60_000}, () =
       await node1.command({verb: 'stop', service: web});
       await eventually(() => expect(site.calls()).toEqual(['start by node1', 'stop by node1']));
       rmSync(join(disk.path, 'ballast'));
-      await node1.says('the state directory can be written again');
+      await node1.says('the state directory is writable again');
       const gap = (await node1.records()).find((record) => record.cause.detail.includes('lost'));
       expect(gap?.data['lostCount']).toBeGreaterThan(0);
       await node1.reaches('db', 'STARTED');

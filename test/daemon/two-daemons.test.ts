@@ -47,7 +47,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     const nowhere = await node1.ask({op: 'hello', node: nodeName('node9'), actor: 'test'});
     expect(nowhere).toMatchObject({
       exit: 5,
-      text: 'no other node is called node9 (nodes: node1, node2)',
+      text: 'node9 is not one of the other nodes (all nodes: node1, node2)',
     });
   });
 

@@ -153,8 +153,8 @@ describe('launchers', () => {
     expect(state).toBe('up');
     expect(detail.split('; ').slice(1).join('\n')).toMatchInlineSnapshot(`
       ""S2b" is not executable, so it is skipped
-      "S3c~" looks like an editor or package manager backup file, so it is skipped
-      "S4d.rpmsave" looks like an editor or package manager backup file, so it is skipped
+      "S3c~" looks like a backup from an editor or package manager, so it is skipped
+      "S4d.rpmsave" looks like a backup from an editor or package manager, so it is skipped
       "S5 e" is not a valid name for a launcher, so it is skipped
       "S6f" is not a regular file, so it is skipped
       "S7g" is a broken link or can not be read, so it is skipped"

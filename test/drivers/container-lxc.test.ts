@@ -176,7 +176,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     const [stopped, seen] = await host.drive(all, {}, 'stop fs#3', 'probe fs#3');
     expect(stopped).toMatchObject({kind: 'done'});
     expect(stopped?.lines.join('\n')).toMatch(
-      /^SIGTERM to the processes that use \S+: \d+ \(sleep: folder\)$/m,
+      /^sending SIGTERM to the processes that use \S+: \d+ \(sleep: folder\)$/m,
     );
     expect(seen).toMatchObject({state: 'down'});
     const rest = ['stop fs#2', 'probe fs#2', 'stop fs#1', 'stop container#0', 'probe fs#2'];

@@ -90,6 +90,12 @@ describe('a look', () => {
     expect(judgeLun(disk, monitor, 2)).toMatchObject({state, lost});
   });
 
+  test('names the type if that is all that is wrong with our reservation', () => {
+    expect(judgeLun(seen([own], own, 1), monitor, 2).says).toBe(
+      "this node's reservation has type 1, but ha uses type 5",
+    );
+  });
+
   test('of a start or stop takes only the key of its own epoch for up', () => {
     expect(judgeLun(seen([older], older), self, 1).state).toBe('unknown');
     expect(judgeLun(seen([own], own), self, 1).state).toBe('up');

@@ -123,9 +123,9 @@ describe('the forecast of a fault', () => {
   it('says why a service stays down, and what to type', () => {
     expect(wrap(faultOf(twoLinks, 'power-loss').summary, '')).toMatchInlineSnapshot(`
       [
-        "It stays down: node1 is silent, and the proof that it has stopped the service is too",
-        "weak: class exclusive needs P2, but there is only P1 (node1 is silent and our links",
-        "have carrier). Once node1 is off, type on node2: ha confirm-dead node1",
+        "It stays down: node1 is silent, but class exclusive needs proof that the failed node",
+        "has stopped its services (P2). There is only the weaker proof P1 (node1 is silent",
+        "and our links have carrier). Once node1 is off, type on node2: ha confirm-dead node1",
         "--i-have-checked",
       ]
     `);

@@ -77,16 +77,17 @@ describe('the bad days of a configuration', () => {
     expect(rows.map((text) => said(text, data))).toMatchInlineSnapshot(`
       [
         [
-          "split: A node loses its links and its disk; at the same time, its watchdog fails",
-          "       (because it is broken, or the node is a paused VM): data may run twice.",
+          "split: A node is cut off from the other nodes and from its disk; at the same time,",
+          "       its watchdog fails (because it is broken or the node is a paused VM): data",
+          "       may run twice.",
         ],
         [
           "down: A node becomes silent, and its fence device can not confirm that it is off:",
           "      data stays down until an operator types "ha confirm-dead".",
         ],
         [
-          "split: A node loses its links and its disk; at the same time, both fencing and its",
-          "       watchdog fail: data may run twice.",
+          "split: A node is cut off from the other nodes and from its disk; at the same time,",
+          "       its watchdog fails and fencing fails too: data may run twice.",
         ],
       ]
     `);

@@ -249,7 +249,7 @@ describe('two machines under the name of a peer', () => {
     expect(receive(view, {sequence: 11})).toBe('accepted');
     expect(view.hasStranger(given.node2, 10)).toBe(true);
     expect(view.health(given.node2, given.net1, 10).fault).toBe(
-      'a second machine, or an earlier daemon that has not exited, uses the name node2',
+      'the name node2 is also used by a second machine or a leftover daemon',
     );
     expect(view.health(given.node2, given.net1, 60_010).fault).toBeNull();
   });
@@ -265,7 +265,7 @@ describe('two machines under the name of a peer', () => {
     expect(view.health(given.node2, given.net1, 20_200)).toMatchObject({
       state: 'auth',
       authFailing: true,
-      fault: 'a second machine, or an earlier daemon that has not exited, uses the name node2',
+      fault: 'the name node2 is also used by a second machine or a leftover daemon',
     });
   });
 

@@ -128,7 +128,7 @@ mnt_opt = noatime
   it.each(['300ms', 'soon'])('names deadtime %s', async (time) => {
     const result = await read(main.replace('30 ', `${time} `));
     expect(notesOf(result, 'missing')).toContain(
-      `ha.cf:3: deadtime ${time}: this value is not a time of 1s or more`,
+      `ha.cf:3: deadtime ${time}: this value is invalid or less than 1s`,
     );
   });
 

@@ -281,7 +281,7 @@ describe('what can not be kept', () => {
   it('is the first of two instances with one name', async () => {
     expect(await lost(instance('') + instance('', '192.0.2.11'))).toBe(
       'keepalived.conf:1: vrrp_instance web: this name is used twice; ' +
-        'only the last block of this name is converted',
+        'only the last block with this name is converted',
     );
   });
 

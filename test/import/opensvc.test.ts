@@ -59,7 +59,7 @@ describe('the cluster', () => {
   it('keeps its name, nodes and heartbeats', async () => {
     const imported = await read(folderOf({'cluster.conf': cluster, 'web.conf': web}));
     expect(imported.cluster).toBe(`\
-# Made by "ha import opensvc". Use the same file on every node. After a change: ha check.
+# Made by "ha import opensvc". Use the same file on every node. Run "ha check" after edits.
 [cluster]
 name = blue
 nodes = node1 node2

@@ -46,7 +46,8 @@ describe('the seeds of every run', () => {
   ] as const)('break no rule: %s', {timeout: limitMs}, async (what, count, options) => {
     const said = await playAll(count, options);
     const played = said.map((text) => {
-      const [, seeds] = /^(\d+) [a-z ]+, starting at \d+: no rule was broken$/.exec(text) ?? [];
+      const [, seeds] =
+        /^(\d+) [a-z ]+, starting at seed \d+: no rule was broken$/.exec(text) ?? [];
       return seeds === undefined ? text : Number(seeds);
     });
     expect(played.filter((one) => typeof one === 'string').join('\n'), what).toBe('');

@@ -100,8 +100,8 @@ describe('explain', () => {
       expired lease, a majority, a clean shutdown, fencing or confirm-dead
 
       node1 (here) STARTED for 12 min
-        why     start-done: the service was started, and no probe has found it stopped
-                since
+        why     start-done: the service was started, and no later probe has found it
+                stopped
                 app#1 was started and answers
         probe   up, 2.3 s ago (app#1 up)
 

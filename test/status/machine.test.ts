@@ -191,7 +191,7 @@ describe('the metrics', () => {
       ha_service_state{service="web",node="node2",state="STOPPED"} 1
       ha_service_state{service="db",node="node1",state="STARTED"} 1
       ha_service_state{service="db",node="node2",state="STOPPED"} 1
-      # HELP ha_service_disaster_node 1 for each disaster-site node of a service. Only an operator can start the service there. Absent if the service has no disaster site.
+      # HELP ha_service_disaster_node 1 if the node is at the disaster site of the service, where only an operator can start the service. Absent for other nodes.
       # TYPE ha_service_disaster_node gauge
       # HELP ha_service_running_nodes Number of nodes on which the service is STARTED or FROZEN_START. It should be 1.
       # TYPE ha_service_running_nodes gauge
@@ -222,7 +222,7 @@ describe('the metrics', () => {
       ha_takeover_worst_seconds 18.6
       # HELP ha_copy_age_seconds Age of the replicated data on a node; absent if no replica is known.
       # TYPE ha_copy_age_seconds gauge
-      # HELP ha_copy_dataset_age_seconds Data age of each dataset of a replica. Lists only the 15 oldest and the newest one.
+      # HELP ha_copy_dataset_age_seconds Age of the data in a replica, per dataset. Lists only the 15 oldest and the newest.
       # TYPE ha_copy_dataset_age_seconds gauge
       # HELP ha_alarm 1 for each active alarm, by code and severity.
       # TYPE ha_alarm gauge
@@ -256,9 +256,9 @@ describe('the metrics', () => {
       # TYPE ha_fence_lied gauge
       # HELP ha_arbiter_lease_held 1 if this node holds its lease in the arbiter; absent if no arbiter is configured.
       # TYPE ha_arbiter_lease_held gauge
-      # HELP ha_arbiter_lease_seconds Remaining time of the lease in the arbiter; absent if there is none.
+      # HELP ha_arbiter_lease_seconds Remaining time of the lease in the arbiter; absent if this node holds no lease.
       # TYPE ha_arbiter_lease_seconds gauge
-      # HELP ha_arbiter_answer_age_seconds Age of the last answer of the arbiter; absent if there was none.
+      # HELP ha_arbiter_answer_age_seconds Time since the arbiter last answered; absent if it has not answered yet.
       # TYPE ha_arbiter_answer_age_seconds gauge
       # HELP ha_incarnation Number that identifies this run of the daemon. It grows with every start of the daemon.
       # TYPE ha_incarnation gauge

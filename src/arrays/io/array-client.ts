@@ -105,7 +105,7 @@ function wayTo(config: ArrayConfig, service: string): Way {
 }
 
 function bySsh({name, access}: ArrayConfig): Way {
-  if (access.method !== 'ssh') throw new Error('the access method of the array is not ssh');
+  if (access.method !== 'ssh') throw new Error('the access method of the array is not "ssh"');
   const {hostKey} = access;
   if (hostKey === null) {
     const why = `the array's host key is not saved yet. To save it: ha array check ${name}`;
@@ -132,7 +132,7 @@ function bySsh({name, access}: ArrayConfig): Way {
 }
 
 function byProgram({name, access}: ArrayConfig): Way {
-  if (access.method !== 'cli') throw new Error('the access method of the array is not cli');
+  if (access.method !== 'cli') throw new Error('the access method of the array is not "cli"');
   const {program, passwordFile} = access;
   const environment = {HOME: homedir(), TPDPWFILE: passwordFile, TPDNOCERTPROMPT: '1'};
   return {

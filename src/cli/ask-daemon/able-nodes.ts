@@ -33,7 +33,7 @@ export function afterStopOn(node: NodeName, view: DaemonView, service: ServiceVi
   const stuck = instances.find((one) => one.state === 'STOP_FAILED' && one.node !== node)?.node;
   if (stuck !== undefined) {
     return (
-      `${frozen}. It might still be running on ${stuck}, ` +
+      `${frozen}. The service might still be running on ${stuck}, ` +
       `because ${stuck} failed to stop it. See: ha explain ${name}`
     );
   }

@@ -124,7 +124,7 @@ export const options = {
     value: 'TIME',
     help:
       'how long a simulation runs, or how long a drill watches after its fault. ' +
-      'By default, both end 3m after the fault',
+      'Default: until 3m after the fault',
   },
   'save': {
     takes: 'value',
@@ -159,12 +159,12 @@ export const options = {
   'upto': {
     takes: 'value',
     value: 'RID',
-    help: 'start only the resources up to and including this one (fs#1, or fs for all fs#N)',
+    help: 'start only the resources up to and including this one (e.g. fs#1; fs means all fs#N)',
   },
   'downto': {
     takes: 'value',
     value: 'RID',
-    help: 'stop only the resources down to and including this one (fs#1, or fs for all fs#N)',
+    help: 'stop only the resources down to and including this one (e.g. fs#1; fs means all fs#N)',
   },
   'at': {
     takes: 'value',

@@ -134,7 +134,7 @@ export const commands: readonly CommandSpec[] = [
       ['ha start web --node node2', 'start web on node2'],
       [
         'ha start web --upto fs --dry-run',
-        'show the commands for a partial start of web that ends after the file systems',
+        'show the commands that would start web up to and including its file systems',
       ],
       ['ha start web --force', "start web even if the node's replica lacks the latest writes"],
     ],
@@ -196,7 +196,7 @@ export const commands: readonly CommandSpec[] = [
     options: [...order, 'rid', 'force'],
     examples: [
       ['ha sync nodes web', 'copy the configuration files and data of web to its other nodes'],
-      ['ha sync all web', 'also copy them to the disaster recovery site'],
+      ['ha sync all web', 'also copy the files and data to the disaster recovery site'],
       ['ha sync nodes web --dry-run', 'show what would change'],
       [
         'ha sync nodes web --force',
@@ -239,7 +239,7 @@ export const commands: readonly CommandSpec[] = [
     examples: [
       [
         'ha takeover web',
-        'start web here; refused (exit code 106) unless it is proven that the old node stopped web',
+        'start web here, but only with proof that its old node stopped it (else exit code 106)',
       ],
     ],
     load: change('takeover'),
@@ -337,7 +337,7 @@ export const commands: readonly CommandSpec[] = [
     needed: 0,
     options: order,
     examples: [
-      ['ha undrain node1', 'allow services on node1 again; they do not move back automatically'],
+      ['ha undrain node1', 'let node1 run services again; they do not move back automatically'],
     ],
     load: nodes('undrain'),
   },

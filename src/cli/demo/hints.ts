@@ -12,7 +12,7 @@ export const reviveMs = 15_000;
 export function hints(paths: DemoPaths, url: string): readonly string[] {
   const [first, second] = demoNodes;
   return [
-    `Now try it yourself. In another terminal, type this to work on ${first}:`,
+    `Now try it yourself. To control ${first}, open another terminal and type:`,
     `  . ${paths.of(first).environment}`,
     'Then try these commands (they also work on node2):',
     '  ha status                        is everything in order?',

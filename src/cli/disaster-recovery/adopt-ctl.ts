@@ -39,7 +39,7 @@ function clausesOf(text: string): readonly Clause[] {
     if (token === '"') throw new AdoptFault(line, 'a string on this line has no closing quote');
     if (token === '{') {
       const last = inside.inner.at(-1);
-      if (last === undefined) throw new AdoptFault(line, 'this { has no keyword before it');
+      if (last === undefined) throw new AdoptFault(line, 'a keyword is missing before "{"');
       stack.push(last);
     } else if (token === '}') {
       if (stack.length === 1) throw new AdoptFault(line, 'this } has no matching {');

@@ -45,7 +45,8 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     if (isTaken) {
       const why =
         'ha gives each disk its own target. This disk shared a target with another disk, ' +
-        'so it gets this new one. Its clients must also log in to the new target';
+        `so it gets the new target ${printable(iqn)}.${lun}. ` +
+        'The clients of this disk must also log in to the new target';
       world.stderr.write(`share#${index + 1}: ${printable(iqn)}.${lun}: ${why}\n`);
     }
     const keys = Object.entries({...disk, iqn: isTaken ? `${iqn}.${lun}` : iqn}).filter(
@@ -55,7 +56,7 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
     world.stdout.write(`[share#${index + 1}]\ntype = iscsi\n${lines.join('\n')}\n\n`);
   }
   world.stderr.write(
-    'If a node at another site needs a different device, clients or portals, ' +
+    'If a node at another site needs different values for dev, clients or portals, ' +
       'add dev@NODE, clients@NODE or portals@NODE to the section.\n',
   );
   if (disks.some((disk) => disk['chap_file'] !== undefined)) {

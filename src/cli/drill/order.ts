@@ -32,7 +32,7 @@ export function planDrill(
   if (fault === undefined) return err('no fault was given: add one, such as --cut hb#1=30s');
   if (second !== undefined) return err('a drill causes one fault at a time: give only one');
   const {option, id, node, forMs, atMs} = fault;
-  if (atMs > 0) return err('a drill can not delay its fault: remove @TIME');
+  if (atMs > 0) return err('a drill can not schedule a fault for later: remove @TIME');
   const isOfNode = option === 'kill' || option === 'pause' || option === 'power-off';
   if (isOfNode && id === local) {
     return err(`${local} can not observe its own failure: run this drill from another node`);

@@ -55,7 +55,7 @@ function verdictOf(report: DrillReport): string {
     ...(left === 0
       ? []
       : [
-          `The drill left out ${plural(left, 'fault')} that would make a service stay down ` +
+          `The drill left out ${plural(left, 'fault')} that would cause a service to stay down ` +
             'or run twice.',
         ]),
     ...(stopped === null ? [] : [`The drill ended early: ${stopped}`]),

@@ -120,7 +120,7 @@ export async function drillAll(
     const fate =
       result === 'not made'
         ? expected.join('; ')
-        : 'left out, because this fault would make a service stay down or run twice';
+        : 'left out, because with this fault a service would stay down or run twice';
     world.stderr.write(`${printable(`${title}: ${fate}`)}\n`);
     return one;
   });
@@ -135,7 +135,7 @@ export async function drillAll(
   }
   const warning =
     `This causes ${plural(played.length, 'real fault')} on the cluster ${view.cluster}, ` +
-    'one by one. Ctrl-C stops the drill, but a fault in progress still ends as planned.';
+    'one by one. Ctrl-C stops the drill, but the current fault lasts until its planned end.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const beganMs = world.wallMs();

@@ -29,8 +29,8 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
     // each would wait for the other.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
-      `${program} can not be the script of a service: it calls the daemon, which is waiting ` +
-        'for it to exit, so both would wait forever. ' +
+      `${program} can not be the script of a service: the script would wait for the daemon, ` +
+        'and the daemon would wait for the script. ' +
         `Instead, define the service in ${files} in the directory ${paths.conf}\n`,
     );
     return exitCodes.configuration;

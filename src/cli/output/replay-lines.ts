@@ -59,7 +59,7 @@ function headline(rows: readonly ReplayRow[]): string {
   if (rows.length === 0) return 'no decision about a takeover is recorded';
   const verdict =
     otherwise > 0
-      ? `this version contradicts the recorded decision in ${otherwise} of ${rows.length} cases`
+      ? `this version of ha would decide differently in ${otherwise} of ${rows.length} cases`
       : `this version confirms the recorded decision in ${count('same')} of ${rows.length} cases`;
   return left === 0 ? verdict : `${verdict}; ${left} can not be replayed`;
 }

@@ -72,7 +72,7 @@ export async function giveOrder(invocation: Invocation, key: string): Promise<vo
 
 async function askReason({world}: Invocation): Promise<Readonly<Record<string, string>>> {
   const why = (await world.ask('reason: '))?.trim() ?? '';
-  const end = (await world.ask('for how long, such as 2h (Enter: no time limit): '))?.trim() ?? '';
+  const end = (await world.ask('duration, such as 2h (Enter: no time limit): '))?.trim() ?? '';
   return {...(why === '' ? {} : {why}), ...(end === '' ? {} : {for: end})};
 }
 

@@ -123,7 +123,8 @@ function printText(
   const took = `${(wallMs / 1_000).toFixed(1)} s, ${Math.round(speed)} x real time`;
   if (failure === null) {
     const what = density === 1 ? 'seeds' : 'dense seeds';
-    world.stdout.write(`${seeds} ${what}, starting at ${from}: no rule was broken (${took})\n`);
+    const played = `${seeds} ${what}, starting at seed ${from}`;
+    world.stdout.write(`${played}: no rule was broken (${took})\n`);
     return;
   }
   const {seed, rule, atMs, text, schedule} = failure;
@@ -147,7 +148,7 @@ function readPlan(flags: Flags): Plan | string {
     return `--from must be an integer of 0 or more, but is ${String(flags['from'])}`;
   const [least, most] = nodesRange;
   if (flags['nodes'] !== undefined && (nodes === null || nodes < least || nodes > most)) {
-    return `--nodes must be ${least} to ${most}, but is ${String(flags['nodes'])}`;
+    return `--nodes must be an integer from ${least} to ${most}, but is ${String(flags['nodes'])}`;
   }
   return {from, count, nodes, density: flags['dense'] === true ? denseDensity : 1};
 }

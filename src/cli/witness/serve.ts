@@ -54,8 +54,8 @@ function newRecord(typed: string | undefined): WitnessRecord | string {
   if (!isAddress(address) || others.length > 0) {
     const found = typed ?? (own.length === 0 ? 'no address' : own.join(', '));
     return (
-      'ha needs exactly one valid address at which the clusters can reach this witness ' +
-      `(found: ${found})`
+      'the witness needs exactly one valid address for the clusters to connect to, ' +
+      `but ha found ${found}`
     );
   }
   const authority = newAuthority(Date.now());
@@ -135,7 +135,8 @@ export async function add(invocation: Invocation): Promise<number> {
   if (record.clusters.some((one) => one.name === name)) {
     return fail(
       invocation,
-      `the cluster ${name} has access already. For a new code: ha witness renew ${name}`,
+      `the cluster ${name} already has access to this witness. ` +
+        `For a new code, type: ha witness renew ${name}`,
     );
   }
   if (record.clusters.length >= clustersMax) {
@@ -226,7 +227,11 @@ export async function restore(invocation: Invocation): Promise<number> {
   const missing = missingPrograms();
   if (missing !== null) return fail(invocation, missing);
   if ((await recordOf(paths)) !== null) {
-    return fail(invocation, 'this machine is a witness already. To repair it: ha witness create');
+    return fail(
+      invocation,
+      'this machine is a witness already, so the backup was not restored. ' +
+        'To repair the existing witness: ha witness create',
+    );
   }
   const text = await readFile(file, 'utf8').catch((error: Error) => error);
   if (typeof text !== 'string') return fail(invocation, text.message);

@@ -44,7 +44,7 @@ export function resourceOn(
     return {
       line: section.line,
       message,
-      hint: 'Add an "on" block with the name of this host, in full or up to its first dot.',
+      hint: 'Add an "on" block for this host. Use the full or the short host name.',
     };
   }
   return settled(conf, section, Object.assign({}, ...own, {line: end.line}) as HastEnd);

@@ -30,7 +30,9 @@ const pattern = /(?<comment>#[^\n]*(?=\n))|(?<word>[A-Za-z0-9._/:[\]-]+)|(?<brac
 
 const inComment = {inComment: true} as const;
 
-/** The last token has the kind `end` and the number of the last line. */
+/**
+ * Splits the text into tokens. Appends an `end` token, whose `line` is the last line of the file.
+ */
 export function readTokens(text: string): readonly Token[] | HastFault {
   if (text.length > textCharsMax) {
     return {line: 1, message: `the file is too long: more than ${textCharsMax} characters`};

@@ -78,6 +78,6 @@ export function devicesHint(type: string | null): string {
     return 'Use the device path that "drbdadm sh-dev RESOURCE" prints, such as /dev/drbd0.';
   }
   return type === 'loop'
-    ? 'Write the path of the image file itself, and remove the section of the loop device.'
+    ? 'Write the path of the image file itself, and remove the section that has type = loop.'
     : 'Replace the reference with the path of the device, such as /dev/vg1/data.';
 }

@@ -151,7 +151,9 @@ export const instead: Readonly<Record<string, Readonly<Record<string, string>>>>
     esx: byScript,
     hpvm: byScript,
     jail: 'Write [rc#N] for the jail.',
-    kvm: 'Write [app#N] with start = virsh start NAME, stop = virsh shutdown NAME, and a check.',
+    kvm:
+      'Write [app#N] with start = virsh start NAME and stop = virsh shutdown NAME. ' +
+      'Also add a check command.',
     ldom: byScript,
     lxd: byScript,
     openstack: byCloud,
@@ -169,7 +171,8 @@ export const instead: Readonly<Record<string, Readonly<Record<string, string>>>>
     disk: 'Write type = raw, and list the disk in the key "devs".',
     gandi: byCloud,
     gce: byCloud,
-    rados: 'Write [app#N] with start = rbd map NAME, stop = rbd unmap NAME, and a check.',
+    rados:
+      'Write [app#N] with "start = rbd map NAME", "stop = rbd unmap NAME" and a check command.',
   },
   ip: {
     amazon: byCloud,
@@ -361,7 +364,7 @@ export const leftKeys: readonly LeftKeys[] = [
     family: 'ip',
     keys: ['network', 'provisioner'],
     generations: all,
-    why: 'the address must be written in the file, because ha does not assign addresses',
+    why: 'ha does not allocate addresses, so you must write the address in the service file',
     hint: 'Make sure that "ipname" is set to an address or a host name.',
   },
   {
@@ -447,7 +450,7 @@ export const unsupportedKeys: readonly LeftKeys[] = [
     keys: ['zone'],
     generations: all,
     why: 'ha does not support Solaris zones',
-    hint: 'Remove the key, and write the path of the folder in "mnt".',
+    hint: 'Remove the key, and set "mnt" to the full path of the mount point on the host.',
   },
   {
     family: 'fs',

@@ -48,14 +48,14 @@ export function checkSources(
   for (const source of faulty) {
     const start = `${command.key} in line ${command.line} uses ${source.key}`;
     if (source.cut === undefined) {
-      const message = `${start}, but the lines of that value would be joined into one command`;
+      const message = `${start}, which has several lines. They would be joined into one command`;
       const hint = `Write ${source.key} in one line, with && between commands.`;
       report(code, source, message, hint);
     } else {
       const message = `${start}, but ${quote(source.cut)} counts as a comment and would not run`;
       const hint =
-        '";" starts a comment. To run the text after it, put both commands into a script, ' +
-        'and call that script here. If you meant a comment, use "#" instead of ";".';
+        'If the text after ";" is a second command, put both commands into a script, ' +
+        'and call that script here. If the text is meant as a comment, use "#" instead of ";".';
       report(code, source, message, hint);
     }
   }

@@ -156,7 +156,7 @@ function readRules(
   }
   const commands = text.split('|').map((one) => one.trim().replaceAll(/\s+/g, ' '));
   if (commands.includes('')) {
-    const message = `the list ${quote(text)} has an empty command; write | only between commands`;
+    const message = `the list ${quote(text)} has an empty command; remove the extra "|"`;
     report('HA_CONF_BAD_VALUE', values.placeOf('commands'), message);
   }
   return uuid.split(/\s+/).map((one) => ({service, uuid: one, array, commands}));

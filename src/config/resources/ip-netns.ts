@@ -65,7 +65,7 @@ export const containerAddressKeys = {
     type: 'choice',
     choices: plugModes,
     instead: {
-      'dedicated': 'Write mode = macvlan. The host then keeps its interface.',
+      'dedicated': 'Write mode = macvlan. In that mode, the interface stays on the host.',
       'ovs': 'Write the name of a Linux bridge in "ipdev".',
       'ipvlan-l3': 'Write ipvlan-l2.',
       'ipvlan-l3s': 'Write ipvlan-l2.',

@@ -56,7 +56,10 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   const drbd = resources.find(({type}) => type === 'disk.drbd');
   if (resource.type === 'disk.lv' && drbd !== undefined) {
     const device = `/dev/${resource.group}/${resource.name}`;
-    return `If this is the backing disk of ${drbd.rid}, write disk = ${device} in [${drbd.rid}].`;
+    return (
+      `If this volume is the backing disk of ${drbd.rid}, ` +
+      `write disk = ${device} in [${drbd.rid}].`
+    );
   }
   if (resource.type !== 'fs') return 'Remove "standby" from this section.';
   const {mountPoint} = resource;
@@ -67,5 +70,5 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   );
   const local = 'mount the file system through /etc/fstab on each node, and remove this section';
   if (isReceiver) return `rsync replicates into this file system, so ${local}.`;
-  return `If each node has its own disk, ${local}. Otherwise, remove only "standby".`;
+  return `If each node has its own disk, ${local}. Otherwise, just remove the key "standby".`;
 }

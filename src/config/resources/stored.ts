@@ -82,7 +82,7 @@ function readReferences(
     const form = 'NAME from ./sec/OBJECT key KEY (or ./cfg/OBJECT)';
     const hint = 'Example: "DB_PASSWORD from ./sec/web key db" reads the file secrets/web/db.';
     return refuse(
-      `has an invalid reference, starting at word ${variables}; write it as ${form}`,
+      `has an invalid reference that begins at word ${variables}. Expected: ${form}`,
       hint,
     );
   }

@@ -90,7 +90,7 @@ function readBtrfsCopy(
   const src = subvolumeOf('src', values, report);
   const dst = values.has('dst') ? subvolumeOf('dst', values, report) : src;
   if (targets?.includes('local') === true) {
-    const message = 'type = btrfs does not support target = local, only nodes and drpnodes';
+    const message = 'with type = btrfs, target can be "nodes" or "drpnodes", but not "local"';
     const hint = 'To take snapshots on this node, write type = btrfssnap.';
     report('HA_CONF_BAD_VALUE', values.placeOf('target'), message, hint);
     return null;

@@ -160,7 +160,8 @@ function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
       ? (['symdg', `"symdg" must be the name of a device group, but is ${quote(name)}`] as const)
       : ([
           'symdevs',
-          `"symdevs" must list SYMID:CLONE entries of one array, but contains ${quote(odd)}`,
+          `"symdevs" contains ${quote(odd)}, but each entry must have the form SYMID:CLONE, ` +
+            'and all entries must have the same SYMID',
         ] as const);
   options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${example}.`);
   return null;

@@ -301,7 +301,7 @@ export class Executor {
     this.#lostCount -= lostCount;
     this.#failure = null;
     inCore(() => {
-      const good = 'the state directory can be written again';
+      const good = 'the state directory is writable again';
       if (!this.#closed) this.#ports.storageState(false, good);
       this.#pump();
     });
@@ -310,7 +310,7 @@ export class Executor {
   #perform(effect: Effect): void {
     assert(
       !isDurable(effect),
-      'internal error: a record for the state directory reached code that can not save it',
+      'internal error: a record that must be saved was passed to code that does not save records',
     );
     if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
     // If the state directory is not writable at the moment, the command that this reply answers

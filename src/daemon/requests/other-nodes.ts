@@ -22,7 +22,7 @@ export class OtherNodes {
       const isKnown = nodes.includes(node) && node !== this.#ports.node;
       const text = isKnown
         ? `this node is not connected to ${node} yet: try again in a moment`
-        : `no other node is called ${node} (nodes: ${nodes.join(', ')})`;
+        : `${node} is not one of the other nodes (all nodes: ${nodes.join(', ')})`;
       const exit = isKnown ? exitCodes.unreachable : exitCodes.noSuch;
       exchange.reply({kind: 'end', exit, text, data: null});
       return;

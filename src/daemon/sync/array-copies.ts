@@ -152,7 +152,7 @@ function lossOf(resource: ArrayCopy): string {
   const {symid, pairs, group} = resource;
   const sources = group === null ? pairs.map(({source}) => source).join(' ') : group.name;
   return (
-    `restore overwrites the source devices (${sources} of ${symid}) with their clones; ` +
+    `restore overwrites the source devices (${sources} on array ${symid}) with their clones; ` +
     'make sure that no program uses the source devices'
   );
 }

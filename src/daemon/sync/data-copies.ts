@@ -120,7 +120,7 @@ export class DataCopies {
     if (verb === 'verify') return this.#verify(copy);
     if (verb === 'resync' && !force && !dryRun) {
       const text =
-        `${resource.rid}: resync was not run, because it would delete all data that ` +
+        `${resource.rid}: resync was not run, because it would delete any data that ` +
         'exists only on the receiving nodes';
       return {
         exit: exitCodes.unsafe,

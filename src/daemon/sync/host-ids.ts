@@ -38,8 +38,8 @@ export function hostIdAlarms(
   const harm = `ZFS can not detect whether another host is using ${pools}`;
   const remedy = newHostId[process.platform === 'freebsd' ? 'freebsd' : 'linux'];
   const text =
-    `${first.fault}, so ${harm}. Until that is corrected, this node refuses to import ` +
-    'a pool that another node used last, so a takeover would fail';
+    `${first.fault}, so ${harm}. Until that is corrected, a takeover would fail: ` +
+    'this node refuses to import a pool that was last used by another node';
   return [critical('HOST_ID', {text, remedies: [remedy], ageMs: 0})];
 }
 

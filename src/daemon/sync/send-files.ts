@@ -77,7 +77,8 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
   const read = await readBundle(ports.directory, service.name);
   if (!read.ok) return {exit: exitCodes.failed, text: read.error.message};
   if (read.value === null) {
-    const text = `${service.name} has no configuration file of its own here: nothing to copy`;
+    const {name} = service;
+    const text = `nothing to copy: there is no ${name}.conf or ${name}.env on ${ports.node}`;
     return {exit: exitCodes.failed, text};
   }
   const sum = sumOf(read.value);

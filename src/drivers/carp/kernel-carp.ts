@@ -132,6 +132,6 @@ function lateText({resource, context}: Order, {detail}: CarpVerdict): string {
     'the CARP group did not reach the requested state within ' +
     `${formatDuration(context.deadlineMs)}: ${detail}`;
   return isOld(resource)
-    ? `${within}; net.inet.carp.preempt must be 1 on all nodes`
+    ? `${within}; check the sysctl net.inet.carp.preempt: it must be 1 on all nodes`
     : `${within}; either CARP prefers another host, or the interface has no carrier`;
 }

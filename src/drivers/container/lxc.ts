@@ -101,7 +101,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const why = isMissing ? `${resource.name} does not exist here` : said;
   const left = await firsts.left(keyOf(resource));
   if (left === null) return answer('down', why);
-  return answer('unknown', `${why}, but its first process ${left} still runs`);
+  return answer('unknown', `${why}, but its init process (pid ${left}) is still running`);
 }
 
 /**

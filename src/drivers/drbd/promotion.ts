@@ -87,7 +87,7 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const why = `${node} is not connected, and its replica might be newer than the local one`;
     return {
       kind: 'wait',
-      why: `${why}. Reconnect ${node}, or start without its data: ha start SVC --force`,
+      why: `${why}. Reconnect ${node}, or start without that replica: ha start SVC --force`,
     };
   }
   if (connection === 'StandAlone') {

@@ -206,7 +206,7 @@ class Holders {
     if (word === 'SIGTERM' && nowMs - this.#namedMs < namedEveryMs) return;
     this.#namedMs = nowMs;
     const {context, mountPoint} = this.#descent;
-    context.log(`${word} to the processes that use ${mountPoint}: ${holdersText(found)}`);
+    context.log(`sending ${word} to the processes that use ${mountPoint}: ${holdersText(found)}`);
   }
 }
 

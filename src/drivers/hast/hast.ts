@@ -161,10 +161,10 @@ async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
       return 'cancelled while waiting for the secondary processes of hastd to exit';
     if (waitedMs >= resource.workerMs || restMs(order) <= pauseMs) {
       const which = workers.join(' ');
-      const why = 'another node might still be primary and writing';
+      const why = 'Another node might still be primary and writing';
       return (
         `the secondary process of hastd for ${which} is still running after ` +
-        `${formatDuration(waitedMs)}, so this node does not become primary: ${why}`
+        `${formatDuration(waitedMs)}, so this node does not become primary. ${why}`
       );
     }
     await sleep(pauseMs);
@@ -201,8 +201,8 @@ async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed>
   return {
     kind: 'done',
     detail:
-      'this node is no longer primary, but it could not become secondary and receives no data ' +
-      `from the other node: ${faults}`,
+      'this node is no longer primary. It receives no data from the other node, ' +
+      `because the change to secondary failed: ${faults}`,
   };
 }
 

@@ -25,16 +25,16 @@ export const comstar: TargetServer<ComstarSeen> = {
   lacks(share, {groups}) {
     const {chap, clients, portals} = share;
     if (portals.length > 1)
-      return 'support for several portals; set the key "portals" to the name of one portal group';
+      return 'several portals; set the key "portals" to the name of one portal group';
     if (chap !== null && clients.includes('ALL')) {
-      return 'support for CHAP when all clients are allowed (chap_file with clients = ALL)';
+      return 'CHAP when all clients are allowed (chap_file with clients = ALL)';
     }
     for (const [group, members] of groups) {
       const others = members.filter((member) => !clients.includes(member));
       if (others.length === 0 || others.length === members.length) continue;
       return (
-        `way to deny access to ${others.join(' ')}, which the key "clients" does not list. ` +
-        `Access is given to a whole host group, and ${group} contains listed and unlisted clients`
+        `giving access to only part of a host group. The group ${group} also contains ` +
+        `${others.join(' ')}, which the key "clients" does not list`
       );
     }
     return onlyNames(share);

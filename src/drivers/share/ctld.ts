@@ -22,10 +22,10 @@ const serialCharsMax = 16;
 export const ctld: TargetServer<CtldSeen> = {
   lacks({identity, portals}) {
     if (identity.serial.length > serialCharsMax) {
-      return `support for a serial number of more than ${serialCharsMax} characters (serial = ...)`;
+      return `a serial number of more than ${serialCharsMax} characters (serial = ...)`;
     }
     return portals.length > 1
-      ? 'support for several portals; set the key "portals" to the name of one portal group'
+      ? 'several portals; set the key "portals" to the name of one portal group'
       : null;
   },
   look,

@@ -167,7 +167,7 @@ async function start(order: Order): Promise<Untimed> {
     return refused(`${iqn} already exists, but ${difference}. The target was left unchanged`);
   }
   const lacks = server.lacks(resource, found.seen);
-  if (lacks !== null) return refused(`this host's iSCSI server has no ${lacks}`);
+  if (lacks !== null) return refused(`this host's iSCSI server does not support ${lacks}`);
   const secret = await readSecret(resource);
   if (typeof secret === 'object' && secret !== null) return refused(secret.fault);
   const kept = await readKept(order);

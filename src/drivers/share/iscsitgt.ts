@@ -25,11 +25,10 @@ export const iscsitgt: TargetServer<IscsitgtSeen> = {
   // The server creates the serial number itself.
   isSilentOn: ['serial'],
   lacks(share) {
-    if (volumeOf(share.device) === null)
-      return 'support for this device; only ZFS volumes are supported';
+    if (volumeOf(share.device) === null) return 'this device; use a ZFS volume';
     if (share.portals.length > 1)
-      return 'support for several portals; set the key "portals" to the number of one portal group';
-    if (share.chap !== null) return 'way to set a CHAP secret from a file (chap_file)';
+      return 'several portals; set the key "portals" to the number of one portal group';
+    if (share.chap !== null) return 'setting a CHAP secret from a file (chap_file)';
     return onlyNames(share);
   },
   async look(at, share) {

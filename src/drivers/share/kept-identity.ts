@@ -28,9 +28,8 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
   [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
 
 /**
- * Reads the disk's identity from a property of its ZFS dataset. This applies to ZFS volumes. It
- * also applies to files on ZFS, if the service uses ZFS replication. Returns null for any other
- * disk.
+ * Reads the disk's identity from a property of its ZFS dataset. The disk must be a ZFS volume, or
+ * an image file on ZFS in a service that uses ZFS replication. Otherwise returns null.
  */
 export async function readKept(order: Order, from?: string): Promise<Kept | null> {
   const {resource, context} = order;

@@ -22,17 +22,16 @@ export const lio: TargetServer<LioSeen> = {
   lacks(share) {
     const {naa} = share.identity;
     if (!naa.startsWith('6')) {
-      return 'support for this NAA identifier (only identifiers that begin with 6 are supported)';
+      return 'this NAA identifier; the identifier must begin with 6';
     }
     if (naaOf(naa.slice(1, 7), share.identity.serial) !== naa) {
       const serial = naa.slice(7).replace(/0+$/, '');
       return (
-        'way to set the serial number independently of the NAA identifier. ' +
+        'setting the serial number independently of the NAA identifier. ' +
         `In the service file, set serial = ${serial}`
       );
     }
-    if (/[,\s]/.test(share.device))
-      return 'support for devices with a comma or a blank in their path';
+    if (/[,\s]/.test(share.device)) return 'devices with a comma or a blank in their path';
     return onlyNames(share);
   },
   async look({root}, share) {

@@ -87,7 +87,7 @@ export interface TargetServer<Own extends Seen = Seen> {
   readonly mayLack?: readonly (keyof LunIdentity)[];
   /**
    * Names a feature that this disk needs and the server lacks. The text completes the message "this
-   * host's iSCSI server has no ...". Null if nothing is lacking.
+   * host's iSCSI server does not support ...". Null if nothing is lacking.
    */
   lacks(share: IscsiShare, seen: Own): string | null;
   look(at: Look, share: IscsiShare): Promise<Own>;
@@ -127,5 +127,5 @@ export const isName = (client: string): boolean => /^(?:iqn|eui)\./i.test(client
  */
 export function onlyNames({clients}: IscsiShare): string | null {
   const odd = clients.find((client) => client !== 'ALL' && !isName(client));
-  return odd === undefined ? null : `way to identify a client by its address (clients: ${odd})`;
+  return odd === undefined ? null : `identifying a client by its address (clients: ${odd})`;
 }

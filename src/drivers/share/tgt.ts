@@ -27,15 +27,14 @@ const admin = (op: string, mode: string, ...words: readonly string[]): readonly 
 
 export const tgt: TargetServer<TgtSeen> = {
   lacks({lun, portals, clients}) {
-    if (lun === 0) return 'support for a disk at lun 0: configure another lun';
-    if (portals.length > 0)
-      return 'support for the key "portals": tgt can not set listen addresses per target';
+    if (lun === 0) return 'a disk at lun 0: configure another lun';
+    if (portals.length > 0) return 'the key "portals": tgt can not set listen addresses per target';
     // Refuse a `clients` list that mixes addresses and initiator names, because its meaning depends
     // on the tgt version. Some versions admit a client that matches either an address or a name.
     // Others require both.
     const isMixed = clients.some(isName) && !clients.every(isName);
     return isMixed
-      ? 'safe way to mix addresses and names in "clients": use only addresses, or only names'
+      ? 'safely mixing addresses and names in "clients": use only addresses, or only names'
       : null;
   },
   look: async (at) => ({targets: parseTargets(await at.ask(admin('show', 'target')))}),

@@ -76,10 +76,10 @@ function rivalsOf({rid, clients, clientsElsewhere}: IscsiShare, {node}: DriverHo
     (one) => one === 'ALL' || ['ALL', one].some((other) => clientsElsewhere.includes(other)),
   );
   if (rivals.length === 0) return null;
-  const remedy = `in the key "clients@${node}", list only this site's clients`;
+  const remedy = `In the key "clients@${node}", list only this site's clients`;
   return (
     `the test clone of ${rid} is not served, because the clients ${rivals.join(' ')} could ` +
-    'also reach the original disk and mistake the clone for it: ' +
+    'also reach the original disk and confuse the two disks. ' +
     remedy
   );
 }

@@ -66,8 +66,7 @@ function describe({here, others}: Hp3parResource, action: 'start' | 'stop'): rea
     '# if the role is not Primary, and the arrays are connected:',
     ...stops,
     line('reverse'),
-    '# if the role is not Primary, the arrays are split, and --force was given: ' +
-      line('failover'),
+    '# only with --force, if the role is not Primary and the arrays are split: ' + line('failover'),
   ];
 }
 
@@ -142,9 +141,9 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
  */
 export function lacksProof({proof}: DriverContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
-  const has = proof === undefined ? 'no proof' : `only proof ${proof}`;
-  const lacks = `that the other node has stopped writing, but there is ${has}`;
-  return `"${line}" was not run: this command needs proof (${proofNeeded.data}) ${lacks}`;
+  const has = proof === undefined ? 'no proof' : `only proof ${proof}, which is weaker`;
+  const lacks = `that the other node is off or was reset, but there is ${has}`;
+  return `"${line}" was not run: this command needs proof ${proofNeeded.data} ${lacks}`;
 }
 
 function outcome({kind, detail, untouched}: Reconciled): Untimed {

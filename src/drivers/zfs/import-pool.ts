@@ -65,7 +65,7 @@ export async function importPool(order: ImportOrder): Promise<Untimed> {
   const {name} = order.resource;
   order.context.log(
     `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
-      `(${order.context.proof}) that ${fault.host} no longer uses it`,
+      `${order.context.proof} that ${fault.host} is off, was reset or has shut down cleanly`,
   );
   return endOf(order, await importOnce(order, 'forced'));
 }
@@ -135,7 +135,7 @@ function faultText({name, devices}: ZpoolResource, fault: ImportFault): string |
 function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): string | null {
   const {resource, context} = order;
   const {host, hostId, at} = fault;
-  const used = `${resource.name} was last used by ${host} (host id ${hostId}, ${at})`;
+  const used = `${resource.name} was last used by ${host} (host id ${hostId}, last access ${at})`;
   const head = `${used} and was not exported`;
   const command = commandLine(importCommand(resource, 'forced'));
   if (!isNode(host, order)) {
@@ -150,9 +150,10 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
       `If no other host is named ${host}, type: ${command}`
     );
   }
-  const has = proof === undefined ? 'no proof' : `only proof ${proof}`;
+  const has = proof === undefined ? 'no proof' : `only a weaker proof (${proof})`;
   const needed = proofNeeded.data;
-  const lacks = `the import needs proof ${needed} that ${host} is off, but there is ${has}`;
+  const what = `proof that ${host} is off or was reset (${needed})`;
+  const lacks = `the import needs ${what}, but there is ${has}`;
   return (
     `${head}; ${lacks}. Check that ${host} is off, then type: ha confirm-dead ${host} ` +
     `--i-have-checked. Or import the pool by hand: ${command}`

@@ -428,7 +428,7 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
 function confirmDead(engine: Engine, node: NodeName, asked: Asked): void {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
-    reply(engine, asked.id, answer(exitCodes.noSuch, `no other node is called ${node}`));
+    reply(engine, asked.id, answer(exitCodes.noSuch, `${node} is not one of the other nodes`));
     return;
   }
   if (isAlive(peer)) {

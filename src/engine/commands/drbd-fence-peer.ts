@@ -23,7 +23,7 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   if (command.writes) cutCopy(engine, service);
   const peer = engine.peers.get(command.node);
   if (peer === undefined) {
-    const text = `no other node is called ${command.node}`;
+    const text = `${command.node} is not one of the other nodes`;
     reply(engine, asked.id, answer(exitCodes.noSuch, text));
     return;
   }

@@ -106,8 +106,8 @@ export function unfitFor(
   );
   if (beside === undefined) return null;
   return (
-    `${beside} must not run on the same node (hard_anti_affinity), ` +
-    `but is ${stateOn(engine, beside, node)} on ${node}`
+    `hard_anti_affinity forbids ${beside} on the same node, ` +
+    `but ${beside} is ${stateOn(engine, beside, node)} on ${node}`
   );
 }
 

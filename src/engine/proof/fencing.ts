@@ -83,7 +83,7 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
     const text =
       node === engine.node
         ? `${node} is this node, and a node does not fence itself: run the command on another node`
-        : `no other node is called ${node}`;
+        : `${node} is not one of the other nodes`;
     reply(engine, asked.id, answer(exitCodes.noSuch, text));
     return;
   }

@@ -148,7 +148,7 @@ function doneText(engine: Engine, service: ServiceRuntime, {rids, kind}: SidePla
   const state = `${name} is ${service.state} on ${engine.node}`;
   if (kind === 'start') return `${list} started; ${state}`;
   const left = rids.filter((rid) => service.held.has(rid));
-  const again = `, and stays down until you type: ha start ${name} --rid ${left.join(',')}`;
+  const again = ` and will stay down until you type: ha start ${name} --rid ${left.join(',')}`;
   return `${list} stopped${left.length === 0 ? '' : again}; ${state}`;
 }
 

@@ -114,7 +114,7 @@ function leaveRunning(
   const isCut = side.kind === 'start' || side.next === 'start';
   const final = isCut
     ? answer(exitCodes.failed, `the start of ${part} was cancelled, because ${follows}`)
-    : answer(exitCodes.running, `the stop of ${part} is still running, and ${follows}`);
+    : answer(exitCodes.running, `the stop of ${part} has not finished yet; ${follows}`);
   closeOrder(engine, side.order, {...final, text: `${config.name}: ${final.text}`});
 }
 

@@ -53,7 +53,7 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   const why = cause(
     'higher-epoch',
     `the service is also ${claim.state} on ${peer.name}, and that instance has priority ` +
-      `(its epoch, which grows with each start, is ${claim.epoch}); stopping the service here`,
+      `(epoch ${claim.epoch}; a later start has a higher epoch). This node stops its own instance`,
   );
   notice(engine, 'alarm', service, why);
   service.epoch = Math.max(service.epoch, claim.epoch);
@@ -134,7 +134,7 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   service.dual = true;
   const why = cause(
     'dual-active',
-    `the service also runs on ${peer.name}; it keeps running here. ` +
+    `the service also runs on ${peer.name}. This node keeps running the service. ` +
       `${peer.name} stops the service automatically, unless the service is frozen on ${peer.name}`,
   );
   record(engine, {

@@ -45,8 +45,8 @@ export function awaitsOrder(engine: Engine, service: ServiceRuntime): Refusal | 
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
   return no(
     'other-site',
-    `only an operator can start the service here: its last node might have been ${unheard} at ` +
-      'the disaster site, which has been silent since this daemon started',
+    `only an operator can start the service here: it might have last run on ${unheard} at ` +
+      `the disaster site, and ${unheard} has been silent since this daemon started`,
   );
 }
 

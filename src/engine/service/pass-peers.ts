@@ -190,7 +190,7 @@ function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
   if (engine.peerView.hasStranger(name, engine.nowMs)) {
     // Two machines send heartbeats under this peer's name. One may report the service as stopped
     // while the other runs it. So refuse the start until the duplicate has been gone for some time.
-    const detail = `two machines, or two daemons of one machine, use the name ${name}`;
+    const detail = `two machines, or two daemons on one machine, use the name ${name}`;
     const why = cause('duplicate-node', detail);
     const waitMs = engine.config.timing.holdDownMsMax;
     return {ok: false, cause: why, waitMs, exit: exitCodes.failed};

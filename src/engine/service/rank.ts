@@ -53,7 +53,7 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
     ? null
     : no(
         'better-placed-peer',
-        `${better.name} comes first in the placement order and can run the service`,
+        `${better.name} can run the service and comes first in the placement order`,
       );
 }
 
@@ -76,7 +76,7 @@ function placed(engine: Engine, service: ServiceRuntime): Refusal | null {
   service.deferredMs ??= engine.nowMs;
   const waitMs = service.deferredMs + placedWaits * engine.config.timing.deadMs - engine.nowMs;
   const text = placementText(engine, placement, order);
-  const detail = `${first} comes first in the placement order and can run the service (${text})`;
+  const detail = `${first} can run the service and comes first in the placement order (${text})`;
   const why = cause('better-placed-peer', detail);
   if (waitMs > 0) return {ok: false, cause: why, waitMs, exit: exitCodes.failed};
   const next = firstByOrder(engine, service, (peer) => isFit(engine, service, peer.name));

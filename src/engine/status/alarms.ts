@@ -151,7 +151,7 @@ function addOfService(standing: Map<string, Alarm>, service: ServiceRuntime): vo
   if (service.dual) {
     const text =
       service.freeze === null
-        ? `${name} runs here and on another node; it keeps running here. ` +
+        ? `${name} runs here and on another node. This node keeps running ${name}. ` +
           `The other node stops ${name} automatically, unless ${name} is frozen on that node`
         : `${name} runs on two nodes; ` +
           'it is frozen on this node until an operator chooses which node keeps it';

@@ -307,7 +307,7 @@ export function believe(
   const started = service.lastAction === 'started';
   const detail =
     `the service can not be probed; it counts as ${started ? 'running' : 'stopped'}, because ` +
-    `the last action on it since this node booted was ${started ? 'a start' : 'a stop'}`;
+    `the last action was ${started ? 'a start' : 'a stop'} and this node has not rebooted since`;
   return {state: started ? 'up' : 'down', cause: cause('unverified-boot', detail)};
 }
 

@@ -20,9 +20,9 @@ export function outliveLater(engine: Engine): void {
   if (life === null) return;
   const before = engine.incarnation;
   const detail =
-    `the other nodes remember a daemon on ${engine.node} with a higher start number ` +
-    `(incarnation ${life - 1}) and would ignore this daemon. So this daemon raises its start ` +
-    `number from ${before} to ${life}. This node's clock may be behind. To check it, type: date`;
+    `this daemon raises its start number (incarnation) from ${before} to ${life}. Otherwise the ` +
+    'other nodes would ignore this daemon, because they have already seen start number ' +
+    `${life - 1} from ${engine.node}. This node's clock may be behind. To check it, type: date`;
   const why = cause('duplicate-node', detail);
   record(engine, {kind: 'daemon', service: null, cause: why, data: {incarnation: life, before}});
   notice(engine, 'warning', null, why);

@@ -257,7 +257,7 @@ class PlanRun {
       return {
         ...outcome,
         detail:
-          'the failed resource needs a stop before the next start, but the stop failed: ' +
+          'the failed resource must be stopped before it can start, but the stop failed: ' +
           outcome.detail,
       };
     }

@@ -133,7 +133,7 @@ export class Undo {
     const seen = await look(actor, step.probeMs, signal);
     if (seen.verifiable && seen.state === 'down') return '';
     return (
-      'the result of its start is unknown, and after the rollback no probe confirmed that the ' +
+      'the result of its start is unknown. After the rollback, no probe confirmed that the ' +
       `resource is down; ${lookText(seen)}`
     );
   }

@@ -63,7 +63,7 @@ export function planOf(source: HeartbeatSource): Plan {
   if (dead !== undefined && (deadMs ?? 0) < 1_000) {
     notes.missing(
       dead,
-      `${dead.words.join(' ')}: this value is not a time of 1s or more, so ha uses its default ` +
+      `${dead.words.join(' ')}: this value is invalid or less than 1s, so ha uses its default ` +
         'dead time',
     );
   }

@@ -84,11 +84,11 @@ function identitiesOf(
     const text =
       `${path} has conditional lines (@NAME) for ${ids}, ` +
       'but ha can not tell which nodes these names stand for';
-    return err(`${text}\nList the node for each name, in the order above: --nodes NODE1,NODE2`);
+    return err(`${text}\nList the matching nodes in the same order: --nodes NODE1,NODE2`);
   }
   if (known.length > 1) return ok(known.map((node) => ({node, id: shortName(node)})));
   return err(
-    `${path} does not name the other nodes\nName all nodes: --nodes ${ownNode},OTHER-NODE`,
+    `${path} does not name the other nodes\nList all nodes: --nodes ${ownNode},OTHER-NODE`,
   );
 }
 

@@ -95,7 +95,7 @@ async function findServices(directory: string): Promise<{
       if (found.has(name)) {
         notes.push(
           missing(
-            `${old}: other imported services already have the names ${service} and ${name}: ` +
+            `${old} is not imported, because the names ${service} and ${name} are both taken: ` +
               "rename this service's file and import again",
           ),
         );

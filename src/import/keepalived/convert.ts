@@ -122,7 +122,7 @@ function unitsOf(
   for (const one of instances.filter((own) => free.get(own.words[1] ?? '') !== own)) {
     notes.missing(
       one,
-      `${one.words.join(' ')}: this name is used twice; only the last block of this name is ` +
+      `${one.words.join(' ')}: this name is used twice; only the last block with this name is ` +
         'converted',
     );
   }

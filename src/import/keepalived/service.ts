@@ -131,7 +131,8 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
       ];
       const isVirtual = isOn(instance.body, 'use_vmac') || words.includes('use_vmac');
       const remark =
-        'ha has no virtual MAC address: the IP address uses the MAC of the active node.';
+        'ha does not support virtual MAC addresses: ' +
+        'the IP address uses the MAC of the active node.';
       return [{name: 'ip', keys, ...(isVirtual ? {remarks: [remark]} : {})}];
     });
 }

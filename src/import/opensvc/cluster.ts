@@ -32,7 +32,7 @@ export function convertCluster(source: ClusterSource): {
   ];
   const [quorum, ...sections] = parts;
   const lines = [
-    '# Made by "ha import opensvc". Use the same file on every node. After a change: ha check.',
+    '# Made by "ha import opensvc". Use the same file on every node. Run "ha check" after edits.',
     '[cluster]',
     `name = ${isName(name) ? name : 'ha'}`,
     `nodes = ${around.nodes.join(' ')}`,
@@ -103,8 +103,8 @@ function fencesOf(cluster: IniView): readonly Part[] {
       '',
     ];
     const text =
-      `[stonith#${name}] became [fence#${name}], but is commented out. ` +
-      'To use it, add a status command that tells whether the node is off';
+      `[stonith#${name}] became [fence#${name}], which is commented out. To use it, ` +
+      'uncomment it and set "status" to a command that tells whether the node is off';
     return [{lines, notes: [changed(text)]}];
   });
 }

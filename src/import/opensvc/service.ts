@@ -52,7 +52,7 @@ export function convertService(source: ServiceSource): {
   }
   if (source.hadDaemon && file.get(head, 'orchestrate') === null) {
     const why =
-      'orchestrate = no, as in OpenSVC: the service moves only on command. ' +
+      'orchestrate = no was added, so the service moves only on command, as in OpenSVC. ' +
       'For automatic takeovers, write orchestrate = ha';
     add('orchestrate', null, 'no', why);
   }

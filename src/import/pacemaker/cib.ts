@@ -141,7 +141,8 @@ export class Cib {
     const mostPromoted = meta.get('promoted-max') ?? meta.get('master-max') ?? '1';
     if (Number(mostPromoted) > 1) {
       const text = `${attribute(element, 'id')} is promoted on ${mostPromoted} nodes`;
-      this.#notes.missing(this.placeOf(element), `${text}: ha runs a service on one node only`);
+      const limit = 'ha runs a service on one node only';
+      this.#notes.missing(this.placeOf(element), `${text}, but ${limit}`);
     }
     const primitives = element.name === 'primitive' ? [element] : below(element, 'primitive');
     return {

@@ -116,7 +116,7 @@ function isForUnknownNode(cib: Cib, node: string, device: Primitive): boolean {
 
 const unknownNodeText = ({id}: Primitive): string =>
   `${id} powers off one machine, but it has no pcmk_host_list that says which one. ` +
-  `Keep this section only if ${id} powers off the node in the section's name.`;
+  `Keep this section only if ${id} powers off the node that the section is named after.`;
 
 const togetherText = (devices: readonly string[]): string =>
   `Pacemaker uses ${devices.join(' and ')} together: the node is off only if all of these ` +
@@ -192,7 +192,7 @@ function deviceFor(device: Primitive, node: string): Omit<PlannedSection, 'name'
   const comment = `${id} of Pacemaker`;
   const isHidden = given.some(([name, value]) => name.startsWith('pass') && /^\*+$/.test(value));
   const remarks = isHidden
-    ? ['The password is masked in the input. Set "password" or "password_file".']
+    ? ['The imported file shows the password as ***. Set "password" or "password_file".']
     : [];
   if (type.startsWith('fence_')) {
     return {keys: [['agent', type], ...known, ...plugs], comment, remarks};

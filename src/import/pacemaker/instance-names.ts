@@ -76,7 +76,7 @@ export function withOldNames(
   const isFixed = provider === 'heartbeat' && fixed.includes(type);
   if (isFixed || !knownProviders.includes(provider)) {
     const text =
-      `${id}: ocf:${agent} might look for a process or a file that has the name ${id}. In ha the ` +
+      `${id}: ocf:${agent} might look for its process or file by the resource name. In ha, the ` +
       'resource has a different name, so the agent might miss the running instance. Stop the ' +
       'resource in Pacemaker before you start the ha daemon.';
     notes.missing(place, text);

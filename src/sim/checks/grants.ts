@@ -153,7 +153,8 @@ export class Grants implements Observer {
         'S2',
         start,
         `the service was taken over from ${other} with proof ${proof}, but ` +
-          `class ${service.serviceClass} needs proof ${proofNeeded[service.serviceClass]}`,
+          `class ${service.serviceClass} needs proof ${proofNeeded[service.serviceClass]}. ` +
+          'Proofs range from P0 (the node is silent) to P4 (it is off)',
       );
     }
     const heard = silentMs < Math.min(...media.map((one) => one.deadMs)) * 0.999 - slackMs;

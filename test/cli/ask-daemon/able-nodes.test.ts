@@ -20,7 +20,7 @@ test.each<[string, DaemonView, string]>([
   [
     'could not stop it',
     web(stuck),
-    'It might still be running on node2, because node2 failed to stop it',
+    'The service might still be running on node2, because node2 failed to stop it',
   ],
   ['has it frozen', web(frozen), nobody],
   ['failed to start it', web(failed), nobody],

@@ -118,7 +118,7 @@ describe('hast.conf', () => {
     expect(of('resource a { on n2 { local /dev/a remote none } }')).toEqual({
       line: 1,
       message: 'resource a has no "on" block for this host (n1); found "on" blocks for: n2',
-      hint: 'Add an "on" block with the name of this host, in full or up to its first dot.',
+      hint: 'Add an "on" block for this host. Use the full or the short host name.',
     });
     expect(of('\nresource a {\n on n1 { remote none } }')).toEqual({
       line: 3,

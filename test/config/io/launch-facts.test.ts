@@ -39,7 +39,7 @@ test('a user that is not there is found', async () => {
 test.runIf(process.getuid?.() === 0)('so is one who may not run the program', async () => {
   expect(await faultOf({user: 'nobody'})).toBe('');
   await chmod(program, 0o700);
-  expect(await faultOf({user: 'nobody'})).toBe(`${program} is not executable for nobody`);
+  expect(await faultOf({user: 'nobody'})).toBe(`${program} can not be executed by nobody`);
   await rm(program);
   expect(await faultOf({user: 'nobody'})).toBe('');
 });

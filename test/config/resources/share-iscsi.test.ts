@@ -62,7 +62,8 @@ describe('[share#N] with iscsi', () => {
     };
     expect(missing('tgtadm')).not.toContain('PROGRAM_MISSING');
     expect(missing('tgtadm', 'modprobe')).toContain(
-      'share#1 needs one of the programs tgtadm, modprobe: tgtadm: no such program',
+      'share#1 needs one of the programs tgtadm, modprobe, but none of them can run: ' +
+        'tgtadm: no such program',
     );
   });
 

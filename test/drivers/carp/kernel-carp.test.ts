@@ -111,7 +111,7 @@ describe('CARP of the kernel', () => {
   it('needs preempt before FreeBSD 10, and says so', async () => {
     await act('node1', 'stop', {device: 'carp0'});
     const alone = await act('node2', 'start', {device: 'carp0', deadlineMs: 6_000});
-    expect(alone.detail).toContain('net.inet.carp.preempt must be 1');
+    expect(alone.detail).toContain('net.inet.carp.preempt: it must be 1');
     change(({members}) => (members['node2']!.preempt = true));
     expect(await act('node2', 'start', {device: 'carp0'})).toMatchObject({kind: 'done'});
   });

@@ -110,7 +110,7 @@ describe('a start', () => {
     await eventually(async () => expect((await probe('node2')).detail).not.toContain('not'));
     const refused = await act('node2', 'start', disk({workerMs: 500}));
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain('another node might still be primary and writing');
+    expect(refused.detail).toContain('Another node might still be primary and writing');
     expect((await probe('node1')).state).toBe('up');
   });
 

@@ -149,7 +149,9 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(emulator.targets.size).toBe(0);
 
     emulator.hostGroups.set('esx', [client, 'iqn.1998-01.com.vmware:vh1']);
-    expect(await start(here)).toContain('no way to deny access to iqn.1998-01.com.vmware:vh1, ');
+    expect(await start(here)).toMatch(
+      /not support giving access to only part .* also contains iqn\.1998-01\.com\.vmware:vh1, /,
+    );
     emulator.hostGroups.clear();
     emulator.targets.set(own.iqn, {isOnline: true, auth: 'none', tpg: 'default'});
     expect(await start(here)).toContain(
@@ -185,7 +187,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(await folder.read('etc/ctl.conf')).toContain(`\tchap "web" "${secret}"`);
     await stop(here);
     expect(await start({...here, identity: {...here.identity, serial: 'x'.repeat(17)}})).toMatch(
-      /^failed: .* has no support for a serial number of more than 16 characters/,
+      /^failed: .* does not support a serial number of more than 16 characters/,
     );
     expect(emulator.log).toEqual([]);
     // Nobody ended its last line.
@@ -213,7 +215,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(
       [...host.emulator.properties.keys()].filter((name) => /target|param/.test(name)),
     ).toEqual([]);
-    expect(await host.start(host.own)).toContain('no way to set a CHAP secret from a file');
+    expect(await host.start(host.own)).toContain('not support setting a CHAP secret from a file');
   });
 
   test('by the kernel of Linux: nothing of it is left', async () => {
@@ -230,7 +232,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     const base = join(folder.path, 'sys/kernel/config/target');
     expect((await foresee(here)).join('\n')).not.toContain(secret);
     expect(await start({...here, identity: {...here.identity, serial: 'SN1'}})).toContain(
-      'no way to set the serial number independently of the NAA identifier. ' +
+      'does not support setting the serial number independently of the NAA identifier. ' +
         'In the service file, set serial = 0c49b91',
     );
     await start(here);

@@ -137,7 +137,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     expect(await ask(named, `${name}1`)).toMatch(nobody);
     await stop(named);
     expect((await start({...named, clients: [name, '192.0.2.5']})).detail).toContain(
-      'has no safe way to mix addresses and names',
+      'does not support safely mixing addresses and names',
     );
 
     const file = await folder.file('chap', 'correct-horse-battery\n', 0o644);
@@ -212,8 +212,8 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
 
     expect(await showLuns(at({...own, clientsElsewhere: [name]}))).toEqual([
       `the test clone of share#1 is not served, because the clients ${name} ` +
-        'could also reach the original disk and mistake the clone for it: ' +
-        'in the key "clients@dr1", list only this site\'s clients',
+        'could also reach the original disk and confuse the two disks. ' +
+        'In the key "clients@dr1", list only this site\'s clients',
     ]);
     await folder.file('kept', `${share.iqn} 3 600144f0 SN0001 SUN COMSTAR`);
     expect(await showLuns(at(own))).toMatch(

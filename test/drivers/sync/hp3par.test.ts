@@ -87,7 +87,8 @@ describe('a start', () => {
     const desk = new Desk();
     expect(await desk.start()).toMatchObject({kind: 'done'});
     expect(desk.lines).toEqual([
-      'the array array2 can reach the array array1: stopping replication in order to reverse it',
+      'the array array2 can reach the array array1: ' +
+        'stopping replication to reverse its direction',
       'stoprcopygroup -f MYRCG (on array1)',
       'MYRCG.r12345 is Stopped',
       'setrcopygroup reverse -f -waittask MYRCG.r12345',

@@ -107,7 +107,7 @@ describe.skipIf(!hasSshd)('a service of two sites', () => {
       'node1: syncrcopy -w MYRCG',
       'node1: Completed synchronization for group MYRCG',
       'node2: the array array2 can reach the array array1: ' +
-        'stopping replication in order to reverse it',
+        'stopping replication to reverse its direction',
       'node2: stoprcopygroup -f MYRCG (on array1)',
       'node2: MYRCG.r12345 is Stopped',
       'node2: setrcopygroup reverse -f -waittask MYRCG.r12345',

@@ -35,7 +35,7 @@ describe.skipIf(!hasBtrfs)('snapshots of btrfs', {timeout: 120_000}, () => {
     const [gone] = await pair.node1.drive(conf, {}, 'copy sync#2');
     expect(gone).toMatchObject({kind: 'failed'});
     const away = await pair.node1.drive(btrfs('').replace('data:', 'other:'), {}, 'copy sync#2');
-    expect(away[0]?.detail).toBe('no btrfs with the label other is mounted on node1');
+    expect(away[0]?.detail).toBe('no btrfs file system with the label other is mounted on node1');
   });
 
   test('of two sections without a name do not delete each other', async () => {

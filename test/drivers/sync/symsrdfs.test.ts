@@ -130,7 +130,7 @@ test('verbs go the way of the pair, and back', {timeout: 60_000}, async () => {
   expect(await verb(second, 'break')).toBe('done: DG1 is R2, Split');
   expect(await verb(second, 'update')).toMatch(
     new RegExp(
-      '^failed: DG1 is R2 on this node, and its pair state is Split; ' +
+      '^failed: DG1 is R2 on this node, and the pair state is Split; ' +
         'the action "update" is not possible',
     ),
   );

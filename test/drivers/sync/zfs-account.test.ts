@@ -48,7 +48,7 @@ test('an account has the rights that copies need, and in the end no others', asy
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(await faults()).toEqual([
       'dr/site/a: the account still has rights on all datasets below dr/site, ' +
-        'but needed them only for the first transfer: remove them with "zfs unallow"',
+        'although only the first transfer needed these rights. Remove them with "zfs unallow"',
     ]);
     await setUp();
     expect(await faults()).toEqual([]);

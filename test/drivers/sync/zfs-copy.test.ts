@@ -186,7 +186,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const refused = await start();
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toContain(
-      'could not read the epoch in which the service last wrote to tank/a: ',
+      'could not read the epoch (start number) in which the service last wrote to tank/a: ',
     );
     node1.run = run;
     expect(await start()).toMatchObject({kind: 'done'});
@@ -239,7 +239,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       rig.source().data = 'one two';
       const {kind, detail, asOfMs} = await rig.copy();
       expect(kind).toBe('failed');
-      expect(detail).toMatch(`, but it could not be ${what}: zfs set: cannot set property`);
+      expect(detail).toMatch(`, but dr/site/a could not be ${what}: zfs set: cannot set property`);
       expect(detail).toMatch(/^dr\/site\/a is up to date as of .*"zfs allow" there$/);
       expect(asOfMs).toBe(rig.target().snapshots.at(-1)!.created * 1_000);
       // The holds have moved on all the same, so old snapshots do not pile up.

@@ -152,8 +152,8 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(taken?.kind).toBe('done');
     expect(taken?.lines.join('\n')).toContain(
-      'forcing the import of tank: node2 did not export the pool, but there is proof (P3) ' +
-        'that node2 no longer uses it',
+      'forcing the import of tank: node2 did not export the pool, but there is proof P3 ' +
+        'that node2 is off, was reset or has shut down cleanly',
     );
     expect(up).toMatchObject({state: 'up'});
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');

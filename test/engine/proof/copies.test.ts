@@ -205,7 +205,7 @@ describe('the question of DRBD whether a node is out', () => {
     const {one} = running(false);
     expect(ask(one)).toMatch(/^reply 106: node2 was heard/);
     one.runUntil(one.nowMs + 10_000);
-    expect(ask(one)).toMatch(/^reply 106: node2 is silent, .* class data needs P3/);
+    expect(ask(one)).toMatch(/^reply 106: node2 is silent, but class data .* \(P3\)/);
     one.command({verb: 'confirm-dead', node: node2});
     expect(ask(one)).toMatch(/^reply 0: .* confirmed that node2 is dead/);
   });

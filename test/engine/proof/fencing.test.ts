@@ -67,7 +67,7 @@ describe('an order to fence', () => {
 
   test.each([
     [node1, /^reply 5: node1 is this node/],
-    [nodeName('node9'), /^reply 5: no other node is called node9/],
+    [nodeName('node9'), /^reply 5: node9 is not one of the other nodes/],
   ])('of %s is refused', (node, text) => {
     const {one} = pair();
     one.take();

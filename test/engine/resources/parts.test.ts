@@ -17,7 +17,8 @@ describe('a part that is stopped where the service runs', () => {
     desk.finish('done');
     see('a');
     expect(replies()).toEqual([
-      '0: b stopped, and stays down until you type: ha start web --rid b; web is STARTED on node1',
+      '0: b stopped and will stay down until you type: ha start web --rid b; ' +
+        'web is STARTED on node1',
     ]);
     expect(desk.state()).toBe('STARTED');
     expect(desk.waiting()).toBe('part-stopped');

@@ -147,7 +147,7 @@ describe('what is standby', () => {
     expect(desk.effects.some(({type}) => type === 'abort-plan')).toBe(false);
     expect(plans()).toEqual(['stop a', 'stop s']);
     expect(replies()).toEqual([
-      '75: web: the stop of a is still running, and s will be stopped next',
+      '75: web: the stop of a has not finished yet; s will be stopped next',
     ]);
   });
 

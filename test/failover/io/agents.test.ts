@@ -129,7 +129,7 @@ esac`,
     const outcome = await rig.run(serviceOf([agent('stuck', {}, {stopMs: 500})]));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
     expect(outcome.detail).toContain(
-      'the failed resource needs a stop before the next start, but the stop failed',
+      'the failed resource must be stopped before it can start, but the stop failed',
     );
     expect(rig.lines.map(({line}) => line).filter((line) => line.endsWith(' start'))).toEqual([]);
   });

@@ -34,5 +34,5 @@ export async function mountsWithLabel(
   }
   const found = mounted.filter(({numbers}) => labels.get(numbers) === label);
   if (found.length > 0) return found.toSorted((one, two) => one.root.length - two.root.length);
-  return `no btrfs with the label ${label} is mounted on ${nameOf(host, place)}`;
+  return `no btrfs file system with the label ${label} is mounted on ${nameOf(host, place)}`;
 }

@@ -209,9 +209,10 @@ async function protect(job: CopyJob, place: Place, root: Dataset): Promise<reado
   const mark = markOf(copyNameOf(job));
   const writable = root.readonly ? null : await set('readonly=on');
   const unmarked = root.copyOf === mark ? null : await set(`${markProperty}=${mark}`);
+  const {dst} = job.resource;
   return [
-    ...(writable === null ? [] : [`it could not be made read-only: ${writable}`]),
-    ...(unmarked === null ? [] : [`it could not be marked as a replica: ${unmarked}`]),
+    ...(writable === null ? [] : [`${dst} could not be made read-only: ${writable}`]),
+    ...(unmarked === null ? [] : [`${dst} could not be marked as a replica: ${unmarked}`]),
   ];
 }
 

@@ -37,7 +37,10 @@ export async function standingOf(
   if (result.kind !== 'exited' || result.code !== 0 || value === undefined) {
     const {deadlineMs} = job.context;
     const said = sentence({program: argv.join(' '), result, deadlineMs});
-    return `could not read the epoch in which the service last wrote to ${dataset}: ${said}`;
+    return (
+      'could not read the epoch (start number) in which the service last wrote to ' +
+      `${dataset}: ${said}`
+    );
   }
   // The ZFS property holds the epoch of the data. Trust it only if it was set on this very dataset
   // (source `local`): a received value describes the sender's dataset, and an inherited value

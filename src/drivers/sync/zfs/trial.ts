@@ -31,7 +31,10 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   const origin = await originOf(job, trial);
   if (origin !== null && !origin.startsWith(`${root}@`)) {
     const aside = commandLine(['zfs', 'rename', trial, `${trial}.old`]);
-    return refused(`${trial} exists, but is not a test clone of ${root}. To rename it: ${aside}`);
+    return refused(
+      `${trial} exists, but is not a test clone of ${root}. ` +
+        `ha needs this name for the test clone. To free the name, type: ${aside}`,
+    );
   }
   if (step === 'end') {
     if (origin === null && !dryRun) await hideLuns(lunsAt(job, {root, trial}));
@@ -103,8 +106,8 @@ async function copyHere(job: CopyJob): Promise<string | {readonly fault: string}
     return names.includes(dst) ? dst : (names[0] ?? null);
   return {
     fault:
-      `can not tell which dataset to test: several are marked as replicas of ${mark} ` +
-      `(${names.join(' ')}), and none of them is ${dst}`,
+      `can not tell which dataset to test: the datasets ${names.join(', ')} are each marked ` +
+      `as a replica of ${mark}, and none of them has the configured name ${dst}`,
   };
 }
 
@@ -171,7 +174,7 @@ async function end(
     await sleep(pauseMs);
   }
   if (fault !== null && (await originOf(job, trial)) !== null) {
-    const who = `to list the processes that use it: fuser -vm ${trialFolder(job)}`;
+    const who = `to list the processes that use the test clone: fuser -vm ${trialFolder(job)}`;
     return {kind: 'failed', detail: `${fault} (${who})`};
   }
   await quietly(job, null, ['zfs', 'release', '-r', tagOf(job), origin]);
