@@ -33,9 +33,9 @@ export function groupIn(
   const meant = rows.filter(({target}) => targets.includes(target));
   const among = meant.length > 0 ? meant : rows;
   const used = among.filter(({status}) => status.text !== standbyStatus);
-  // Prefer a row whose status is not `Started`, so that the caller notices a promotion. A group
-  // that replicates to two arrays has one row for each of them. If one array is promoted, the
-  // replication to it stops, but the row of the other array still shows `Started`.
+  // A group that replicates to two target arrays has one row per target. If one target is promoted,
+  // the replication to it stops, but the other row still shows `Started`. So prefer a row that is
+  // not `Started`, or the caller would miss the promotion.
   const group = used.find(({status}) => status.known !== 'Started') ?? used[0] ?? among[0];
   if (group === undefined) return {kind: 'missing'};
   return group.fault === null ? {kind: 'group', group} : unreadable(group);

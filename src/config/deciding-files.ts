@@ -66,8 +66,8 @@ export const decidingKinds = {
 type KindName = keyof typeof decidingKinds;
 
 /**
- * Files of the daemon and the array proxy that also need safe permissions, but are not named in
- * cluster.conf. They are not checked here, but by the code that reads them.
+ * The daemon and the array proxy use some files that cluster.conf does not name. These files need
+ * safe permissions too. The code that reads them checks this; this module does not.
  */
 export const otherFiles = {
   state: {
@@ -93,7 +93,7 @@ export interface DecidingFile {
 /**
  * Lists the files that control the daemon on the node `own`: the configuration directory, its
  * files, and the files that the configuration names for this node. If this host is not a node of
- * the cluster, `own` is undefined and the last group is left out.
+ * the cluster, `own` is undefined, and only the directory and its files are listed.
  */
 export function* decidingFiles(
   config: ClusterConfig,

@@ -105,9 +105,9 @@ export function watchedWaitMs(
 export const feedsPerTimeout = 4;
 
 /**
- * How many ms the daemon can stall without being reset by the watchdog (timing rule I6). A stall
- * may begin just before a feed is due. So the result must be less than the watchdog timeout minus
- * one feed interval. Two thirds of the timeout meet this condition.
+ * How long the daemon can safely stall without a watchdog reset, in ms (timing rule I6). The
+ * watchdog is fed every quarter of its timeout, so a stall that begins just before a feed has only
+ * three quarters left. Two thirds stays below that.
  */
 export function feedSlackMs(watchdogMs: number): number {
   return Math.floor((watchdogMs * 2) / 3);

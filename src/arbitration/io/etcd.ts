@@ -38,9 +38,9 @@ export class EtcdArbiter {
   /** The index of the member that answered last. It is tried first. */
   #favourite = 0;
   /**
-   * True once this object has rewritten this node's etcd entries with a signature from the current
-   * cluster key. The existing entries may have been signed before a configuration reload changed
-   * the key. So this starts as false, and the first successful lease renewal rewrites them.
+   * True once this node's etcd entries have been signed again with the current cluster key. Starts
+   * as false, because a configuration reload might have changed the key. The first successful lease
+   * renewal signs the entries again.
    */
   #isSealed = false;
 

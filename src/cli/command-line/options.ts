@@ -96,7 +96,7 @@ export const options = {
   'disk-fail': {
     takes: 'values',
     value: 'DISK',
-    help: 'fault: a disk fails on all nodes (hb#9), or on one node (hb#9/node1)',
+    help: 'fault: a heartbeat disk fails, such as hb#9; hb#9/node1 fails it on node1 only',
   },
   'arbiter-fail': {
     takes: 'values',

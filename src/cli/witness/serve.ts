@@ -151,7 +151,7 @@ export async function add(invocation: Invocation): Promise<number> {
 async function grant(invocation: Invocation, record: WitnessRecord, name: string): Promise<number> {
   const {world} = invocation;
   if (!mayIssue(record)) {
-    const text = `this witness has issued ${passesMax} codes, which is the limit`;
+    const text = `this witness has issued ${passesMax} access codes, which is the limit`;
     return fail(invocation, `${text}. Use another witness.`);
   }
   const member = newMember(name);

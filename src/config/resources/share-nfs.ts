@@ -12,7 +12,7 @@ import {limits} from '../../kernel/limit-table.ts';
 export interface NfsClient {
   /** Host, network, netgroup or `*`. */
   readonly client: string;
-  /** The options of this client, in the order of the file. */
+  /** This client's export options, in the order in which they are written in `opts`. */
   readonly options: readonly string[];
 }
 

@@ -37,7 +37,10 @@ import {failure, type StartFailure} from '../process/start-failure.ts';
 export interface Prepared extends StartConf {
   readonly node: NodeName;
   readonly bootId: string;
-  /** The facts with which the daemon starts. They are on disk before `prepare` returns. */
+  /**
+   * The saved state of this node and its services that the daemon starts with. It is on disk before
+   * `prepare` returns.
+   */
   readonly facts: StoredFacts;
   readonly store: FactsStore;
   readonly journal: JournalFile;

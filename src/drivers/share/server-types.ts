@@ -94,8 +94,8 @@ export interface TargetServer<Own extends Seen = Seen> {
   /** The address at which this host can reach the disk. */
   portal(at: Look, share: IscsiShare): Promise<Portal>;
   /**
-   * Returns the commands that create the target. At first only the initiator `guest` can log in,
-   * and it needs no secret.
+   * Returns the commands that create the target. Until the commands from `open` have run, only one
+   * temporary initiator can log in, without a secret. `guest` is its name.
    */
   setUp(share: IscsiShare, seen: Own, guest: string): readonly Command[];
   /** Gives access to the clients, and removes `guest`. */

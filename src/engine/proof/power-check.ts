@@ -143,8 +143,8 @@ export function canBeFenced(engine: Engine, peer: PeerRuntime): boolean {
 }
 
 /**
- * True if the peer is silent, and its fencing is only delayed to keep the two nodes from fencing
- * each other.
+ * True if the peer is silent and this node is waiting for the fence delay to pass. The delay keeps
+ * two nodes from fencing each other at the same time.
  */
 function isWaiting({state, fence}: PeerRuntime): boolean {
   return state === 'silent' && fence.dueMs !== Infinity && fence.look.freeMs < fence.dueMs;

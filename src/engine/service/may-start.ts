@@ -95,7 +95,7 @@ function withoutRight(engine: Engine, service: ServiceRuntime, {rights}: Reading
   const leftMs = rights.stopBeginsMs(service) - nowMs;
   if (leftMs <= 0) {
     if (service.rightlessMs !== null) service.rightlessMs = nowMs;
-    const others = 'at least one node does not acknowledge its heartbeats';
+    const others = `at least one other node does not acknowledge ${engine.node}'s heartbeats`;
     const detail =
       `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
       `${engine.node} needs either a lease or acknowledgements from all other nodes`;

@@ -28,8 +28,8 @@ const burstOffsetsMs = [5, 20];
  */
 const answerGapMs = 50;
 /**
- * A full report of our service states takes at most this many heartbeats. That is enough for the
- * maximum number of services.
+ * A full report of our service states is split into at most this many heartbeat packets. That is
+ * enough for the maximum number of services.
  */
 const fullFramesMax = 16;
 

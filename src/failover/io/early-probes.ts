@@ -9,8 +9,8 @@ import type {PlanId, ProbeOutcome} from '../types.ts';
 /** The maximum age of a usable result, ms. The age counts from the beginning of the probe. */
 const freshMs = 500;
 /**
- * Maximum number of early probes at once. The limit is low, because early probes save time only if
- * few services start together.
+ * Maximum number of early probes at once. The limit is low, because early probes save no time when
+ * many services start together.
  */
 const aheadMax = 4;
 

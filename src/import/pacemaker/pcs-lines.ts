@@ -31,7 +31,7 @@ export function wholeText({text, items}: Item): string {
 }
 
 /**
- * Wraps a line that could not be parsed in a dummy `<line>` element. `audit` does not know this
- * element, so it warns about the line.
+ * Turns a line that could not be parsed into a dummy `<line>` element, so that the user gets a
+ * warning: the function `audit` warns about every element that it does not know.
  */
 export const unread = ({line, text}: Item): Element => element('line', line, [['id', text]]);

@@ -108,7 +108,7 @@ describe('the hint of a finding', () => {
 });
 
 it.each([
-  ['a loop device without its type', '[disk#1]\nfile = /srv/a.img\n', 'has type = loop.'],
+  ['a loop device without its type', '[disk#1]\nfile = /srv/a.img\n', 'Write type = loop.'],
   ['a task that renews certificates', '[task#1]\ntype = acme\n', 'certbot renew'],
   [
     'a stored variable that podman would read itself',
