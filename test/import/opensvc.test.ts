@@ -176,7 +176,11 @@ describe('a service', () => {
     expect([first?.service, second?.service, ...more]).toEqual(['test-web', 'web']);
     expect(imported.cluster).not.toContain('node3');
     const said = textsOf(imported);
-    for (const what of ['test/svc/web: ', 'root/vol: 1 object', 'web.d/old: not a regular file']) {
+    for (const what of [
+      'test/svc/web is not imported',
+      'root/vol: 1 object',
+      'web.d/old: not a regular file',
+    ]) {
       expect(said).toContain(what);
     }
     expect(said).toContain(

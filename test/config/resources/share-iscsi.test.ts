@@ -62,7 +62,7 @@ describe('[share#N] with iscsi', () => {
     };
     expect(missing('tgtadm')).not.toContain('PROGRAM_MISSING');
     expect(missing('tgtadm', 'modprobe')).toContain(
-      'share#1 needs one of the programs tgtadm, modprobe, but none of them can run: ' +
+      'share#1 needs one of the programs tgtadm, modprobe, but none of them can run:\n  ' +
         'tgtadm: no such program',
     );
   });
