@@ -203,7 +203,7 @@ describe('a service on clones', () => {
     const careless = await clones.svcmgr('sync', 'restore');
     expect([careless.code, careless.stderr]).toEqual([
       107,
-      expect.stringContaining('(01234 of 000190300001)') as string,
+      expect.stringContaining('(01234 on array 000190300001)') as string,
     ]);
     expect(await clones.produced()).toBe('ruined');
     expect(await clones.svcmgr('sync', 'restore', '--force')).toMatchObject({code: 0});

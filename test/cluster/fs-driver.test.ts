@@ -99,7 +99,7 @@ async function endsHolders(place: Place): Promise<void> {
   await node.must(['mount', '-t', 'tmpfs', 'none', '/srv/ext41/below']);
   const [stopped] = await drive(node, conf, 'stop fs#1');
   expect(stopped).toMatchObject({kind: 'done'});
-  const signals = stopped?.lines.filter((line) => line.startsWith('SIG')) ?? [];
+  const signals = stopped?.lines.filter((line) => line.startsWith('sending SIG')) ?? [];
   expect(signals).toHaveLength(2);
   expect(signals[0]).toMatch(
     /^sending SIGTERM to the processes that use \S+: \d+ \(sleep: folder\), \d+ \(sleep: folder\)$/,
@@ -126,7 +126,7 @@ async function outlastsNewHolders(place: Place): Promise<void> {
   });
   const [stopped] = await drive(node, conf, 'stop fs#1');
   expect(stopped).toMatchObject({kind: 'done'});
-  const signals = stopped?.lines.filter((line) => line.startsWith('SIG')) ?? [];
+  const signals = stopped?.lines.filter((line) => line.startsWith('sending SIG')) ?? [];
   expect(signals[0]).toMatch(
     /^sending SIGTERM to the processes that use \/srv\/ext41: .*(?:sleep|sh): folder/,
   );
