@@ -13,7 +13,7 @@ import {parseAction} from './parse-action.ts';
 import type {Action} from './actions.ts';
 import {parseCluster, parseService} from './shape-text.ts';
 import type {ClusterShape} from './shape.ts';
-import {Transcript} from './transcript.ts';
+import {Transcript, type Wording} from './transcript.ts';
 import {World} from './world.ts';
 
 type Step =
@@ -74,10 +74,10 @@ function parseStep(line: string): Step | null {
 
 /**
  * Returns the transcript: each line of the scenario, followed by what the nodes have reported and
- * done.
+ * done. Without `wording` it has the sentences that an operator reads.
  */
-export function playScenario(scenario: Scenario): string {
-  const transcript = new Transcript();
+export function playScenario(scenario: Scenario, wording?: Wording): string {
+  const transcript = new Transcript(0, wording);
   let checks: ReturnType<typeof createChecks> | null = null;
   const world: World = new World({
     shape: scenario.shape,

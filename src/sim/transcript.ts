@@ -6,16 +6,21 @@ import type {Effect, RecordEntry} from '../engine/state/types.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';
 
+/** Returns the line for an effect of a turn, or null to leave the effect out. */
+export type Wording = (effect: Effect, turn: Turn) => string | null;
+
 export class Transcript implements Observer {
   readonly #lines: string[] = [];
   readonly #fromMs: number;
+  readonly #wording: Wording;
   #isOn: boolean;
 
   /**
    * Printed times are relative to `fromMs`. If `fromMs` is not 0, events are ignored until `begin`
    * is called.
    */
-  constructor(fromMs = 0) {
+  constructor(fromMs = 0, wording: Wording = describe) {
+    this.#wording = wording;
     this.#fromMs = fromMs;
     this.#isOn = fromMs === 0;
   }
@@ -33,9 +38,10 @@ export class Transcript implements Observer {
     if (this.#isOn) this.#lines.push(`  ${seconds(atMs - this.#fromMs)} ${text}`);
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onEffects(turn: Turn): void {
+    const {node, effects, atMs} = turn;
     for (const effect of effects) {
-      const text = describe(effect);
+      const text = this.#wording(effect, turn);
       if (text !== null) this.note(`${node} ${text}`, atMs);
     }
   }

@@ -1,5 +1,6 @@
 /**
  * Golden texts: each scenario is played, and its whole transcript must be what the file says.
+ * It has codes and values (in-codes.ts), so a reworded message changes no transcript.
  * `UPDATE=1` rewrites them; commit such a change only if you understand what caused it.
  */
 
@@ -11,6 +12,7 @@ import {scenarioOf} from '../../src/cli/verbs/simulate.ts';
 import {formatSchedule} from '../../src/sim/schedule.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
+import {inCodes} from './in-codes.ts';
 
 const directory = new URL('../scenarios/', import.meta.url);
 const files = readdirSync(directory).filter((name) => name.endsWith('.txt'));
@@ -22,7 +24,7 @@ describe('the scenario', () => {
     const [source = '', golden = ''] = readFileSync(path, 'utf8').split(rule);
     const scenario = parseScenario(source);
     if (!scenario.ok) throw new Error(scenario.error);
-    const played = playScenario(scenario.value);
+    const played = playScenario(scenario.value, inCodes);
     expect(played).not.toMatch(/BROKEN [A-Z]\d/);
     if (process.env['UPDATE'] === '1') writeFileSync(path, source + rule + played);
     else expect(played).toBe(golden);

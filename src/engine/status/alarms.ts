@@ -4,7 +4,7 @@
  */
 
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
-import {downAlarm} from './down-alarm.ts';
+import {downAlarm, whyDown} from './down-alarm.ts';
 import {isHeld} from '../proof/arbiter-right.ts';
 import {healthAlarms} from './health-alarms.ts';
 import {hasQuorum} from '../proof/quorum.ts';
@@ -55,7 +55,8 @@ function tell(
   {why, raised}: {readonly why: Cause; readonly raised: boolean},
 ): void {
   const about = name === undefined ? null : (engine.byName.get(name) ?? null);
-  record(engine, {kind: 'alarm', service: name ?? null, cause: why, data: {code, raised}});
+  const down = raised && code === 'DOWN' && about !== null ? {because: whyDown(about).reason} : {};
+  record(engine, {kind: 'alarm', service: name ?? null, cause: why, data: {code, raised, ...down}});
   const level = severity === 'critical' ? 'alarm' : 'warning';
   notice(engine, raised ? level : 'info', about, why);
 }

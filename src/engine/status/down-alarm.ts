@@ -7,7 +7,7 @@
 import {isAlive} from '../state/peer.ts';
 import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {activeStates} from '../state/types.ts';
 import type {Alarm} from '../state/alarm.ts';
@@ -35,7 +35,7 @@ export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolea
   // continues.
   if (!isOld || (!known && states.includes('STARTING'))) return null;
   const {name} = service.config;
-  const {detail} = service.waiting ?? service.cause;
+  const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
   return {
     code: 'DOWN',
@@ -44,6 +44,11 @@ export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolea
     remedies: [`ha explain ${name}`],
     service: name,
   };
+}
+
+/** Why the service does not start. */
+export function whyDown({waiting, cause}: ServiceRuntime): Cause {
+  return waiting ?? cause;
 }
 
 /**
