@@ -4,6 +4,7 @@
  * it may have done any part of its work.
  */
 
+import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {StepOutcome} from '../failover/types.ts';
 import {unreachable} from '../kernel/assert.ts';
 import {formatDuration} from '../kernel/duration.ts';
@@ -20,8 +21,8 @@ export async function timed(work: () => Promise<Untimed>): Promise<StepOutcome> 
 }
 
 /** Builds the result of an action that failed without any effect, so no rollback is needed. */
-export function refused(detail: string): Untimed {
-  return {kind: 'failed', detail, untouched: true};
+export function refused(detail: string, code?: OutcomeCode): Untimed {
+  return {kind: 'failed', ...(code && {code}), detail, untouched: true};
 }
 
 /**

@@ -4,6 +4,7 @@
  * based on them.
  */
 
+import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../failover/types.ts';
 import {sentence} from './outcome.ts';
 import type {RunResult} from './host/run.ts';
@@ -78,8 +79,12 @@ function unanswered({missing}: RunResult, text: string): ProbeOutcome {
   return missing === true ? {...answer('unknown', text), missing} : answer('unknown', text);
 }
 
-export function answer(state: ProbeOutcome['state'], detail: string): ProbeOutcome {
-  return {state, verifiable: true, detail};
+export function answer(
+  state: ProbeOutcome['state'],
+  detail: string,
+  code?: OutcomeCode,
+): ProbeOutcome {
+  return {state, ...(code && {code}), verifiable: true, detail};
 }
 
 /** `ha status` shows this text for a resource that can not be probed. */

@@ -9,6 +9,7 @@ import type {ProbeState, ResourceState} from '../kernel/words.ts';
 import type {Hint} from '../kernel/hint.ts';
 import type {ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {Grounds} from './grounds.ts';
+import type {OutcomeCode} from './outcome-codes.ts';
 
 /** `SERVICE/EPOCH/KIND/COUNT`. It is unique until the daemon is restarted. */
 export type PlanId = string;
@@ -96,6 +97,8 @@ export type StepKind = 'done' | 'failed' | 'unknown';
 
 export interface StepOutcome {
   readonly kind: StepKind;
+  /** Why it ended so. Absent if `kind` says it all, or if only `detail` can. */
+  readonly code?: OutcomeCode;
   /** A message with details such as the exit code, signal, timeout or last line of output. */
   readonly detail: string;
   /** A short text about a failure for the log. `detail` has more information. */
@@ -151,6 +154,8 @@ export interface PlanProgress {
 
 export interface ProbeOutcome {
   readonly state: ResourceState;
+  /** Why it is in this state. Absent if `state` says it all, or if only `detail` can. */
+  readonly code?: OutcomeCode;
   /** False if the resource can not be probed. The state is then `unknown`. */
   readonly verifiable: boolean;
   /**
