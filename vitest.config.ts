@@ -1,10 +1,12 @@
 import {defineConfig} from 'vitest/config';
+import {pinned} from './test/screens/pinned.ts';
 
 // Units and simulations run anywhere. `cluster` needs root and namespaces, and runs after them.
 // They take three files at a time, however many cores there are: tests wait for the most part, but
 // on a busy machine a living node looks dead.
 export default defineConfig({
   test: {
+    ...pinned,
     projects: [
       {
         test: {

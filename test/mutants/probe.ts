@@ -7,6 +7,7 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {createVitest} from 'vitest/node';
+import {pinned} from '../screens/pinned.ts';
 import {mutantsOf, mutated} from './mutants.ts';
 
 const [tree = '', file = '', numbers = '', ...tests] = process.argv.slice(2);
@@ -22,7 +23,8 @@ const vitest = await createVitest('test', {
   pool: 'forks',
   maxWorkers: 1,
   reporters: [{}],
-  update: false,
+  ...pinned,
+  update: 'none',
   include: tests,
   testTimeout: 20_000,
 });

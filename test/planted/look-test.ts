@@ -5,6 +5,7 @@
 
 import {createVitest} from 'vitest/node';
 import type {TestModule} from 'vitest/node';
+import {pinned} from '../screens/pinned.ts';
 import type {Outcome} from './scratch.ts';
 
 const [tree = '', file = '', title = ''] = process.argv.slice(2);
@@ -12,6 +13,8 @@ const [tree = '', file = '', title = ''] = process.argv.slice(2);
 const vitest = await createVitest('test', {
   root: tree,
   config: false,
+  ...pinned,
+  update: 'none',
   watch: false,
   pool: 'forks',
   maxWorkers: 1,
