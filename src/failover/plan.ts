@@ -8,7 +8,7 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {assert} from '../kernel/assert.ts';
 import {formatDuration} from '../kernel/duration.ts';
 import {actionMsMax} from '../kernel/ending.ts';
-import {startRank} from '../kernel/families.ts';
+import {familyOf, startRank} from '../kernel/families.ts';
 import {resourceId, type ResourceId} from '../kernel/ids.ts';
 import {plural} from '../kernel/plural.ts';
 import {err, ok} from '../kernel/result.ts';
@@ -50,6 +50,8 @@ export interface PlanIntent extends Grounds {
   readonly whole?: boolean;
   /** True if a stop also stops the standby resources. */
   readonly force?: boolean;
+  /** True if this node has started or adopted the service, and has not stopped it since. */
+  readonly ranHere?: boolean;
   /** A number that makes the id of this action unique. */
   readonly count: number;
 }
@@ -182,8 +184,17 @@ function stepOf(resource: ResourceConfig, {service, intent, stage}: StepPlace): 
     optional: resource.optional,
     stage: action === 'start' ? stage : service.resources.length - stage,
     standby: resource.standby,
+    owesStop: intent.ranHere === true && mayLiveUnseen(resource),
     requires: action === 'start' ? conditionsOf(resource, service) : [],
   };
+}
+
+/**
+ * True if the resource may run although its probe says "down". The probe of a program often asks
+ * whether it answers. The probe of an address, a disk or a mount reads the state of the kernel.
+ */
+export function mayLiveUnseen({type}: ResourceConfig): boolean {
+  return ['script', 'app', 'container'].includes(familyOf(type));
 }
 
 /**
@@ -203,13 +214,13 @@ function conditionsOf(resource: ResourceConfig, service: ServiceConfig): PlanSte
  * The longest duration of one step: probe, action and second probe. For a start, this includes the
  * time to undo it.
  */
-function budgetMs(resource: ResourceConfig, {action, requires}: PlanStep): number {
+function budgetMs(resource: ResourceConfig, {action, requires, owesStop}: PlanStep): number {
   const probeMs = actionMsMax(resource.probeMs);
   const stopMs = stopTriesMax * (actionMsMax(resource.stopMs) + probeMs);
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
   // A resource in a failed state is stopped before it is started, so allow time for that stop.
-  const clearMs = mayBreak(resource) ? stopMs : 0;
+  const clearMs = owesStop || mayBreak(resource) ? stopMs : 0;
   return lookMs + clearMs + actionMsMax(resource.startMs) + probeMs + probeMs + stopMs;
 }
 

@@ -32,6 +32,12 @@ export interface PlanStep {
    */
   readonly standby: boolean;
   /**
+   * True if the resource gets its stop even if its probe says "down": this node has started or
+   * adopted it, and a program that does not answer may still run. In a repair, that stop comes
+   * before the start.
+   */
+  readonly owesStop: boolean;
+  /**
    * Conditions for a start. They are checked when the step begins. If one is not fulfilled, the
    * step fails and does not wait.
    */

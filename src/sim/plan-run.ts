@@ -77,7 +77,7 @@ export class PlanRun {
       }
       this.#report(step, index, {action: 'stop', phase: 'begin', detail: ''});
       const seen = yield* look(this.#ports, this.#job.service, step);
-      const isDown = seen.verifiable && seen.state === 'down';
+      const isDown = seen.verifiable && seen.state === 'down' && !step.owesStop;
       const outcome: StepOutcome = isDown
         ? {kind: 'done', detail: 'already down, stop skipped', durationMs: 0}
         : yield* this.#stopTwice(step, step.deadlineMs, signal);
@@ -97,6 +97,7 @@ export class PlanRun {
       this.#touched.set(step.rid, {certain: true, lingering: false});
       outcome = {kind: 'done', detail: 'already up, start skipped', durationMs: 0};
     } else {
+      if (step.owesStop && before.state === 'down') yield* this.#stopTwice(step, 3_000, signal);
       yield* passGate(this.#ports.gate);
       outcome = yield* this.#startDown(step, signal);
     }

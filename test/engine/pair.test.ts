@@ -39,6 +39,7 @@ class Pair {
           web,
           {
             ...startedHere,
+            lastAction: 'stopped' as const,
             epoch,
             ...facts,
           },

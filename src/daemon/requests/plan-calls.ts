@@ -32,7 +32,7 @@ export async function linesOfPlan(
 
 async function callsOfStep(
   plan: ActionPlan,
-  {rid, action, probeMs}: PlanStep,
+  {rid, action, probeMs, owesStop}: PlanStep,
   {driverFor, config, seen}: CallsQuestion,
 ): Promise<readonly string[]> {
   const resource = config.resources.find((one) => one.rid === rid);
@@ -40,7 +40,8 @@ async function callsOfStep(
   const rests = action === 'start' ? 'up' : 'down';
   const probe = seen.find((one) => one.rid === rid);
   const isDone = probe?.verifiable === true && probe.state === rests && !resource.neutral;
-  if (isDone && (action === 'start' || !owes(plan, probe))) return [`# already ${rests}`];
+  if (isDone && (action === 'start' || !(owesStop || owes(plan, probe))))
+    return [`# already ${rests}`];
   const driver = driverFor(resource);
   const signal = AbortSignal.timeout(probeMs);
   const host = {signal, deadlineMs: probeMs, log: () => undefined};

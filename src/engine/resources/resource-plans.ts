@@ -10,6 +10,7 @@ import type {ResourceId} from '../../kernel/ids.ts';
 import type {HaError} from '../../kernel/result.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {persistChanged, record, reply} from '../state/emit.ts';
+import {wasStartedHere} from '../service/owed-stop.ts';
 import {lookAnew, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
@@ -45,6 +46,7 @@ export function beginSide(
     within: true,
     force: true,
     stale,
+    ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',
   });
   if (!built.ok) return built.error;

@@ -14,6 +14,7 @@ import {cause, notice, persistChanged, recordTransition} from '../state/emit.ts'
 import {noteRetry} from './failed-start.ts';
 import {withdrawStart} from './orders.ts';
 import {startPlan} from './plans.ts';
+import {wasStartedHere} from './owed-stop.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
@@ -104,14 +105,6 @@ function enter(
  */
 export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
   return service.owner && wasStartedHere(engine, service);
-}
-
-/**
- * True if this node has started the service since the last boot. Another node may have started it
- * later.
- */
-function wasStartedHere({bootId}: Engine, service: ServiceRuntime): boolean {
-  return service.lastAction === 'started' && service.bootId === bootId;
 }
 
 function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState): void {

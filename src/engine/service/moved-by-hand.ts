@@ -12,6 +12,7 @@ import {claimsToRun} from '../state/claims.ts';
 import {cause, notice} from '../state/emit.ts';
 import {ask, hasLooked} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
+import {owesStop} from './owed-stop.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
@@ -64,8 +65,8 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
 /**
  * Handles the first probe after a freeze has ended. An operator may have stopped the service by
  * hand during the freeze, while the daemon still counted it as running. If the probe shows for
- * certain that the service is down, its state becomes STOPPED and the result is true. The service
- * can then be started as usual if no other node runs it.
+ * certain that the service is down, it gets the stop that it is owed, its state becomes STOPPED,
+ * and the result is true. The service can then be started as usual if no other node runs it.
  */
 export function isFoundStopped(
   engine: Engine,
@@ -74,6 +75,9 @@ export function isFoundStopped(
 ): boolean {
   if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
+  if (owesStop(engine, service)) {
+    return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+  }
   return sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 

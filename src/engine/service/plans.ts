@@ -11,6 +11,7 @@ import type {Cause} from '../../kernel/words.ts';
 import {cause, persistChanged, record} from '../state/emit.ts';
 import type {Engine} from '../state/state.ts';
 import {lacksWatchdog} from '../proof/watchdog.ts';
+import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 
 /** Starts the requested action. `repair` restarts failed resources on this node. */
@@ -36,6 +37,7 @@ export function startPlan(
     ...grounds,
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     whole: !repair,
+    ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...extentOf(engine, service, {kind: intent.type, repair}),
   });
   if (!built.ok) {

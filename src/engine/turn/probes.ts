@@ -25,7 +25,8 @@ import {deadIn, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../service/pass-peers.ts';
 import {requestProbe} from '../service/plans.ts';
 import {heldCause} from '../resources/parts.ts';
-import {isFoundStopped, onFoundRunning} from '../service/moved-by-hand.ts';
+import {isFoundStopped, isHandsOff, onFoundRunning} from '../service/moved-by-hand.ts';
+import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import {copiesLack} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -118,6 +119,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
       if (takeBroken(engine, service, probe)) return;
+      if (stopUnseen(engine, service, probe)) return;
       sendEvent(engine, service, {
         type: 'probe.done',
         probed: believed.state,
@@ -237,6 +239,27 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   notice(engine, 'warning', service, why);
   sendEvent(engine, service, {type: 'stop', failed: service.failed !== null, cause: why});
   return true;
+}
+
+/**
+ * Handles a service that was started here and never stopped, and whose probe now says "down". It
+ * is stopped before it counts as stopped. While this node or the cluster is frozen, it counts as
+ * running instead. A frozen service gets its stop when its freeze ends. Returns true if handled.
+ */
+function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  if (probe.state !== 'down' || service.freeze !== null || !owesStop(engine, service)) return false;
+  const detail = 'the service was started here and not stopped since, but its probe says down';
+  if (!isHandsOff(engine, service)) {
+    const why = cause('found-stopped', `${detail}; stopping what may be left of it`);
+    return sendEvent(engine, service, {
+      type: 'stop',
+      failed: service.failed === 'start',
+      cause: why,
+    });
+  }
+  if (!ranHere(engine, service) || service.failed !== null) return false;
+  const why = cause('adopted', `${detail}; it counts as running until the freeze ends`);
+  return sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }
 
 /**

@@ -36,6 +36,10 @@ const afterStopMsMin = 1_000;
 /** Why a start does not continue. `brief` is a short text for the log. */
 type Fault = Required<Pick<StepOutcome, 'detail' | 'brief'>>;
 
+function isDown({verifiable, state}: ProbeOutcome): boolean {
+  return verifiable && state === 'down';
+}
+
 class PlanRun {
   readonly #execution: Execution;
   readonly #reports: StepReports;
@@ -221,8 +225,9 @@ class PlanRun {
     // Add the resource to `#touched` BEFORE starting it, so that a rollback stops it even if its
     // start is interrupted.
     this.#touched.set(step.rid, {step, certain: false, lingering: false});
+    const hasFailed = before.broken === true || (step.owesStop && isDown(before));
     const outcome =
-      (before.broken === true ? await this.#clearBroken(actor, step) : null) ??
+      (hasFailed ? await this.#clearBroken(actor, step) : null) ??
       (await startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));
     if (outcome.seen?.state === 'up') this.#execution.onSeenUp(step.rid, outcome.seen);
     if (outcome.untouched === true) this.#touched.delete(step.rid);
@@ -279,11 +284,11 @@ class PlanRun {
     this.#reports.begin(step, index, 'stop');
     const begunMs = performance.now();
     const before = await look(actor, step.probeMs, signal);
-    const isDown = before.verifiable && before.state === 'down';
-    const ended = isDown
+    const isGone = isDown(before) && !step.owesStop;
+    const ended = isGone
       ? await leaveDown(actor, {plan, step, before, signal})
       : await stopTwice(actor, this.#limitsOf(step), signal);
-    const outcome = isDown ? {...ended, durationMs: performance.now() - begunMs} : ended;
+    const outcome = isGone ? {...ended, durationMs: performance.now() - begunMs} : ended;
     this.#lastMs = performance.now() - begunMs + this.#spentMs(step);
     return this.#reports.close(step, index, {action: 'stop', outcome});
   }

@@ -76,6 +76,8 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     const facts = new Map([[web, startedHere]]);
     const desk = new Desk(after, {node: node2, facts});
     desk.probe('down');
+    desk.finish('done');
+    desk.probe('down');
     desk.runUntil(1_000);
     expect(desk.state()).toBe('STARTING');
   });

@@ -76,10 +76,13 @@ describe('a start that was cut short after its daemon', () => {
     expect(desk.state()).toBe('STARTED');
   });
 
-  it('is begun anew where all of it answers as down', () => {
+  it('is taken back and begun anew where all of it answers as down', () => {
     const desk = restarted('start');
     over(desk, 'ended');
     desk.runUntil(6_000);
+    desk.probe('down');
+    expect(desk.state()).toBe('STOPPING');
+    desk.finish('done');
     desk.probe('down');
     desk.runUntil(6_001);
     expect(desk.state()).toBe('STARTING');
@@ -106,6 +109,7 @@ describe('a start that was cut short after its daemon', () => {
 describe('a stop that was cut short after its daemon', () => {
   it.each([
     ['up', true],
+    ['down', true],
     ['unknown', false],
   ] as const)('is made again where the answer is %s', (state, verifiable) => {
     const desk = restarted('stop');
@@ -113,12 +117,5 @@ describe('a stop that was cut short after its daemon', () => {
     desk.take();
     desk.probe(state, verifiable);
     expect(plans(desk)).toEqual(['run-plan stop']);
-  });
-
-  it('is over where all of it answers as down', () => {
-    const desk = restarted('stop');
-    over(desk, 'ended');
-    desk.probe('down');
-    expect(desk.state()).toBe('STOPPED');
   });
 });

@@ -2,6 +2,7 @@ import {access} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ScriptResource} from '../../../src/config/resources/script.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
+import {buildPlan} from '../../../src/failover/plan.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {makeRig, statefulScript, type Rig} from './rig.ts';
@@ -239,6 +240,17 @@ describe('a stop', () => {
     expect((await rig.run(web, 'stop')).kind).toBe('done');
     expect(await diary()).toBe('r2 status, r1 status, r1 stop, r1 status');
     expect(rig.progress[1]!.detail).toMatch(/^already down, stop skipped/);
+  });
+
+  test.each([
+    ['stop', 'r1 status, r1 stop, r1 status'],
+    ['start', 'r1 status, r1 stop, r1 status, r1 start, r1 status'],
+  ] as const)('is called in a %s of what ran here, though it is down', async (kind, calls) => {
+    const web = await service(1);
+    const plan = buildPlan(web, {kind, epoch: 1, count: 1, ranHere: true});
+    if (!plan.ok) throw new Error(plan.error.code);
+    expect((await rig.give(plan.value, web)).kind).toBe('done');
+    expect(await diary()).toBe(calls);
   });
 
   test('calls what can not be asked, and believes its code', async () => {

@@ -1,0 +1,24 @@
+/**
+ * What this node has started or adopted gets its stop, whatever a probe says. A program that does
+ * not answer has not necessarily ended.
+ */
+
+import {mayLiveUnseen} from '../../failover/plan.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+
+/**
+ * True if this node has started or adopted the service since the last boot, and has not stopped it.
+ * Another node may have started it later.
+ */
+export function wasStartedHere({bootId}: Engine, service: ServiceRuntime): boolean {
+  return service.lastAction === 'started' && service.bootId === bootId;
+}
+
+/** True if a probe that says "down" is not enough for the service to count as stopped. */
+export function owesStop(engine: Engine, service: ServiceRuntime): boolean {
+  const mayLive = service.config.resources.some(
+    (one) => !one.disabled && !one.standby && mayLiveUnseen(one),
+  );
+  return mayLive && wasStartedHere(engine, service);
+}
