@@ -173,7 +173,7 @@ inline useDisk(n, other) {
 #endif
 }
 
-/* src/engine/proof/rights.ts: by the disk, or by the promise of who hears us. */
+/* src/ownership/rights.ts: by the disk, or by the promise of who hears us. */
 #define leaseHolds(n) (written[n] < LEASE - STOP)
 #ifdef NEVER_STOPS    /* planted: a right that ran out is kept */
 #define rightHolds(n) true
@@ -181,7 +181,7 @@ inline useDisk(n, other) {
 #define rightHolds(n) (leaseHolds(n) || echo[n] < DEAD)
 #endif
 
-/* src/arbitration/judge-disk.ts: what the disk proves to n. */
+/* src/ownership/judge-disk.ts: what the disk proves to n. */
 #ifdef BLIND          /* planted: a slot that cannot be read counts as unchanged */
 #define diskProves(n) (seen[n] && same[n] >= WAIT)
 #else

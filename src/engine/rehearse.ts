@@ -11,7 +11,7 @@ import type {ServiceState} from '../kernel/words.ts';
 import {onCommand} from './commands/commands.ts';
 import {continueMoves} from './service/companions.ts';
 import {copyEngine} from './copy-engine.ts';
-import {Reading} from './proof/evidence.ts';
+import {Reading} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
 import {servicesMax} from '../kernel/limits.ts';
 import {confirmLooks} from './service/probe-freshness.ts';

@@ -14,11 +14,11 @@ import {addPeer, addService, createMedia, createPeerView} from './create.ts';
 import {answer, cause, notice, record, reply} from './state/emit.ts';
 import {reconsider} from './service/failed-start.ts';
 import {knownLives} from './turn/peer-memory.ts';
-import {rightsLeft} from './proof/rights.ts';
+import {rightsLeft} from '../ownership/rights.ts';
 import {claimOf, markAllDirty} from './state/state.ts';
 import type {Engine} from './state/state.ts';
 import {activeStates} from './state/types.ts';
-import {trustUnheard} from './proof/unheard-nodes.ts';
+import {trustUnheard} from '../ownership/unheard-nodes.ts';
 import {isAlive, isOff, type PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
 

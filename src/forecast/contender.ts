@@ -5,7 +5,7 @@
  * verdict can change.
  */
 
-import {judge} from '../arbitration/judge.ts';
+import {judge} from '../ownership/judge.ts';
 import type {Verdict} from '../arbitration/types.ts';
 import {shotOf} from './fencing.ts';
 import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';

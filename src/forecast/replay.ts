@@ -4,7 +4,7 @@
  * the rules change, the release notes must say so.
  */
 
-import {judge} from '../arbitration/judge.ts';
+import {judge} from '../ownership/judge.ts';
 import {parseQuestion} from '../arbitration/question.ts';
 import type {JudgeQuestion} from '../arbitration/types.ts';
 

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {judge} from '../../src/arbitration/judge.ts';
+import {judge} from '../../src/ownership/judge.ts';
 import {proofClasses, proofNeeded, proofRank} from '../../src/arbitration/types.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import {serviceName} from '../../src/kernel/ids.ts';

@@ -1,6 +1,6 @@
 /** A question to the judge in which the other node is silent, and nothing else is known. */
 
-import {judge} from '../../src/arbitration/judge.ts';
+import {judge} from '../../src/ownership/judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,

@@ -6,12 +6,12 @@ const judged = ['judge', 'rules', 'kept-question'].map(
 
 const subjects: Readonly<Record<string, readonly string[]>> = {
   'fsm/service-machine.ts': ['test/fsm/service-machine.test.ts'],
-  'arbitration/judge.ts': judged,
-  'arbitration/judge-arbiter.ts': judged,
-  'arbitration/judge-disk.ts': judged,
-  'arbitration/judge-fence.ts': judged,
-  'arbitration/judge-quorum.ts': judged,
-  'arbitration/promise-rest.ts': judged,
+  'ownership/judge.ts': judged,
+  'ownership/judge-arbiter.ts': judged,
+  'ownership/judge-disk.ts': judged,
+  'ownership/judge-fence.ts': judged,
+  'ownership/judge-quorum.ts': judged,
+  'ownership/promise-rest.ts': judged,
   'arbitration/question.ts': judged,
   'arbitration/etcd-answer.ts': ['test/arbitration/etcd-answer.test.ts'],
   'arbitration/etcd-wire.ts': ['test/arbitration/etcd-wire.test.ts'],

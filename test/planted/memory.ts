@@ -42,7 +42,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a failed stop elsewhere is no obstacle',
-    file: 'engine/service/pass-peers.ts',
+    file: 'ownership/pass-peers.ts',
     find:
       "return no('peer-stop-failed', " +
       '`STOP_FAILED on ${name}: the service may still run there`);',
@@ -52,14 +52,14 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a failed stop is forgotten when its node falls silent',
-    file: 'engine/service/pass-peers.ts',
+    file: 'ownership/pass-peers.ts',
     find: "if (last === 'STOP_FAILED') {",
     replace: "if (last === 'STOP_FAILED' && verdict.proof === 'P0') {",
     by: {scenario: 'stop-failed-then-silent'},
   },
   {
     name: 'a promise survives too long',
-    file: 'engine/proof/rights.ts',
+    file: 'ownership/rights.ts',
     find: 'const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;',
     replace: 'const untilMs = (echoMs ?? engine.viewSinceMs) + 3 * deadMs;',
     by: {scenario: 'total-partition'},

@@ -64,7 +64,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'a node starts what another one has not looked at since the unfreeze',
-    file: 'engine/service/probe-freshness.ts',
+    file: 'ownership/fresh-probe.ts',
     find: 'return look.question === 0 || look.answeredBy.has(peer.name);',
     replace: 'return look.question >= 0 || look.answeredBy.has(peer.name);',
     by: {scenario: 'moved-to-a-silent-script'},
@@ -79,7 +79,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'of two that have it, each is first by its own list of nodes',
-    file: 'engine/service/conflict.ts',
+    file: 'ownership/rival.ts',
     find: 'if (rival.peer.configDigest !== engine.config.digest) return',
     replace: 'if (rival.peer.configDigest === engine.node) return',
     by: {scenario: 'dual-active-skewed'},
@@ -87,7 +87,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'a node that is too old to be asked is believed at once',
-    file: 'engine/service/older-probe-freshness.ts',
+    file: 'ownership/older-probe-freshness.ts',
     find: "if (monitorMs === 0 || serviceClass === 'data') return Infinity;",
     replace: 'if (monitorMs >= 0) return hearingMs;',
     by: {scenario: 'moved-beside-an-older-node'},
@@ -95,7 +95,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'a stop on a node that is too old to be asked tells nothing',
-    file: 'engine/service/older-probe-freshness.ts',
+    file: 'ownership/older-probe-freshness.ts',
     find: "return from !== to && to !== 'unknown' && !(from === 'down' && to === 'frozen');",
     replace: "return from === 'unknown' && to !== 'unknown';",
     by: {scenario: 'unfrozen-beside-an-older-node'},
@@ -123,7 +123,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'the old word of a frozen node makes a conflict',
-    file: 'engine/service/conflict.ts',
+    file: 'ownership/rival.ts',
     find: 'return patienceMs(engine, service) > 0;',
     replace: 'return patienceMs(engine, service) < 0;',
     by: {scenario: 'moved-unfreeze-new-owner-first'},

@@ -50,6 +50,7 @@ export const pureRooms: readonly string[] = [
   'arrays',
   'zfs',
   'forecast',
+  'ownership',
   'engine',
   'status',
   'control',
@@ -70,11 +71,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'arrays': ['kernel', 'config:types'],
   'zfs': ['kernel'],
   // What would happen: the formulas of config and the judge, over a configuration alone.
-  'forecast': ['kernel', 'config', 'arbitration'],
-  'engine': ['kernel', ...pureCore],
+  'forecast': ['kernel', 'config', 'arbitration', 'ownership'],
+  // It also reads the engine's state, and nothing else of the engine: see readsState.
+  'ownership': ['kernel', 'config', 'arbitration', 'fsm', 'heartbeat:types', 'failover:types'],
+  'engine': ['kernel', ...pureCore, 'ownership'],
   'status': ['kernel', 'engine:types', 'control:types'],
   'control': ['kernel', 'engine:types'],
-  'sim': ['kernel', ...pureCore, 'engine', 'status'],
+  'sim': ['kernel', ...pureCore, 'ownership', 'engine', 'status'],
   'drivers': [
     'kernel',
     'failover:types',
@@ -215,6 +218,10 @@ function roomAllowed(from: string, to: string, one: Import): boolean {
   return allowed.includes('all') || (one.typeOnly && allowed.includes('types'));
 }
 
+/** Ownership knows no placement, retry, alarm or driver: of the engine it sees only the state. */
+const readsState = (from: string, target: string): boolean =>
+  from === 'ownership' && target.startsWith('src/engine/state/');
+
 const isIo = (room: string): boolean => room.endsWith('/io');
 
 /** Package -> rooms that may use it. A package that is absent may be used by nobody. */
@@ -250,6 +257,7 @@ function complaint(file: TextFile, one: Import): string | null {
   if (one.specifier.startsWith('.')) {
     const target = posix.join(posix.dirname(file.path), one.specifier);
     if (!/\.tsx?$/.test(target)) return `${one.specifier} lacks its .ts`;
+    if (readsState(from, target)) return null;
     const to = roomOf(target);
     if (!roomAllowed(from, to, one)) return `${from} may not import ${to} (${one.specifier})`;
     if (!isAgainstOrder(file.path, target)) return null;

@@ -2,7 +2,7 @@
 
 import {randomBytes} from 'node:crypto';
 import {createEngine, type Effect, type Engine} from '../../engine/index.ts';
-import {doubtUnheard} from '../../engine/proof/unheard-nodes.ts';
+import {doubtUnheard} from '../../ownership/unheard-nodes.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import type {Prepared} from './prepare.ts';
 

@@ -16,13 +16,15 @@ import {isAlive} from '../state/peer.ts';
 import {openOrder, withdrawStart} from '../service/orders.ts';
 import {abortPlan} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
-import {claimOf, markAllDirty, markDirty} from '../state/state.ts';
+import {claimOf, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {frozenOf} from '../state/facts.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
+import type {FreezeInfo} from '../state/saved-state.ts';
 import type {Command, Scope, Asked} from '../state/types.ts';
+import type {NodeFreezes} from '../../ownership/title.ts';
+import {setFreeze, setNodeFreezes} from '../../ownership/title.ts';
 
 export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
   switch (command.verb) {
@@ -48,7 +50,7 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Asked):
       drainNode(engine, command.freeze, asked);
       return;
     case 'undrain':
-      liftFromNode(engine, {...engine.facts, drained: null});
+      liftFromNode(engine, {drained: null});
       reply(engine, asked.id, answer(exitCodes.done, `${engine.node} accepts services again`));
       return;
     default:
@@ -62,21 +64,21 @@ function drainNode(engine: Engine, drained: FreezeInfo, asked: Asked): void {
     reply(engine, asked.id, refusal);
     return;
   }
-  setNodeFacts(engine, {...engine.facts, drained});
+  setNodeFreezes(engine, {drained});
   drainServices(engine, asked);
 }
 
 function freezeScope(engine: Engine, scope: Scope, freeze: FreezeInfo | null, asked: Asked): void {
   const word = freeze === null ? 'unfrozen' : 'frozen';
   if (scope.kind === 'node') {
-    if (freeze === null) liftFromNode(engine, {...engine.facts, frozen: null});
-    else setNodeFacts(engine, {...engine.facts, frozen: freeze});
+    if (freeze === null) liftFromNode(engine, {frozen: null});
+    else setNodeFreezes(engine, {frozen: freeze});
     reply(engine, asked.id, answer(exitCodes.done, `${engine.node} is ${word}`));
     return;
   }
   if (scope.kind === 'cluster') {
-    if (freeze === null) liftFromNode(engine, {...engine.facts, clusterFrozen: null});
-    else setNodeFacts(engine, {...engine.facts, clusterFrozen: freeze});
+    if (freeze === null) liftFromNode(engine, {clusterFrozen: null});
+    else setNodeFreezes(engine, {clusterFrozen: freeze});
     reply(
       engine,
       asked.id,
@@ -99,7 +101,7 @@ function freezeService(
   freeze: FreezeInfo,
   asked: Asked,
 ): void {
-  service.freeze = freeze;
+  setFreeze(service, freeze);
   withdrawStart(service);
   const why = cause(
     'frozen-by-operator',
@@ -122,7 +124,7 @@ function freezeService(
 function unfreezeService(engine: Engine, service: ServiceRuntime, asked: Asked): void {
   const why = cause('unfrozen', `unfrozen by ${asked.actor}`);
   if (frozenOf(service) !== null) noteLift(engine, service);
-  service.freeze = null;
+  setFreeze(service, null);
   service.dual = false;
   thawSilentPeers(engine, service);
   service.freezeAfterStart = null;
@@ -145,7 +147,7 @@ function freezeStop(
   asked: Asked,
 ): void {
   const why = cause('frozen-by-operator', `freeze-stop by ${asked.actor}`);
-  service.freeze = freeze;
+  setFreeze(service, freeze);
   withdrawStart(service);
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   sendEvent(engine, service, {type: 'freeze.stop', cause: why});
@@ -234,7 +236,6 @@ export function expireNodeFreezes(engine: Engine): void {
     freeze?.untilMs != null && engine.nowMs >= freeze.untilMs ? null : freeze;
   const {frozen, drained, clusterFrozen} = engine.facts;
   const next = {
-    ...engine.facts,
     frozen: live(frozen),
     drained: live(drained),
     clusterFrozen: live(clusterFrozen),
@@ -251,24 +252,17 @@ export function expireNodeFreezes(engine: Engine): void {
 }
 
 /**
- * Applies the new `facts`, which end a freeze or drain of this node. During the freeze or drain, an
+ * Applies a `change` that ends a freeze or drain of this node. During the freeze or drain, an
  * operator could have moved services by hand, so all nodes must probe all services again.
  * `noteLift` first records on disk that these probes are due, so that they are not forgotten if the
  * daemon restarts.
  */
-function liftFromNode(engine: Engine, facts: NodeFacts): void {
+function liftFromNode(engine: Engine, change: Partial<NodeFreezes>): void {
   const {frozen, drained, clusterFrozen} = engine.facts;
   const isLifted =
-    (frozen !== null && facts.frozen === null) ||
-    (drained !== null && facts.drained === null) ||
-    (clusterFrozen !== null && facts.clusterFrozen === null);
+    (frozen !== null && change.frozen === null) ||
+    (drained !== null && change.drained === null) ||
+    (clusterFrozen !== null && change.clusterFrozen === null);
   if (isLifted) for (const service of engine.services) noteLift(engine, service);
-  setNodeFacts(engine, facts);
-}
-
-export function setNodeFacts(engine: Engine, facts: NodeFacts): void {
-  engine.facts = facts;
-  engine.out.push({type: 'persist-node', facts});
-  engine.announce = true;
-  markAllDirty(engine);
+  setNodeFreezes(engine, change);
 }

@@ -9,7 +9,7 @@ import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {forgetSilentPeers, onFreezeCommand} from './command-freeze.ts';
 import {answer, cause, persistChanged, record, reply} from '../state/emit.ts';
-import {Reading} from '../proof/evidence.ts';
+import {Reading} from '../../ownership/evidence.ts';
 import {orderFence} from '../proof/fencing.ts';
 import {chooseTarget, handOver} from '../service/hand-over.ts';
 import {beginLeave} from './leave.ts';
@@ -29,7 +29,7 @@ import {orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, neededBy, unmetHere} from '../placement/relations.ts';
-import {passPeers} from '../service/pass-peers.ts';
+import {passPeers} from '../../ownership/pass-peers.ts';
 import {dateOf, markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
@@ -37,6 +37,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {FreezeInfo} from '../state/saved-state.ts';
 import {activeStates, type Answer, type Command, type Asked} from '../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
+import {setFreeze, takeTitle} from '../../ownership/title.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
@@ -299,7 +300,7 @@ function orderStop(
     return;
   }
   if (typeof target === 'number') handOver(engine, service, target);
-  else if (movesByItself) service.freeze ??= stopFreeze(engine, asked);
+  else if (movesByItself) setFreeze(service, service.freeze ?? stopFreeze(engine, asked));
   const type = service.freeze === null ? 'stop' : 'freeze.stop';
   if (command.force === true) forceStandby(engine, service);
   if (service.plan?.kind === 'start') abortPlan(engine, service);
@@ -409,10 +410,7 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
     );
     return;
   }
-  if (running) {
-    service.epoch += 1;
-    service.owner = true;
-  }
+  if (running) takeTitle(service);
   const changed = sendEvent(engine, service, {type: 'declare', running, cause: why});
   const exit = changed || service.state === word ? exitCodes.done : exitCodes.failed;
   persistChanged(engine, service);

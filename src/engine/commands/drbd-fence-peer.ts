@@ -6,11 +6,10 @@
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import {staleCopy} from '../proof/copies.ts';
+import {staleCopy} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../state/emit.ts';
-import {Reading} from '../proof/evidence.ts';
+import {Reading, noteJudged} from '../../ownership/evidence.ts';
 import {withdrawHandOver} from '../service/hand-over.ts';
-import {noteJudged} from '../proof/verdict-log.ts';
 import {lookAgain} from '../service/plans.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

@@ -5,12 +5,12 @@
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
-import type {NodeName} from '../../kernel/ids.ts';
 import {isShut, isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {withClients} from './with-clients.ts';
+import {lastOwner} from '../../ownership/title.ts';
 
 /**
  * True if the other node could start the service automatically. Nodes at the disaster site never
@@ -67,27 +67,4 @@ export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRunti
   });
   const [first] = withClients(engine, service, able);
   return first === undefined ? null : (engine.peers.get(first) ?? null);
-}
-
-/**
- * Returns the node that last started the service, or null if no node reports that it did. After a
- * split brain two nodes may report this. The first of them in `nodes` is then returned.
- */
-export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | null {
-  for (const node of service.config.nodes) {
-    if (node === engine.node && service.owner) return node;
-    const peer = engine.peers.get(node);
-    const claim = peer === undefined ? undefined : claimOf(service, peer);
-    if (claim?.owner === true && claim.epoch === service.epoch) return node;
-  }
-  return null;
-}
-
-/**
- * The live peer that has stopped the service to hand it over to this node. Null if there is none.
- */
-export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
-  const own = service.config.nodes.indexOf(engine.node) + 1;
-  const handed = (peer: PeerRuntime): boolean => claimOf(service, peer)?.handTo === own;
-  return [...engine.peers.values()].find((peer) => isAlive(peer) && handed(peer)) ?? null;
 }

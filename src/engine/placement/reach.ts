@@ -8,12 +8,13 @@ import type {TrackConfig} from '../../config/track.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import {announceService} from '../state/claims.ts';
-import {pingReachable, pingText} from '../proof/ping.ts';
+import {pingText} from '../proof/ping.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ReachRuntime, ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {Input} from '../state/types.ts';
+import {pingReachable} from '../state/ping.ts';
 
 export function createReach(): ReachRuntime {
   return {

@@ -6,7 +6,6 @@
 
 import type {MemberEntry} from '../../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Engine} from '../state/state.ts';
 import {attestedMs} from './watchdog.ts';
 
@@ -43,29 +42,4 @@ export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
     left.held.length === right.held.length &&
     left.held.every((name, index) => name === right.held[index])
   );
-}
-
-/** True if the other node has reported that this service continues to run when its lease ends. */
-export function isHeldThere(engine: Engine, peer: string, service: ServiceName): boolean {
-  for (const [node, {member}] of engine.arbiter.rows) {
-    if (node === peer) return member?.held.includes(service) === true;
-  }
-  return false;
-}
-
-/**
- * The lease of a dead node can take up to this many TTLs to expire, because etcd restarts the TTL
- * of every lease when it elects a new leader.
- */
-const leaseLives = 2;
-
-/**
- * True if a silent peer is evidently alive, because it still renews its lease in the arbiter. We
- * conclude this if the lease still exists, although the peer has been silent for longer than a
- * lease can last without a renewal.
- */
-export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
-  if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
-  const lifeMs = arbiter.lifeMs.get(peer) ?? arbiter.bornMs;
-  return nowMs - lifeMs > leaseLives * config.arbiter.ttlMs;
 }

@@ -13,10 +13,9 @@ import {heldMs, markEveryMs} from '../../config/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
-import {isHeld} from './arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter-right.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import type {ArbiterRuntime, Mark} from '../state/own-rights.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import type {ArbiterRuntime} from '../state/own-rights.ts';
 import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {mayRun} from './watchdog.ts';
@@ -67,27 +66,6 @@ export function noteArbiterLife({arbiter, nowMs}: Engine, peer: NodeName): void 
   arbiter.lifeMs.set(peer, nowMs);
   arbiter.marks.delete(peer);
   arbiter.wanted.delete(peer);
-}
-
-/**
- * Returns the mark with which this node has declared `peer` dead in the arbiter, or null. A mark is
- * only valid while this node holds the same lease as when it set the mark.
- */
-export function markOf(engine: Engine, peer: NodeName): Mark | null {
-  const mark = engine.arbiter.marks.get(peer);
-  return mark !== undefined && mark.leaseId === engine.arbiter.leaseId && isHeld(engine)
-    ? mark
-    : null;
-}
-
-/**
- * Schedules a request that marks `peer` as dead in the arbiter. This node needs the mark before it
- * can take over a service from `peer`.
- */
-export function wantMark(engine: Engine, peer: PeerRuntime): void {
-  if (engine.config.arbiter !== null && markOf(engine, peer.name) === null) {
-    engine.arbiter.wanted.add(peer.name);
-  }
 }
 
 /** Sends a request to the arbiter if one is due. Called once per turn. */

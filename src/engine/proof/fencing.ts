@@ -9,7 +9,6 @@
  */
 
 import {powerDeviceOf} from '../../config/fence-time.ts';
-import type {FenceConfig} from '../../config/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
@@ -23,6 +22,8 @@ import type {Engine} from '../state/state.ts';
 import type {FenceFact} from '../state/saved-state.ts';
 import type {Asked} from '../state/types.ts';
 import type {FenceView} from '../state/view.ts';
+import {fencesOf} from '../state/fences.ts';
+import {remember} from '../../ownership/title.ts';
 
 /**
  * Creates the fencing state for a peer from the data that the previous daemon saved (`known`).
@@ -59,8 +60,7 @@ export function rememberFences(engine: Engine): void {
     }
   }
   if (isSameFences(fences, engine.facts.fences)) return;
-  engine.facts = {...engine.facts, fences};
-  engine.out.push({type: 'persist-node', facts: engine.facts});
+  remember(engine, {fences});
 }
 
 function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): boolean {
@@ -70,11 +70,6 @@ function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): 
     const isSame = node === other.node && saidOn === other.saidOn;
     return isSame && lied === other.lied && spent === other.spent;
   });
-}
-
-/** The fence devices of a node, in the order in which they are tried. */
-export function fencesOf({config}: Engine, node: NodeName): readonly FenceConfig[] {
-  return config.fences.filter((fence) => fence.node === node);
 }
 
 export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
@@ -206,15 +201,4 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : look.trusted;
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
   return {state, levels, detail, lied, seenOn, ageMs};
-}
-
-/** True if the other node has recently been fenced automatically. */
-export function isSpent(engine: Engine, peer: PeerRuntime): boolean {
-  return spentMs(engine, peer) > 0;
-}
-
-/** Returns how many ms remain until the peer may be fenced automatically again, or 0. */
-export function spentMs({config, nowMs}: Engine, {fence}: PeerRuntime): number {
-  if (fence.autoAtMs === null) return 0;
-  return Math.max(0, fence.autoAtMs + config.timing.dampingMs - nowMs);
 }

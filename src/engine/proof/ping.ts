@@ -1,24 +1,11 @@
-/**
- * Decides whether this node reaches enough of its ping targets. A target counts as reachable if it
- * has replied to a recent ping. The age of a reply is measured from when the ping was sent, so late
- * or lost replies need no special handling.
- */
+/** Stores the replies of the ping targets, and describes them for the status. */
 
-import {pingIntervalsKept} from '../../config/ping.ts';
 import type {PingConfig} from '../../config/types.ts';
 import type {Engine} from '../state/state.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Input} from '../state/types.ts';
 import type {PingView} from '../state/view.ts';
-
-/**
- * True if enough ping targets answer. False if they do not, or if nothing is known yet. Null if
- * none are configured.
- */
-export function pingReachable(engine: Engine): boolean | null {
-  const config = engine.config.pings.get(engine.node);
-  return config === undefined ? null : answering(engine, config).length >= config.needed;
-}
+import {answering, pingReachable, replyAgeMs} from '../state/ping.ts';
 
 export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'}): void {
   const {ping} = engine;
@@ -48,7 +35,7 @@ export function pingView(engine: Engine): PingView | null {
     targets: config.targets.map((address) => ({
       address,
       answers: answered.includes(address),
-      ageMs: ageOf(engine, address),
+      ageMs: replyAgeMs(engine, address),
     })),
   };
 }
@@ -59,14 +46,4 @@ export function pingText(engine: Engine, config: PingConfig): string {
   const {targets, needed} = config;
   const counts = `${count} of ${targets.length} ping targets answer, but ${needed} must answer`;
   return engine.ping.fault === null ? counts : `${counts} (${engine.ping.fault})`;
-}
-
-function answering(engine: Engine, config: PingConfig): readonly string[] {
-  const keptMs = pingIntervalsKept * config.intervalMs;
-  return config.targets.filter((target) => (ageOf(engine, target) ?? Infinity) < keptMs);
-}
-
-function ageOf(engine: Engine, target: string): number | null {
-  const askedMs = engine.ping.askedMs.get(target);
-  return askedMs === undefined ? null : engine.nowMs - askedMs;
 }

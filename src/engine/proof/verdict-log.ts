@@ -13,28 +13,6 @@ import {record} from '../state/emit.ts';
 import type {Judged, JudgedRuntime, PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
-/**
- * Stores a verdict for the journal. Called after each verdict. Only the last one of each turn is
- * recorded.
- */
-export function noteJudged(engine: Engine, peer: PeerRuntime, judged: Judged): void {
-  const {serviceClass} = judged.question;
-  let known = peer.judged.get(serviceClass);
-  if (known === undefined) {
-    known = {
-      written: '',
-      seen: '',
-      fresh: null,
-      allowance: judgedBurst,
-      sinceMs: engine.nowMs,
-      leftOut: 0,
-    };
-    peer.judged.set(serviceClass, known);
-  }
-  known.fresh = judged;
-  engine.judgedAny = true;
-}
-
 /** Call this when a node becomes silent, so that the next verdict about it is always recorded. */
 export function forgetJudged(peer: PeerRuntime): void {
   for (const known of peer.judged.values()) known.written = '';

@@ -16,7 +16,7 @@ import {cause, notice, record} from '../state/emit.ts';
 import type {WatchdogRuntime} from '../state/own-rights.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {Rights} from './rights.ts';
+import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 

@@ -13,11 +13,10 @@ import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {cause, notice, persistChanged} from '../state/emit.ts';
-import {Reading} from '../proof/evidence.ts';
-import {awaitedLook} from '../service/probe-freshness.ts';
+import {Reading} from '../../ownership/evidence.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isCandidate} from '../placement/candidates.ts';
-import {passPeers} from '../service/pass-peers.ts';
+import {passPeers} from '../../ownership/pass-peers.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf} from '../state/state.ts';
@@ -26,6 +25,8 @@ import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isUnfit, deadIn} from './dead-resources.ts';
+import {awaitedLook} from '../../ownership/fresh-probe.ts';
+import {setFreeze} from '../../ownership/title.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -266,7 +267,7 @@ function takeAction(
 
 function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
   const since = dateOf(engine, engine.nowMs);
-  service.freeze = {by: 'monitor_action', why: why.detail, since, untilMs: null, until: null};
+  setFreeze(service, {by: 'monitor_action', why: why.detail, since, untilMs: null, until: null});
   withdrawStart(service);
   notice(engine, 'alarm', service, why);
   sendEvent(engine, service, {type: 'freeze.stop', cause: why});

@@ -18,9 +18,8 @@ import type {ServiceClass} from '../../config/types.ts';
 import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {cause, notice} from '../state/emit.ts';
-import type {Reading} from '../proof/evidence.ts';
-import {beginFence, fencesOf, rememberFences, isSpent} from '../proof/fencing.ts';
-import {noteJudged} from '../proof/verdict-log.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import {beginFence, rememberFences} from '../proof/fencing.ts';
 import {bootLeftMs, isMissing, offFromMs} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {claimOf} from '../state/state.ts';
@@ -29,6 +28,8 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
+import {fencesOf, isSpent} from '../state/fences.ts';
+import {noteJudged} from '../../ownership/evidence.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services

@@ -6,14 +6,16 @@
 
 import {announceService} from '../state/claims.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {hasLooked, patienceMs} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import {abortPlan} from './plans.ts';
-import {claimOf, dateOf} from '../state/state.ts';
+import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {patienceMs} from '../../ownership/fresh-probe.ts';
+import {cedeTitle, setFreeze} from '../../ownership/title.ts';
+import {findRival, outranks} from '../../ownership/rival.ts';
 
 /**
  * Handles the case that another node also runs the service. Returns true if this node gives way, by
@@ -56,77 +58,11 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
       `(epoch ${claim.epoch}; a later start has a higher epoch). This node stops its own instance`,
   );
   notice(engine, 'alarm', service, why);
-  service.epoch = Math.max(service.epoch, claim.epoch);
-  service.owner = false;
+  cedeTitle(service, claim.epoch);
   announceService(engine, service);
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   return true;
-}
-
-interface Rival {
-  readonly peer: PeerRuntime;
-  readonly claim: PeerClaim;
-}
-
-/**
- * Finds another node that also runs the service. If there are several, returns the one with the
- * highest epoch. In a tie, the order of `nodes` decides.
- */
-function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
-  let strongest: Rival | null = null;
-  for (const peer of engine.peers.values()) {
-    if (peer.state !== 'alive' && peer.state !== 'degraded') continue;
-    const claim = claimOf(service, peer);
-    // FROZEN_START also counts as active: the service was running when it was frozen, and a freeze
-    // does not stop it.
-    const active =
-      claim?.state === 'STARTED' || claim?.state === 'STARTING' || claim?.state === 'FROZEN_START';
-    if (claim === undefined || !active || mayBeOld(engine, service, peer)) continue;
-    const rival = {peer, claim};
-    if (strongest === null || isStronger(service, rival, strongest)) strongest = rival;
-  }
-  return strongest;
-}
-
-/**
- * True if the peer's report may be outdated, because a freeze has just ended and the peer has not
- * probed the service since. A report of STARTING is never outdated.
- */
-function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  if (claimOf(service, peer)?.state === 'STARTING' || hasLooked(service, peer)) return false;
-  return patienceMs(engine, service) > 0;
-}
-
-function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean {
-  const [leftEpoch, rightEpoch] = [epochMade(left), epochMade(right)];
-  if (leftEpoch !== rightEpoch) return leftEpoch > rightEpoch;
-  const {nodes} = service.config;
-  return nodes.indexOf(left.peer.name) < nodes.indexOf(right.peer.name);
-}
-
-/**
- * Returns the epoch of the other node's instance of the service. An instance that was started by
- * hand gets epoch 0, so it loses the conflict against an instance that a daemon has started.
- */
-function epochMade({claim}: Rival): number {
-  return claim.owner ? claim.epoch : 0;
-}
-
-/**
- * True if this node keeps the service, and the other node must stop it. The higher epoch wins. Two
- * nodes that were disconnected may have used the same epoch. Then the order of `nodes` decides,
- * because it is the same on both.
- */
-function outranks(engine: Engine, service: ServiceRuntime, rival: Rival): boolean {
-  const ownEpoch = service.owner ? service.epoch : 0;
-  const rivalEpoch = epochMade(rival);
-  if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
-  // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
-  // think that they win. In that case, the node whose name sorts first wins.
-  if (rival.peer.configDigest !== engine.config.digest) return engine.node < rival.peer.name;
-  const {nodes} = service.config;
-  return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);
 }
 
 function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
@@ -154,13 +90,13 @@ function freezeDual(engine: Engine, service: ServiceRuntime, peer: PeerRuntime):
       'and an operator must choose which node keeps it',
   );
   service.dual = true;
-  service.freeze = {
+  setFreeze(service, {
     by: 'understudy',
     why: `DUAL_ACTIVE with ${peer.name}`,
     since: dateOf(engine, engine.nowMs),
     untilMs: null,
     until: null,
-  };
+  });
   notice(engine, 'alarm', service, why);
   sendEvent(engine, service, {type: 'freeze', cause: why});
   persistChanged(engine, service);

@@ -10,12 +10,12 @@ import {retryDefaults} from '../../config/deadlines.ts';
 import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import type {ServiceRuntime, RetryRuntime} from '../state/service.ts';
-import {handedBy} from '../placement/candidates.ts';
 import {afterFailure, afterRestart} from './retry-pace.ts';
 import {isUntilCleared, type Pace} from '../state/facts.ts';
 import {isOff} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
+import {handedBy} from '../../ownership/title.ts';
 
 /**
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,

@@ -8,10 +8,10 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {siteNodes} from '../../config/sites.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {announceService} from '../state/claims.ts';
-import {lacksCopy} from '../proof/copies.ts';
-import {Reading} from '../proof/evidence.ts';
+import {lacksCopy} from '../../ownership/copies.ts';
+import {Reading} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
-import {unprovenPeers} from './pass-peers.ts';
+import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {
   companionsOf,
   isUpState,

@@ -8,19 +8,26 @@ import {isByOrder} from '../../config/placement.ts';
 import type {Verdict} from '../../arbitration/types.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import {lastOwner, handedBy} from '../placement/candidates.ts';
-import {staleCopy} from '../proof/copies.ts';
+import {staleCopy} from '../../ownership/copies.ts';
 import {cause} from '../state/emit.ts';
-import type {Reading} from '../proof/evidence.ts';
-import {owedLook} from './probe-freshness.ts';
+import type {Reading} from '../../ownership/evidence.ts';
 import {placementText, unmetHere} from '../placement/relations.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {awaitsOrder} from './other-site.ts';
-import {passPeers} from './pass-peers.ts';
+import {awaitsOrder} from '../../ownership/other-site.ts';
+import {passPeers} from '../../ownership/pass-peers.ts';
 import {ranking, orderNow} from './rank.ts';
-import {ours, no, stalled, type Over, type MayStart, type Refusal} from './start-answer.ts';
+import {
+  ours,
+  no,
+  stalled,
+  type Over,
+  type MayStart,
+  type Refusal,
+} from '../../ownership/refusal.ts';
+import {lastOwner, handedBy} from '../../ownership/title.ts';
+import {owedLook} from '../../ownership/fresh-probe.ts';
 
 export function mayStart(engine: Engine, service: ServiceRuntime, reading: Reading): MayStart {
   const refused = forbidden(engine, service) ?? notOrchestrated(engine, service);

@@ -10,12 +10,14 @@
 import type {ServiceProbe} from '../../failover/types.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {cause, notice} from '../state/emit.ts';
-import {ask, hasLooked} from './probe-freshness.ts';
+import {ask} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
 import {owesStop} from './owed-stop.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
+import {hasLooked} from '../../ownership/fresh-probe.ts';
+import {takeTitle} from '../../ownership/title.ts';
 
 /**
  * True if an operator has frozen the service, this node or the cluster. Then the daemon must not
@@ -37,10 +39,8 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const why = cause('adopted', detail);
   notice(engine, 'warning', service, why);
   if (service.state === 'START_READY') sendEvent(engine, service, {type: 'yield', cause: why});
-  if (other === undefined) {
-    service.epoch += 1;
-    service.owner = true;
-  } else ask(engine, service);
+  if (other === undefined) takeTitle(service);
+  else ask(engine, service);
   sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }
 

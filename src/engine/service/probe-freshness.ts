@@ -12,15 +12,13 @@
  */
 
 import type {Frame, LookNumber} from '../../heartbeat/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
 import {hashName} from '../../kernel/hash.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
 import {announceService} from '../state/claims.ts';
-import {cause, persistChanged} from '../state/emit.ts';
+import {persistChanged} from '../state/emit.ts';
 import type {LookRuntime, ServiceRuntime} from '../state/service.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import {hasLookedUnasked, isAwaitedByTime} from './older-probe-freshness.ts';
+import {hasLookedUnasked} from '../../ownership/older-probe-freshness.ts';
 import {requestProbe} from './plans.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
@@ -39,11 +37,6 @@ const notYet = 0xffff;
 
 /** How many ms to wait before repeating a probe that gave no clear result. */
 const againMs = 5_000;
-/**
- * How long a start waits for the peers to answer a probe request, as a multiple of the dead time.
- * After that, the start is refused.
- */
-const patienceDeads = 2;
 
 /**
  * Creates a service's state for probe requests. If the previous daemon left a request unanswered
@@ -224,90 +217,6 @@ function closeIfAnswered(engine: Engine, service: ServiceRuntime): void {
   look.question = 0;
   tell(engine, service);
   persistChanged(engine, service);
-}
-
-/**
- * True if `peer` has answered this node's request to probe the service again, or if no such request
- * is open. This node sends the request at the end of a freeze.
- */
-export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
-  return look.question === 0 || look.answeredBy.has(peer.name);
-}
-
-/** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
-export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): number {
-  const sinceMs = Math.max(look.askedMs, look.isOwed ? look.owedMs : -Infinity);
-  return Math.max(0, sinceMs + patienceDeads * config.timing.deadMs - nowMs);
-}
-
-/**
- * A refusal to start the service because a probe result is missing. `waitMs` says how much longer
- * the start may wait for that result.
- */
-interface Unseen {
-  readonly ok: false;
-  readonly cause: Cause;
-  readonly waitMs: number | null;
-  readonly exit: number;
-  readonly isOurs?: true;
-}
-
-/**
- * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
- * of the start if that probe is still missing, otherwise null.
- */
-export function owedLook({look}: ServiceRuntime): Unseen | null {
-  if (!look.isOwed) return null;
-  const why = cause(
-    'waiting-for-probe',
-    'a freeze has ended, so the service must be probed before it can start',
-  );
-  return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
-}
-
-/**
- * Refuses the start until `peer` has probed the service, because the service might have been moved
- * there by hand during a freeze. Returns null once `peer` has probed it.
- */
-export function awaitedLook(
-  engine: Engine,
-  service: ServiceRuntime,
-  peer: PeerRuntime,
-): Unseen | null {
-  if (hasLooked(service, peer)) return null;
-  const {name} = service.config;
-  const answer = `no clear answer about whether ${name} runs there`;
-  const detail =
-    'the service might have been moved by hand during a freeze, ' +
-    `and ${peer.name} has given ${answer}`;
-  const waitMs = patienceMs(engine, service);
-  const exit = exitCodes.noProof;
-  if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
-  const isOurs = isLastToLook(engine, service, peer);
-  const refusal = {ok: false, exit, ...(isOurs ? ours : {})} as const;
-  if (isAwaitedByTime(engine, service, peer)) {
-    const text =
-      `${detail}; ${peer.name} runs an older version of understudy that does not accept probe ` +
-      `requests, so this node waits for the next regular probe on ${peer.name}`;
-    return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
-  }
-  const way =
-    `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
-    `ha clear ${name} --confirm-stopped`;
-  const why = cause('peer-state-unknown', `${detail}; ${way}`);
-  return {...refusal, cause: why, waitMs: null};
-}
-
-const ours = {isOurs: true} as const;
-
-/**
- * True if `peer` is the only node that has not answered our probe request. Its missing answer
- * prevents a start on this node. It does not prevent a start on `peer`, which needs no answer from
- * itself. In that case `peer` should not wait for this node to start the service.
- */
-function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
-  return others.every((other) => other === peer || hasLooked(service, other));
 }
 
 function numberOf(looks: readonly LookNumber[], node: number): number {

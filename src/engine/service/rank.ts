@@ -3,14 +3,15 @@
 import {isByOrder} from '../../config/placement.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import {betterPlaced, firstByOrder, isCandidate, lastOwner} from '../placement/candidates.ts';
+import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.ts';
 import {isReadyThere, placedAmong, placementText, unfitFor} from '../placement/relations.ts';
 import {withClients} from '../placement/with-clients.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {no, type Refusal} from './start-answer.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
+import {lastOwner} from '../../ownership/title.ts';
 
 /**
  * Returns a refusal if another node should start the service. These rules are checked in this

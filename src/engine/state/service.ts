@@ -30,10 +30,11 @@ export interface ServiceRuntime {
   cause: Cause;
   /**
    * `epoch` grows with each start of the service on any node. This is the highest value that this
-   * node knows. `owner` is true if the start with this epoch happened on this node.
+   * node knows. `owner` is true if the start with this epoch happened on this node. Only
+   * ownership/title.ts changes these two, and `freeze`.
    */
-  epoch: number;
-  owner: boolean;
+  readonly epoch: number;
+  readonly owner: boolean;
   /**
    * True if this node's lease for the service expired while the daemon was stalled. Another node
    * may have taken the service over in that gap. So the service must be stopped here, even if the
@@ -44,7 +45,7 @@ export interface ServiceRuntime {
   waitUntilMs: number | null;
   /** The last verdict on each other node, for the journal and `ha explain`. */
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
-  freeze: FreezeInfo | null;
+  readonly freeze: FreezeInfo | null;
   failed: 'start' | 'stop' | null;
   /** The service's failed starts on this node, and the time of the next retry. */
   readonly retry: RetryRuntime;

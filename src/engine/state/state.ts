@@ -1,5 +1,5 @@
 /**
- * Everything that the engine remembers. Only the files in src/engine change it, and only while
+ * Everything that the engine remembers. Only src/engine and src/ownership change it, and only while
  * `step` runs. Other code gets a copy from `view`.
  */
 
@@ -152,7 +152,8 @@ export interface Engine {
   readonly moves: GroupMove[];
   /** The `ha drain` commands whose clients are still waiting for a response. */
   drains: readonly Drain[];
-  facts: NodeFacts;
+  /** Only ownership/title.ts changes this. */
+  readonly facts: NodeFacts;
   /**
    * The saved data of each service, including services that are no longer configured. A service
    * that is removed and later added again gets its data back from here.

@@ -5,18 +5,19 @@
 
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {downAlarm, whyDown} from './down-alarm.ts';
-import {isHeld} from '../proof/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms} from './health-alarms.ts';
-import {hasQuorum} from '../proof/quorum.ts';
+import {hasQuorum} from '../../ownership/quorum.ts';
 import {alarmReasons, type Alarm, type AlarmCode} from '../state/alarm.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {pingReachable, pingText} from '../proof/ping.ts';
+import {pingText} from '../proof/ping.ts';
 import {reachAlarm} from './reach-alarm.ts';
 import type {Cause} from '../../kernel/words.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {AlarmView} from '../state/view.ts';
+import {pingReachable} from '../state/ping.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);

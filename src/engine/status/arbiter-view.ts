@@ -1,7 +1,7 @@
 /** The state of the arbiter as plain data. Null if none is configured. */
 
 import type {ArbiterRow} from '../../arbitration/arbiter.ts';
-import {isHeld} from '../proof/arbiter-right.ts';
+import {isHeld} from '../../ownership/arbiter-right.ts';
 import type {Engine} from '../state/state.ts';
 import type {ArbiterView} from '../state/view.ts';
 

@@ -7,14 +7,14 @@ import {proofRank} from '../../arbitration/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/sites.ts';
 import {takeoverOf} from '../../config/takeover.ts';
 import type {Takeover} from '../../config/takeover.ts';
-import {isHeld} from '../proof/arbiter-right.ts';
-import {lastOwner} from '../placement/candidates.ts';
-import {lacksCopy} from '../proof/copies.ts';
-import {spentMs} from '../proof/fencing.ts';
+import {isHeld} from '../../ownership/arbiter-right.ts';
+import {lacksCopy} from '../../ownership/copies.ts';
 import {canBeFenced} from '../proof/power-check.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {TakeoverView} from '../state/view.ts';
+import {lastOwner} from '../../ownership/title.ts';
+import {spentMs} from '../state/fences.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 

@@ -7,7 +7,6 @@ import type {ServiceState} from '../../kernel/words.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
-import {lastOwner} from '../placement/candidates.ts';
 import {placementSummary} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -24,6 +23,7 @@ import type {
   ServiceView,
   WatchdogView,
 } from '../state/view.ts';
+import {lastOwner} from '../../ownership/title.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;

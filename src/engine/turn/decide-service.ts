@@ -8,21 +8,20 @@ import {keepQuestion} from '../../arbitration/question.ts';
 import {isAcross} from '../../config/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
-import {markOf} from '../proof/arbiter.ts';
 import {hasHeard} from '../state/claims.ts';
 import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import type {Reading} from '../proof/evidence.ts';
+import type {Reading} from '../../ownership/evidence.ts';
 import {waitsForLeftover} from '../service/leftovers.ts';
 import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
 import {lookDueMs, noteLift, tendLook} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
-import {epochsUnheard} from '../service/other-site.ts';
-import {isCandidate, handedBy} from '../placement/candidates.ts';
+import {epochsUnheard} from '../../ownership/other-site.ts';
+import {isCandidate} from '../placement/candidates.ts';
 import {hasOlderCopy, mayStart, weakest} from '../service/may-start.ts';
-import type {Over} from '../service/start-answer.ts';
+import type {Over} from '../../ownership/refusal.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
 import {abortPlan, requestProbe} from '../service/plans.ts';
@@ -30,13 +29,15 @@ import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {keepRest} from '../resources/passive-copies.ts';
 import {tendRetry} from '../service/retry.ts';
-import type {Rights} from '../proof/rights.ts';
+import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, dateOf, markDirty} from '../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
 import type {Engine} from '../state/state.ts';
 import {awaitsWatchdog} from '../proof/watchdog.ts';
 import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {markOf} from '../../ownership/arbiter-right.ts';
+import {handedBy, setFreeze, takeTitle} from '../../ownership/title.ts';
 
 /**
  * A takeover may use an etcd revision as the new epoch of the service. Revisions above this limit
@@ -213,8 +214,7 @@ function go(
   const unheard = decision.over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, decision.over) + (unheard ? 2 : 1);
-  service.epoch = Math.max(service.epoch + leap, revisionOf(engine, decision.over));
-  service.owner = true;
+  takeTitle(service, Math.max(service.epoch + leap, revisionOf(engine, decision.over)));
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(decision.over), ...behind};
   service.rightlessMs = service.deferredMs = null;
@@ -254,10 +254,11 @@ function groundsFor(over: readonly Over[]): Grounds {
  * stopped even if the lease is lost.
  */
 function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
-  if (service.freezeAfterStart === null) return;
-  service.freeze = service.freezeAfterStart;
+  const freeze = service.freezeAfterStart;
+  if (freeze === null) return;
+  setFreeze(service, freeze);
   service.freezeAfterStart = null;
-  const why = cause('frozen-by-operator', `frozen by ${service.freeze.by}`);
+  const why = cause('frozen-by-operator', `frozen by ${freeze.by}`);
   sendEvent(engine, service, {type: 'freeze', cause: why});
 }
 
@@ -298,7 +299,7 @@ function expireFreeze(engine: Engine, service: ServiceRuntime): void {
   const untilMs = service.freeze?.untilMs ?? null;
   if (untilMs === null || engine.nowMs < untilMs) return;
   noteLift(engine, service);
-  service.freeze = null;
+  setFreeze(service, null);
   service.probe = null;
   const why = cause('unfrozen', `the freeze expired at ${dateOf(engine, engine.nowMs)}`);
   sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});

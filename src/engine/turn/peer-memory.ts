@@ -14,6 +14,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeFacts, PeerFacts} from '../state/saved-state.ts';
+import {remember} from '../../ownership/title.ts';
 
 /** The longest maintenance period that a peer may announce: one day, in ms. */
 export const keepingMsMax = 86_400_000;
@@ -61,8 +62,7 @@ export function rememberPeer(
   const others = engine.facts.peers.filter(
     ({node}) => node !== peer.name && engine.peers.has(node),
   );
-  engine.facts = {...engine.facts, peers: [...others, next]};
-  engine.out.push({type: 'persist-node', facts: engine.facts});
+  remember(engine, {peers: [...others, next]});
   if (!sameLife) peer.keepingUntilMs = null;
 }
 

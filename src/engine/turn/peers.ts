@@ -10,14 +10,14 @@ import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {forgetClaims, isSameSaid, keepClaim} from '../state/claims.ts';
-import {noteCopy} from '../proof/copies.ts';
+import {noteCopy} from '../../ownership/copies.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
 import {noteHolder} from '../service/former-nodes.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
-import {noteWitness} from '../proof/quorum.ts';
+import {noteWitness} from '../../ownership/quorum.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
@@ -25,6 +25,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeState} from '../state/view.ts';
+import {cedeTitle} from '../../ownership/title.ts';
 
 export function onPacket(
   engine: Engine,
@@ -246,8 +247,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const isNewWord = noteCopy(service, peer.name, claim);
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
-      service.epoch = epoch;
-      service.owner = false;
+      cedeTitle(service, epoch);
       engine.claimsDigest = null;
     }
     if (isNewWord || isNewEpoch || isMoved) persistChanged(engine, service);

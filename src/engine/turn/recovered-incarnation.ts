@@ -8,8 +8,9 @@
  */
 
 import {cause, notice, record} from '../state/emit.ts';
-import {setNodeFacts} from '../commands/command-freeze.ts';
 import type {Engine} from '../state/state.ts';
+import {markAllDirty} from '../state/state.ts';
+import {remember} from '../../ownership/title.ts';
 
 /**
  * Raises our incarnation if the peers remember a higher one for this node. It does so only after
@@ -30,5 +31,7 @@ export function outliveLater(engine: Engine): void {
   engine.peerView.takeLife(life);
   // The peers' acknowledgements refer to our old incarnation, so they are discarded.
   for (const peer of engine.peers.values()) peer.ackSequence = 0;
-  setNodeFacts(engine, {...engine.facts, life});
+  remember(engine, {life});
+  engine.announce = true;
+  markAllDirty(engine);
 }

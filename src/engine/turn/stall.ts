@@ -6,7 +6,7 @@
  */
 
 import {cause, notice, record} from '../state/emit.ts';
-import {Rights} from '../proof/rights.ts';
+import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';

@@ -5,7 +5,7 @@
  * peer uses it to decide when to stop its services.
  */
 
-import {isLeased, Rights} from '../../engine/proof/rights.ts';
+import {isLeased, Rights} from '../../ownership/rights.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';

@@ -3,8 +3,7 @@
 import {beforeEach, describe, expect, it} from 'vitest';
 import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../../src/config/types.ts';
-import {markOf, wantMark} from '../../../src/engine/proof/arbiter.ts';
-import {isHeld} from '../../../src/engine/proof/arbiter-right.ts';
+import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter-right.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 
 const arbiter: ArbiterConfig = {

@@ -1,7 +1,7 @@
 /** A start by former files: who was not heard since may go by newer ones, so nothing is proved. */
 
 import {expect, test} from 'vitest';
-import {doubtUnheard} from '../../../src/engine/proof/unheard-nodes.ts';
+import {doubtUnheard} from '../../../src/ownership/unheard-nodes.ts';
 import {clusterConfig, Desk, exchange, node2} from '../rig.ts';
 
 const config = clusterConfig({serviceClass: 'none'});

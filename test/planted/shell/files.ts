@@ -107,7 +107,7 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'the silence of a node counts that may go by newer files',
-    file: 'engine/proof/unheard-nodes.ts',
+    file: 'ownership/unheard-nodes.ts',
     find: 'mark(engine, true);',
     replace: 'mark(engine, false);',
     by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},

@@ -22,7 +22,7 @@ export const orders: readonly Defect[] = [
   },
   {
     name: 'an order is no operator where takeover = manual waits for one',
-    file: 'engine/proof/evidence.ts',
+    file: 'ownership/evidence.ts',
     find: "ordered === 'start' || ordered === 'takeover' ? 'proven' : config.takeover",
     replace: 'ordered === null ? config.takeover : config.takeover',
     by: {scenario: 'manual-takeover'},

@@ -3,22 +3,21 @@
  * either be alive and not run the service, or be proven to have stopped it.
  */
 
-import type {Verdict} from '../../arbitration/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {isHeldThere, renewsLease} from '../proof/arbiter-member.ts';
-import {wantMark} from '../proof/arbiter.ts';
-import type {Reading} from '../proof/evidence.ts';
-import {spentMs} from '../proof/fencing.ts';
-import {noteJudged} from '../proof/verdict-log.ts';
-import {isDown} from '../state/claims.ts';
-import {cause} from '../state/emit.ts';
-import {isAlive, isOff, type Judged, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import type {Verdict} from '../arbitration/types.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import type {Reading} from './evidence.ts';
+import {isDown} from '../engine/state/claims.ts';
+import {cause} from '../engine/state/emit.ts';
+import {isAlive, isOff, type Judged, type PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {claimOf, type Engine} from '../engine/state/state.ts';
 import {isDownByWord, tooWeakAcross} from './other-site.ts';
-import {awaitedLook} from './probe-freshness.ts';
-import {ours, no, stalled, type Over, type Refusal} from './start-answer.ts';
+import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
+import {isHeldThere, renewsLease, wantMark} from './arbiter-right.ts';
+import {spentMs} from '../engine/state/fences.ts';
+import {noteJudged} from './evidence.ts';
+import {awaitedLook} from './fresh-probe.ts';
 
 /**
  * Checks that each other node of the service is either alive and not running the service, or proven

@@ -1,11 +1,11 @@
 /** The answer to the question whether this node may start a service now. */
 
-import type {JudgeQuestion, Verdict} from '../../arbitration/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {Cause} from '../../kernel/words.ts';
-import {cause} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import type {Cause} from '../kernel/words.ts';
+import {cause} from '../engine/state/emit.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {Engine} from '../engine/state/state.ts';
 
 /** A node that does not run the service any more, with the proof of this. */
 export interface Over {

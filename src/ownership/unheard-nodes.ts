@@ -9,7 +9,7 @@
  * new files are loaded here.
  */
 
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../engine/state/state.ts';
 
 export function doubtUnheard(engine: Engine): void {
   mark(engine, true);

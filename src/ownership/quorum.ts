@@ -5,10 +5,10 @@
  * then looks shorter than it was, never longer.
  */
 
-import type {PeerEvidence} from '../../arbitration/types.ts';
-import type {Heard} from '../../heartbeat/types.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import type {PeerEvidence} from '../arbitration/types.ts';
+import type {Heard} from '../heartbeat/types.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {Engine} from '../engine/state/state.ts';
 
 /** Stores which nodes `peer` has heard, as its heartbeat reports. */
 export function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {

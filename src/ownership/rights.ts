@@ -18,15 +18,15 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-} from '../../config/inequalities.ts';
-import type {DiskConfig} from '../../config/types.ts';
-import {siteNodes} from '../../config/sites.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Leases, RightsLeft} from '../state/own-rights.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+} from '../config/inequalities.ts';
+import type {DiskConfig} from '../config/types.ts';
+import {siteNodes} from '../config/sites.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import type {Leases, RightsLeft} from '../engine/state/own-rights.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
 import {arbiterRightMs} from './arbiter-right.ts';
 import {quorumRightMs} from './quorum.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../engine/state/state.ts';
 
 /**
  * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat

@@ -5,14 +5,14 @@
  * operator can start the service on a replica that is, or may be, out of date.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {ServiceProbe} from '../../failover/types.ts';
-import type {NodeName, ResourceId} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
-import {copiesLack} from '../state/claims.ts';
-import {cause} from '../state/emit.ts';
-import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import type {ResourceConfig} from '../config/types.ts';
+import type {ServiceProbe} from '../failover/types.ts';
+import type {NodeName, ResourceId} from '../kernel/ids.ts';
+import type {Cause} from '../kernel/words.ts';
+import {copiesLack} from '../engine/state/claims.ts';
+import {cause} from '../engine/state/emit.ts';
+import type {PeerClaim, PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
 
 /**
  * The resource types that replicate every write to other nodes. A replica of these types can not

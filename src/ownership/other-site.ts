@@ -8,16 +8,16 @@
  * also needs no proof if the silent disaster node last reported the service as down.
  */
 
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
-import type {Verdict} from '../../arbitration/types.ts';
-import {isAcross, isDisasterNode} from '../../config/sites.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {handedBy, lastOwner} from '../placement/candidates.ts';
-import {isDown} from '../state/claims.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
-import {no, ours, type Refusal} from './start-answer.ts';
+import {proofNeeded, proofRank} from '../arbitration/types.ts';
+import type {Verdict} from '../arbitration/types.ts';
+import {isAcross, isDisasterNode} from '../config/sites.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import {isDown} from '../engine/state/claims.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {claimOf, type Engine} from '../engine/state/state.ts';
+import {no, ours, type Refusal} from './refusal.ts';
+import {handedBy, lastOwner} from './title.ts';
 
 /**
  * Applies the rules for a service with a disaster site (`drpnodes`). Returns a refusal with the

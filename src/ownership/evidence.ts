@@ -4,7 +4,7 @@
  * services of one class share the result.
  */
 
-import {judge} from '../../arbitration/judge.ts';
+import {judge} from './judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,
@@ -12,19 +12,19 @@ import type {
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
-} from '../../arbitration/types.ts';
-import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../../config/inequalities.ts';
-import type {OwnersNumbers} from '../../config/inequalities.ts';
-import type {ServiceClass} from '../../config/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Judged, PeerRuntime} from '../state/peer.ts';
-import {fencesOf, isSpent} from './fencing.ts';
-import {isHeld} from './arbiter-right.ts';
-import {markOf} from './arbiter.ts';
+} from '../arbitration/types.ts';
+import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/inequalities.ts';
+import type {OwnersNumbers} from '../config/inequalities.ts';
+import type {ServiceClass} from '../config/types.ts';
+import type {ServiceName} from '../kernel/ids.ts';
+import type {Judged, PeerRuntime} from '../engine/state/peer.ts';
+import {isHeld, markOf} from './arbiter-right.ts';
 import {hasQuorum, quorumEvidence} from './quorum.ts';
 import {Rights} from './rights.ts';
-import {pingReachable} from './ping.ts';
-import type {Engine, MediumRuntime} from '../state/state.ts';
+import type {Engine, MediumRuntime} from '../engine/state/state.ts';
+import {fencesOf, isSpent} from '../engine/state/fences.ts';
+import {pingReachable} from '../engine/state/ping.ts';
+import {judgedBurst} from '../kernel/limits.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's rights to
@@ -205,4 +205,26 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
  */
 function numbersOf(engine: Engine, {leaseMs, watchdogMs}: PeerRuntime): OwnersNumbers {
   return {leaseMs, watchdogMs, clockErrorRatio: engine.config.timing.clockErrorRatio};
+}
+
+/**
+ * Stores a verdict for the journal. Called after each verdict. Only the last one of each turn is
+ * recorded.
+ */
+export function noteJudged(engine: Engine, peer: PeerRuntime, judged: Judged): void {
+  const {serviceClass} = judged.question;
+  let known = peer.judged.get(serviceClass);
+  if (known === undefined) {
+    known = {
+      written: '',
+      seen: '',
+      fresh: null,
+      allowance: judgedBurst,
+      sinceMs: engine.nowMs,
+      leftOut: 0,
+    };
+    peer.judged.set(serviceClass, known);
+  }
+  known.fresh = judged;
+  engine.judgedAny = true;
 }

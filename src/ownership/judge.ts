@@ -17,7 +17,7 @@ import {judgeDisks} from './judge-disk.ts';
 import {judgeQuorum} from './judge-quorum.ts';
 import {judgeFence, sayFenceFailed} from './judge-fence.ts';
 import type {Part} from './part.ts';
-import {proofNeeded, proofRank} from './types.ts';
+import {proofNeeded, proofRank} from '../arbitration/types.ts';
 import type {
   Evidence,
   JudgeQuestion,
@@ -25,7 +25,7 @@ import type {
   PeerEvidence,
   ProofClass,
   Verdict,
-} from './types.ts';
+} from '../arbitration/types.ts';
 
 /**
  * The verdict on one peer for one service, with its reason, the rules that decided, and the

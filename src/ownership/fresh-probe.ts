@@ -1,0 +1,89 @@
+/**
+ * After a freeze, no node starts a service before every living node has probed it again, because an
+ * operator may have moved it by hand. This file checks that; engine/service/probe-freshness.ts asks
+ * for the probes.
+ */
+
+import type {Engine} from '../engine/state/state.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {Refusal} from './refusal.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {cause} from '../engine/state/emit.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import {isAwaitedByTime} from './older-probe-freshness.ts';
+
+/**
+ * How long a start waits for the peers to answer a probe request, as a multiple of the dead time.
+ * After that, the start is refused.
+ */
+const patienceDeads = 2;
+
+/**
+ * True if `peer` has answered this node's request to probe the service again, or if no such request
+ * is open. This node sends the request at the end of a freeze.
+ */
+export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
+  return look.question === 0 || look.answeredBy.has(peer.name);
+}
+
+/** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
+export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): number {
+  const sinceMs = Math.max(look.askedMs, look.isOwed ? look.owedMs : -Infinity);
+  return Math.max(0, sinceMs + patienceDeads * config.timing.deadMs - nowMs);
+}
+
+/**
+ * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
+ * of the start if that probe is still missing, otherwise null.
+ */
+export function owedLook({look}: ServiceRuntime): Refusal | null {
+  if (!look.isOwed) return null;
+  const why = cause(
+    'waiting-for-probe',
+    'a freeze has ended, so the service must be probed before it can start',
+  );
+  return {ok: false, cause: why, waitMs: null, exit: exitCodes.noProof};
+}
+
+/**
+ * Refuses the start until `peer` has probed the service, because the service might have been moved
+ * there by hand during a freeze. Returns null once `peer` has probed it.
+ */
+export function awaitedLook(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): Refusal | null {
+  if (hasLooked(service, peer)) return null;
+  const {name} = service.config;
+  const answer = `no clear answer about whether ${name} runs there`;
+  const detail =
+    'the service might have been moved by hand during a freeze, ' +
+    `and ${peer.name} has given ${answer}`;
+  const waitMs = patienceMs(engine, service);
+  const exit = exitCodes.noProof;
+  if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
+  const whose = isLastToLook(engine, service, peer) ? ({isOurs: true} as const) : {};
+  const refusal = {ok: false, exit, ...whose} as const;
+  if (isAwaitedByTime(engine, service, peer)) {
+    const text =
+      `${detail}; ${peer.name} runs an older version of understudy that does not accept probe ` +
+      `requests, so this node waits for the next regular probe on ${peer.name}`;
+    return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
+  }
+  const way =
+    `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
+    `ha clear ${name} --confirm-stopped`;
+  const why = cause('peer-state-unknown', `${detail}; ${way}`);
+  return {...refusal, cause: why, waitMs: null};
+}
+
+/**
+ * True if `peer` is the only node that has not answered our probe request. Its missing answer
+ * prevents a start on this node. It does not prevent a start on `peer`, which needs no answer from
+ * itself. In that case `peer` should not wait for this node to start the service.
+ */
+function isLastToLook(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const others = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
+  return others.every((other) => other === peer || hasLooked(service, other));
+}

@@ -1,0 +1,72 @@
+/** Finds another node that also runs a service, and decides which of the two keeps it. */
+
+import type {Engine} from '../engine/state/state.ts';
+import type {PeerClaim, PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {claimOf} from '../engine/state/state.ts';
+import {hasLooked, patienceMs} from './fresh-probe.ts';
+
+interface Rival {
+  readonly peer: PeerRuntime;
+  readonly claim: PeerClaim;
+}
+
+/**
+ * Finds another node that also runs the service. If there are several, returns the one with the
+ * highest epoch. In a tie, the order of `nodes` decides.
+ */
+export function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
+  let strongest: Rival | null = null;
+  for (const peer of engine.peers.values()) {
+    if (peer.state !== 'alive' && peer.state !== 'degraded') continue;
+    const claim = claimOf(service, peer);
+    // FROZEN_START also counts as active: the service was running when it was frozen, and a freeze
+    // does not stop it.
+    const active =
+      claim?.state === 'STARTED' || claim?.state === 'STARTING' || claim?.state === 'FROZEN_START';
+    if (claim === undefined || !active || mayBeOld(engine, service, peer)) continue;
+    const rival = {peer, claim};
+    if (strongest === null || isStronger(service, rival, strongest)) strongest = rival;
+  }
+  return strongest;
+}
+
+/**
+ * True if the peer's report may be outdated, because a freeze has just ended and the peer has not
+ * probed the service since. A report of STARTING is never outdated.
+ */
+function mayBeOld(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  if (claimOf(service, peer)?.state === 'STARTING' || hasLooked(service, peer)) return false;
+  return patienceMs(engine, service) > 0;
+}
+
+function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean {
+  const [leftEpoch, rightEpoch] = [epochMade(left), epochMade(right)];
+  if (leftEpoch !== rightEpoch) return leftEpoch > rightEpoch;
+  const {nodes} = service.config;
+  return nodes.indexOf(left.peer.name) < nodes.indexOf(right.peer.name);
+}
+
+/**
+ * Returns the epoch of the other node's instance of the service. An instance that was started by
+ * hand gets epoch 0, so it loses the conflict against an instance that a daemon has started.
+ */
+function epochMade({claim}: Rival): number {
+  return claim.owner ? claim.epoch : 0;
+}
+
+/**
+ * True if this node keeps the service, and the other node must stop it. The higher epoch wins. Two
+ * nodes that were disconnected may have used the same epoch. Then the order of `nodes` decides,
+ * because it is the same on both.
+ */
+export function outranks(engine: Engine, service: ServiceRuntime, rival: Rival): boolean {
+  const ownEpoch = service.owner ? service.epoch : 0;
+  const rivalEpoch = epochMade(rival);
+  if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
+  // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
+  // think that they win. In that case, the node whose name sorts first wins.
+  if (rival.peer.configDigest !== engine.config.digest) return engine.node < rival.peer.name;
+  const {nodes} = service.config;
+  return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);
+}

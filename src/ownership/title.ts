@@ -1,0 +1,82 @@
+/**
+ * The title to a service: its epoch, its owner and its freeze, and the freezes of the node. These
+ * fields are read-only everywhere else, so this file has every way in which they change.
+ */
+
+import type {Engine} from '../engine/state/state.ts';
+import type {FreezeInfo, NodeFacts} from '../engine/state/saved-state.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {assert} from '../kernel/assert.ts';
+import {claimOf, markAllDirty} from '../engine/state/state.ts';
+import {isAlive} from '../engine/state/peer.ts';
+
+type Title = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
+
+/** Makes this node the owner under a new epoch, which is higher than any that it knows. */
+export function takeTitle(service: ServiceRuntime, epoch = service.epoch + 1): void {
+  assert(epoch > service.epoch, 'a new epoch must be higher than the last one');
+  const title: Title = service;
+  title.epoch = epoch;
+  title.owner = true;
+}
+
+/** Records that another node has started the service. The epoch never decreases. */
+export function cedeTitle(service: ServiceRuntime, epoch: number): void {
+  const title: Title = service;
+  title.epoch = Math.max(service.epoch, epoch);
+  title.owner = false;
+}
+
+/** Freezes the service on this node. Null ends the freeze. */
+export function setFreeze(service: ServiceRuntime, freeze: FreezeInfo | null): void {
+  const title: Title = service;
+  title.freeze = freeze;
+}
+
+export type NodeFreezes = Pick<NodeFacts, 'frozen' | 'drained' | 'clusterFrozen'>;
+
+/** Sets or ends the freeze or drain of this node, or the freeze of the cluster, and saves it. */
+export function setNodeFreezes(engine: Engine, change: Partial<NodeFreezes>): void {
+  saveFacts(engine, {...engine.facts, ...change});
+  engine.announce = true;
+  markAllDirty(engine);
+}
+
+/** Saves what the next daemon must know about nodes. This can not change a freeze. */
+export function remember(
+  engine: Engine,
+  change: Partial<Omit<NodeFacts, keyof NodeFreezes>>,
+): void {
+  saveFacts(engine, {...engine.facts, ...change});
+}
+
+function saveFacts(engine: Engine, facts: NodeFacts): void {
+  const saved: {facts: NodeFacts} = engine;
+  saved.facts = facts;
+  engine.out.push({type: 'persist-node', facts});
+}
+
+/**
+ * Returns the node that last started the service, or null if no node reports that it did. After a
+ * split brain two nodes may report this. The first of them in `nodes` is then returned.
+ */
+export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | null {
+  for (const node of service.config.nodes) {
+    if (node === engine.node && service.owner) return node;
+    const peer = engine.peers.get(node);
+    const claim = peer === undefined ? undefined : claimOf(service, peer);
+    if (claim?.owner === true && claim.epoch === service.epoch) return node;
+  }
+  return null;
+}
+
+/**
+ * The live peer that has stopped the service to hand it over to this node. Null if there is none.
+ */
+export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
+  const own = service.config.nodes.indexOf(engine.node) + 1;
+  const handed = (peer: PeerRuntime): boolean => claimOf(service, peer)?.handTo === own;
+  return [...engine.peers.values()].find((peer) => isAlive(peer) && handed(peer)) ?? null;
+}
