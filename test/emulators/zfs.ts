@@ -115,5 +115,6 @@ else if (program === 'blkid') console.log('DEVNAME=/dev/shared\nTYPE=zfs_member'
 else if (verb === 'import') await importIt();
 else if (verb === 'export') await exportIt();
 else if (verb === 'set') set(words[1] ?? '');
+else if (verb === 'list') console.log(`${name}\ton\tnone`);
 else if (verb === 'status') console.log(status);
 else console.log(words.includes('multihost') ? pool.multihost : pool.epoch);

@@ -14,6 +14,7 @@ import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
 import {importCommand, importPool, within, type ImportOrder} from './import-pool.ts';
 import {judgePool} from './judge-pool.ts';
 import {askPool, kernelStats, lookPool, type PoolSeen} from './look-pool.ts';
+import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
 
 /**
@@ -32,8 +33,15 @@ interface Details {
   readonly multihost: string;
 }
 
+/** The cached list of the file systems that should be mounted. */
+interface Wanted {
+  readonly atMs: number;
+  readonly list: readonly PoolFs[];
+}
+
 export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
   const known = new Map<string, Details>();
+  const wanted = new Map<string, Wanted>();
   const order = (resource: ZpoolResource, context: DriverContext): ImportOrder => ({
     host,
     resource,
@@ -47,10 +55,15 @@ export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
     describe,
     foresee: async (resource, action, {service, epoch}) =>
       describe(resource, action, epochText(service.name, epoch)),
-    probe: (resource, context) => probe(order(resource, context), known),
+    async probe(resource, context) {
+      const asked = order(resource, context);
+      const verdict = await probe(asked, known);
+      return verdict.state === 'up' ? ((await probeMounts(asked, wanted)) ?? verdict) : verdict;
+    },
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => {
       known.delete(resource.name);
+      wanted.delete(resource.name);
       return timed(() => stop(order(resource, context)));
     },
   };
@@ -105,6 +118,29 @@ async function probe(order: ImportOrder, known: Map<string, Details>): Promise<P
 }
 
 /**
+ * Returns null if all file systems are mounted. While that is so, only the mount table is read.
+ * Before a fault is reported, ZFS is asked again, because a file system may have been destroyed.
+ */
+async function probeMounts(
+  order: ImportOrder,
+  wanted: Map<string, Wanted>,
+): Promise<ProbeOutcome | null> {
+  const {name} = order.resource;
+  const atMs = performance.now();
+  const before = wanted.get(name);
+  if (before !== undefined && atMs - before.atMs < detailsMs) {
+    const absent = await absentOf(order, before.list);
+    if (absent.ok && absent.value.length === 0) return null;
+  }
+  const listed = await listWanted(order);
+  if (!listed.ok) return answer('unknown', listed.error);
+  wanted.set(name, {atMs, list: listed.value});
+  const fault = await mountFault(order, listed.value);
+  if (!fault.ok) return answer('unknown', fault.error);
+  return fault.value === null ? null : {...answer('unknown', fault.value), unfit: true};
+}
+
+/**
  * Returns the details of the pool. No command is sent to a suspended pool, because the command
  * might never end.
  */
@@ -148,6 +184,8 @@ async function start(order: ImportOrder): Promise<Untimed> {
   if (imported.kind !== 'done') return imported;
   const stale = await claim(order);
   if (stale !== null) return {kind: 'failed', detail: stale};
+  const unmounted = await mountRest(order);
+  if (unmounted !== null) return {kind: 'failed', detail: unmounted};
   if (multihost === null) return imported;
   const argv = setMultihost(name, multihost);
   const result = await call({...within(order), action: 'start', argv});

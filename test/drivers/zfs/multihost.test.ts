@@ -72,9 +72,11 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
       'node1: zpool import -o cachefile=none tank',
       'node1: zfs get -H -p -o value ha:epoch tank',
       'node1: zfs set ha:epoch=web:1 tank',
+      'node1: zfs list -H -r -t filesystem -o name,canmount,mountpoint tank',
       'node1: zpool set multihost=on tank',
       'node1: zpool status tank',
       'node1: zpool get -H -o value multihost tank',
+      'node1: zfs list -H -r -t filesystem -o name,canmount,mountpoint tank',
       '',
     ]);
   });
