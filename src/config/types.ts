@@ -282,6 +282,8 @@ export interface ServiceConfig {
    * - `no`: never.
    */
   readonly orchestrate: 'ha' | 'start' | 'no';
+  /** Set if the service's file is gone. Such a service is only ever stopped. */
+  readonly removed?: true;
   /** The resources, in the order in which they start. */
   readonly resources: readonly ResourceConfig[];
   /** The time between two probes of a running service. 0 disables these probes. */

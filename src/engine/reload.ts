@@ -13,6 +13,7 @@ import {announceService, forgetClaim, isDown, keepClaim} from './state/claims.ts
 import {addPeer, addService, createMedia, createPeerView} from './create.ts';
 import {answer, cause, notice, record, reply} from './state/emit.ts';
 import {reconsider} from './service/failed-start.ts';
+import {yieldAdopted} from './service/removed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
 import {claimOf, markAllDirty} from './state/state.ts';
@@ -85,6 +86,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   reloadPeers(engine, config);
   doubtOldFiles(engine, before);
   reloadServices(engine, config);
+  yieldAdopted(engine, before);
   engine.claimsDigest = null;
   engine.announce = true;
   const why = cause('operator-order', `configuration reloaded, digest ${config.digest}`);
@@ -173,10 +175,11 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
         reconsider(engine, service, before);
       }
       tellIfUnlisted(engine, service);
-    } else if (activeStates.includes(service.state)) {
+    } else {
       // The service was removed from the configuration, so no node may start it again. It is
-      // forgotten when it has stopped.
-      service.config = {...service.config, orchestrate: 'no'};
+      // forgotten when it has stopped, or when another service has adopted its resources.
+      service.config = {...service.config, orchestrate: 'no', removed: true};
+      if (!activeStates.includes(service.state)) continue;
       const detail =
         `the service is no longer configured, but is still ${service.state}: ` +
         'it runs until you stop it';

@@ -32,6 +32,7 @@ import {onPower} from './proof/power-check.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
+import {yieldAdopted} from './service/removed.ts';
 import {onObstacle} from './service/retry.ts';
 import type {Rights} from '../ownership/rights.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
@@ -149,6 +150,7 @@ function act(engine: Engine): void {
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.rights, {all: beat});
   }
+  yieldAdopted(engine);
   if (engine.dirty.length > 0) lookAtDirty(engine, reading);
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));

@@ -83,6 +83,7 @@ export const reasons = {
   'cluster-frozen': 'the whole cluster is frozen',
   'node-drained': 'this node is drained',
   'node-leaving': 'this daemon is shutting down',
+  'service-removed': 'a service was removed from the configuration, and can only be stopped',
   'not-a-member': "this node is not one of the service's nodes",
   'config-skew': 'the configuration differs between the nodes',
   'duplicate-node': 'another machine uses the name of this node',

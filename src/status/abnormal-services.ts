@@ -77,7 +77,7 @@ function droppedItem({name, dropped, instances}: ServiceView): readonly Item[] {
       title: `${name} is no longer configured, but is still ${own.state} on ${own.node}`,
       ageMs: null,
       sentences: [
-        'The daemon still monitors the running service, but no other node would take it over.',
+        'The daemon does not repair the running service, and no other node would take it over.',
         'Stop the service, or restore its configuration file and reload the daemon:',
       ],
       commands: [`ha stop ${name}`, 'ha daemon reload'],

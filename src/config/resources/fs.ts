@@ -70,6 +70,7 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   holdsData: true,
   keys: fsKeys,
   read: readFs,
+  thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
   needs: ({fsType, owner}) => ({
     programs: [...programsOf(fsType), ...(owner === undefined ? [] : ownerPrograms(owner))],
   }),

@@ -49,6 +49,7 @@ export const ipKind = defineKind<IpResource, typeof ipKeys>({
   holdsData: false,
   keys: ipKeys,
   read: readIp,
+  thing: ({address, name}) => address?.text ?? name,
   needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'ifconfig' : 'ip', 'ping']}),
   faultInside: () => null,
   // The checksum does not include the interface, because its name may differ between nodes.

@@ -137,6 +137,11 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   mayStandBy(resource: Config): boolean;
   /** Returns why the resource can not run in a container, for an error message. Null if it can. */
   faultInside(resource: Config): string | null;
+  /**
+   * Names what the resource is on the host, such as an address, whichever service it belongs to.
+   * Absent if the settings alone do not tell.
+   */
+  thing?(this: void, resource: Config): string;
   /** Returns the type-specific settings that must be the same on all nodes. */
   digest(resource: Config): readonly (string | number | boolean)[];
 }
@@ -167,6 +172,7 @@ export interface KindParts<Config extends AnyResource, Keys extends KeyTable> {
     options: ReadOptions,
   ): ResourceDraft<Config> | null;
   needs(resource: Config, files: ConfigFiles): HostNeeds;
+  thing?(this: void, resource: Config): string;
   digest?(resource: Config): readonly (string | number | boolean)[];
   /**
    * True if the resource may be up on two nodes at the same time. If this function is omitted, the
@@ -210,6 +216,7 @@ export function defineKind<Config extends AnyResource, const Keys extends KeyTab
       parts.faultInside === undefined
         ? `resources of type ${resource.type} work only on the host`
         : parts.faultInside(resource),
+    ...(parts.thing === undefined ? {} : {thing: parts.thing}),
     digest: (resource) => parts.digest?.(resource) ?? [],
   };
 }

@@ -26,6 +26,7 @@ export const systemdKind = defineKind<SystemdResource, typeof systemdKeys>({
   sections: [{section: 'systemd', types: ['']}],
   holdsData: false,
   keys: systemdKeys,
+  thing: ({unit}) => unit,
   read(values, base, {report}) {
     const written = values.get('unit');
     if (written === null) {

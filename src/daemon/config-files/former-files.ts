@@ -2,8 +2,8 @@
  * Lets the daemon start with the last accepted configuration when the files on disk have errors, so
  * that a typo does not keep the node's services down. The fallback is reported.
  *
- * A service whose file has since been deleted is still in the old configuration, but is not started
- * automatically.
+ * A service whose file has since been deleted is still in the old configuration, but is only ever
+ * stopped.
  */
 
 import {clusterFile} from '../../config/cluster-file.ts';
@@ -135,8 +135,8 @@ function isSame(left: ReadonlyMap<string, string>, right: ReadonlyMap<string, st
 }
 
 /**
- * Disables the automatic start of services that are in the old configuration, but have since been
- * removed from the files on disk. Such a service is still managed if it is running.
+ * Marks the services that are in the old configuration, but have since been removed from the files
+ * on disk. Such a service can still be stopped if it is running.
  *
  * Nothing is disabled if cluster.conf and OpenHA's `nodes` file are both missing. The configuration
  * directory is then probably just not mounted.
@@ -155,7 +155,7 @@ function withoutRemoved(config: ClusterConfig, refused: RefusedConf): ClusterCon
     return !isTold && !texts.has(`${name}.conf`) && !texts.has(`${name}.env`);
   };
   const services = config.services.map((service): ServiceConfig =>
-    isRemoved(service) ? {...service, orchestrate: 'no'} : service,
+    isRemoved(service) ? {...service, orchestrate: 'no', removed: true} : service,
   );
   return {...config, services};
 }

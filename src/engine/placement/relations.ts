@@ -5,6 +5,7 @@
 
 import type {Placement} from '../../config/placement.ts';
 import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/placement.ts';
+import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {cause} from '../state/emit.ts';
@@ -51,7 +52,7 @@ export function unmetHere(engine: Engine, service: ServiceRuntime): Cause | null
   if (placement === plainPlacement) return null;
   const missing = missingParent(engine, placement);
   if (missing !== null) return cause('parent-down', missing);
-  const apart = unfitFor(engine, placement, engine.node);
+  const apart = unfitFor(engine, service.config, engine.node);
   return apart === null ? null : cause('affinity', apart);
 }
 
@@ -92,10 +93,11 @@ export function parentElsewhere({parents}: Placement, to: NodeName): string | nu
  */
 export function unfitFor(
   engine: Engine,
-  placement: Placement,
+  config: ServiceConfig,
   node: NodeName,
   coming: readonly ServiceName[] = [],
 ): string | null {
+  const {placement} = config;
   const alone = placement.hardAffinity.find(
     (name) => !coming.includes(name) && !isUpState(stateOn(engine, name, node)),
   );
@@ -104,11 +106,32 @@ export function unfitFor(
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
-  if (beside === undefined) return null;
+  if (beside === undefined) return pushesOut(engine, config, node);
   return (
     `hard_anti_affinity forbids ${beside} on the same node, ` +
     `but ${beside} is ${stateOn(engine, beside, node)} on ${node}`
   );
+}
+
+/**
+ * A start pushes out the services whose `hard_anti_affinity` names the starting one. Returns an
+ * error message if its own hard rules lead to such a service, directly or through others. The
+ * services of such a circle would push each other out for ever, so the one that runs stays.
+ */
+function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): string | null {
+  const reached = new Set([config]);
+  for (const {name, placement} of reached) {
+    const {hardAffinity, hardAntiAffinity} = placement;
+    const state = stateOn(engine, name, node);
+    if (hardAntiAffinity.includes(config.name) && !downStates.includes(state)) {
+      return `hard_anti_affinity of ${name} forbids ${config.name}; it is ${state} on ${node}`;
+    }
+    for (const next of [...hardAffinity, ...hardAntiAffinity]) {
+      const other = engine.byName.get(next);
+      if (other !== undefined && next !== config.name) reached.add(other.config);
+    }
+  }
+  return null;
 }
 
 /**
@@ -195,16 +218,18 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
 }
 
 /**
- * Re-evaluates the stopped services that have a relation to the service `name`. Called when the
- * state of `name` has changed on any node.
+ * Re-evaluates the stopped or started services that have a relation to the service `name`. Called
+ * when the state of `name` has changed on any node.
  */
 export function wakeRelated(engine: Engine, name: ServiceName): void {
+  const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of engine.services) {
     const {placement} = service.config;
-    if (placement === plainPlacement || service.state !== 'STOPPED') continue;
+    if (placement === plainPlacement || !['STOPPED', 'STARTED'].includes(service.state)) continue;
     const {policy: _policy, ...relations} = placement;
     const names = Object.values(relations).flat();
-    if (names.some((text) => text === name || text.startsWith(`${name}@`))) {
+    const isNamed = names.some((text) => text === name || text.startsWith(`${name}@`));
+    if (isNamed || forbids.includes(service.config.name)) {
       markDirty(engine, service);
     }
   }

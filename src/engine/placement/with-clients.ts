@@ -20,7 +20,7 @@ export function withClients(
   const isReached = (node: NodeName): boolean =>
     words.get(node) === 'reachable' &&
     parentElsewhere(placement, node) === null &&
-    unfitFor(engine, placement, node) === null;
+    unfitFor(engine, service.config, node) === null;
   if (!able.some(isReached)) return able;
   return able.filter((node) => words.get(node) === 'reachable' || words.get(node) === 'unknown');
 }

@@ -44,6 +44,10 @@ export function orderPart(
   asked: Asked,
 ): PartOutcome {
   const {select: selection, verb, force} = command;
+  if (verb !== 'stop' && service.config.removed === true) {
+    const text = `${service.config.name} is not configured any more, and can only be stopped`;
+    return refused(exitCodes.failed, text);
+  }
   const kind = verb === 'start' ? 'start' : 'stop';
   const {epoch} = service;
   const part = selection === undefined ? {rids: service.held} : {selection};
@@ -127,6 +131,11 @@ export function partEnded(
   endSide(engine, service, {side, outcome, why});
   service.waiting = heldCause(service) ?? service.waiting;
   if (isDone && side.next === 'start' && !side.aborted) {
+    if (service.config.removed === true) {
+      const text = `${rids.join(', ')} stays down, because the service is not configured any more`;
+      closeOrder(engine, order, answer(exitCodes.failed, text));
+      return;
+    }
     const second = {kind: 'start', purpose: 'part', rids, order, next: null, why} as const;
     const error = beginSide(engine, service, second);
     if (error === null) return;

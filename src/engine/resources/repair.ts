@@ -88,6 +88,13 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     );
     return;
   }
+  if (service.config.removed === true) {
+    const why = cause('service-removed', `${detail}; a removed service is not repaired`);
+    if (probe.state === 'down')
+      sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+    else waitFor(engine, service, why);
+    return;
+  }
   const dead = deadOf(engine, service, probe);
   const given = dead.filter(({optional, left}) => !optional && left === 0);
   if (given.length > 0) {

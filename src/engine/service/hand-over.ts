@@ -122,7 +122,7 @@ function firstObstacle(
 ): string | null {
   const coming = group.map(({config}) => config.name);
   for (const service of group) {
-    const {name, nodes, placement} = service.config;
+    const {name, nodes} = service.config;
     const beside = `${name} must run on the same node as ${coming[0]!}, but ${name}`;
     if (service !== group[0]) {
       if (service.state !== 'STARTED') return `${beside} is ${service.state} here`;
@@ -132,7 +132,7 @@ function firstObstacle(
       if (lacksCopy(service)) return `${beside} has data here that ${peer.name} lacks`;
     }
     const why =
-      unfitFor(engine, placement, peer.name, coming) ?? barrierFor(engine, service, peer.name);
+      unfitFor(engine, service.config, peer.name, coming) ?? barrierFor(engine, service, peer.name);
     if (why !== null) return why;
     if (!isAble(engine, service, peer)) return whyNoCandidate(service, peer);
   }

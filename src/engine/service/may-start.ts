@@ -65,6 +65,9 @@ export function mayStart(engine: Engine, service: ServiceRuntime, reading: Readi
 export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {facts} = engine;
   if (engine.leaving !== 'no') return no('node-leaving', 'this daemon is shutting down');
+  if (service.config.removed === true) {
+    return no('service-removed', 'the service is not configured any more, and can only be stopped');
+  }
   if (!service.listed.includes(engine.node)) {
     return no('not-a-member', `${engine.node} is not in the node list of ${service.config.name}`);
   }

@@ -100,5 +100,5 @@ export function orderNow(engine: Engine, service: ServiceRuntime): readonly Node
 }
 
 function isFit(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
-  return unfitFor(engine, service.config.placement, node) === null;
+  return unfitFor(engine, service.config, node) === null;
 }

@@ -9,6 +9,7 @@ import {isAcross} from '../../config/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {hasHeard} from '../state/claims.ts';
+import {keepAffinity} from '../service/affinity.ts';
 import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
@@ -28,6 +29,7 @@ import {abortPlan, requestProbe} from '../service/plans.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {keepRest} from '../resources/passive-copies.ts';
+import {hiddenByRemoved} from '../service/removed.ts';
 import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, dateOf, markDirty} from '../state/state.ts';
@@ -77,6 +79,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       if (rightLost || reading.rights.isOver(service))
         giveUp(engine, service, {rightLost, reading});
       else freezeOnceStarted(engine, service);
+      keepAffinity(engine, service);
       followClients(engine, service);
       break;
     case 'START_FAILED':
@@ -105,7 +108,8 @@ function lookAtUnknown(engine: Engine, service: ServiceRuntime): void {
   if (service.probe === null) requestProbe(engine, service);
   else probeDue(engine, service);
   const {interrupted, probe} = service;
-  const left = waitsForLeftover(service);
+  const hidden = probe === null ? null : hiddenByRemoved(engine, service, probe);
+  const left = waitsForLeftover(service) ?? hidden;
   if (left !== null) return wait(service, left, null);
   const detail =
     interrupted !== null

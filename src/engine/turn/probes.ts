@@ -24,6 +24,7 @@ import {isAlive} from '../state/peer.ts';
 import {deadIn, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
 import {requestProbe} from '../service/plans.ts';
+import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
 import {isFoundStopped, isHandsOff, onFoundRunning} from '../service/moved-by-hand.ts';
 import {owesStop} from '../service/owed-stop.ts';
@@ -68,8 +69,8 @@ export function onProbeResult(
     return;
   }
   const {held, config} = service;
-  const probe =
-    held.size === 0 ? input.probe : mergeProbes(input.probe.resources, config.resources, held);
+  const own = withoutAdopted(service, input.probe);
+  const probe = held.size === 0 ? own : mergeProbes(own.resources, config.resources, held);
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
   const monitorMs = nextProbe(engine, service);
@@ -116,6 +117,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   switch (service.state) {
     case 'UNKNOWN':
       if (service.leftover !== null) return;
+      if (hiddenByRemoved(engine, service, probe) !== null) return;
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
       if (takeBroken(engine, service, probe)) return;

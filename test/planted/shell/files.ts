@@ -100,7 +100,7 @@ export const files: readonly Defect[] = [
   {
     name: 'a service whose file was taken away is started by the former files',
     file: 'daemon/config-files/former-files.ts',
-    find: "isRemoved(service) ? {...service, orchestrate: 'no'} : service,",
+    find: "isRemoved(service) ? {...service, orchestrate: 'no', removed: true} : service,",
     replace: 'isRemoved(service) ? {...service} : service,',
     by: {test: 'test/daemon/config-files/former-files.test.ts', title: 'is not started again'},
     fast: true,

@@ -1,0 +1,25 @@
+/** Compares resources of different services: do they stand for the same thing on the host? */
+
+import {baseDefaults} from './base.ts';
+import {kindOf, type ResourceConfig} from './table.ts';
+
+/** These say how a resource is handled, not what it is. */
+const handling: ReadonlySet<string> = new Set([
+  ...Object.keys(baseDefaults),
+  'rid',
+  'place',
+  'startMs',
+  'stopMs',
+  'digestStopMs',
+  'probeMs',
+]);
+
+/** Resources of a type that does not name its `thing` are the same if their own settings are. */
+export function isSameThing(one: ResourceConfig, other: ResourceConfig): boolean {
+  return one.type === other.type && one.encap === other.encap && thingOf(one) === thingOf(other);
+}
+
+function thingOf(resource: ResourceConfig): string {
+  const own = Object.entries(resource).filter(([key]) => !handling.has(key));
+  return kindOf(resource).thing?.(resource) ?? JSON.stringify(own);
+}

@@ -1,0 +1,82 @@
+/**
+ * Keeps `hard_affinity` and `hard_anti_affinity` while a service runs: it is stopped on a node that
+ * its rules no longer allow. The usual rules for a start then bring it up where they do.
+ */
+
+import {plainPlacement} from '../../config/placement.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {isUpState, stateOn} from '../placement/relations.ts';
+import {cause, notice} from '../state/emit.ts';
+import {isAlive} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {sendEvent} from './machine.ts';
+import {isHandsOff} from './moved-by-hand.ts';
+
+export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
+  const {state, plan, config} = service;
+  if (state !== 'STARTED' || plan !== null || config.placement === plainPlacement) return;
+  if (config.removed === true || engine.leaving !== 'no' || isHandsOff(engine, service)) return;
+  const broken = missingPartner(engine, service) ?? unwantedNeighbour(engine, service);
+  if (broken === null) return;
+  if (broken.mayMend || isSkewed(engine)) {
+    // Not every end of this wait is a change of state, which would wake the service.
+    const againMs = engine.nowMs + engine.config.timing.deadMs;
+    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
+    return;
+  }
+  const why = cause('affinity', broken.detail);
+  notice(engine, 'warning', service, why);
+  sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
+
+interface BrokenRule {
+  readonly detail: string;
+  /** True if the rule is about to hold again, or the other service is the one to give way. */
+  readonly mayMend: boolean;
+}
+
+/** A partner that is UNKNOWN or STOP_FAILED may still be up, and stops nothing. */
+function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
+  const gone = config.placement.hardAffinity.filter((name) =>
+    ['STOPPING', 'STOPPED', 'FROZEN_STOP', 'START_FAILED'].includes(stateHere(engine, name)),
+  );
+  const isComing = (name: ServiceName): boolean =>
+    (engine.byName.get(name)?.ordered ?? null) !== null;
+  const name = gone.find((one) => !isComing(one)) ?? gone[0];
+  if (name === undefined) return null;
+  const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;
+  return {detail, mayMend: isComing(name)};
+}
+
+function unwantedNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
+  const beside = service.config.placement.hardAntiAffinity
+    .flatMap((name) => engine.byName.get(name) ?? [])
+    .filter(({state}) => state === 'STARTING' || isUpState(state));
+  const other = beside.find((one) => !givesWay(one, service)) ?? beside[0];
+  if (other === undefined) return null;
+  const {name} = other.config;
+  const detail = `hard_anti_affinity forbids ${name} on the same node, but ${isNow(engine, name)}`;
+  return {detail, mayMend: givesWay(other, service)};
+}
+
+/** Of two services that forbid each other only the later one leaves, when it is not frozen. */
+function givesWay(one: ServiceRuntime, other: ServiceRuntime): boolean {
+  const {state, sinceMs, index, config} = one;
+  if (!config.placement.hardAntiAffinity.includes(other.config.name)) return false;
+  if (state !== 'STARTED') return true;
+  return sinceMs === other.sinceMs ? index > other.index : sinceMs > other.sinceMs;
+}
+
+/** While the nodes have different files, no node would start the service again. */
+function isSkewed({peers, config}: Engine): boolean {
+  return [...peers.values()].some((peer) => isAlive(peer) && peer.configDigest !== config.digest);
+}
+
+function stateHere(engine: Engine, name: ServiceName): string {
+  return stateOn(engine, name, engine.node);
+}
+
+function isNow(engine: Engine, name: ServiceName): string {
+  return `${name} is ${stateHere(engine, name)} on ${engine.node}`;
+}

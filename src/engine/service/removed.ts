@@ -1,0 +1,103 @@
+/**
+ * Handles a service that was removed from the configuration, or renamed, while it runs here. It is
+ * known by its resources until they are stopped, or until another service has adopted them. It is
+ * only ever stopped: never started, restarted or repaired.
+ */
+
+import {isSameThing} from '../../config/resources/same-thing.ts';
+import {kindOf} from '../../config/resources/table.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {mergeProbes} from '../../failover/merge-probes.ts';
+import type {ServiceProbe} from '../../failover/types.ts';
+import type {Cause} from '../../kernel/words.ts';
+import {isUpState} from '../placement/relations.ts';
+import {cause, notice} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {activeStates} from '../state/types.ts';
+import {sendEvent} from './machine.ts';
+
+/**
+ * Takes from each removed service the resources that a running service has adopted, so that its
+ * stop leaves them alone. A removed service that keeps none counts as stopped, without a stop.
+ * `before` is the previous configuration, if a reload has just replaced it.
+ */
+export function yieldAdopted(engine: Engine, before = engine.config): void {
+  for (const service of removedOf(engine)) {
+    if (service.plan !== null || service.side !== null) continue;
+    const {config} = service;
+    const heirs = config.resources.map((resource) =>
+      engine.services.find((other) => hasAdopted(other, resource, before)),
+    );
+    const names = new Set(heirs.flatMap((heir) => heir?.config.name ?? []));
+    if (names.size === 0) continue;
+    const resources = config.resources.filter((_resource, at) => heirs[at] === undefined);
+    const gone = config.resources.filter((one) => !resources.includes(one)).map(({rid}) => rid);
+    service.config = {...config, resources};
+    const why = cause('service-removed', `${[...names].join(', ')} adopted ${gone.join(', ')}`);
+    notice(engine, 'info', service, why);
+    if (resources.some(canRun)) continue;
+    sendEvent(engine, service, {type: 'declare', running: false, cause: why});
+  }
+}
+
+/**
+ * True if `heir` runs `resource` as its own. Equal settings do not prove this, because one script
+ * can serve many services and tell them apart by name. So `heir` must also have got the resource
+ * without starting it: it was found running, or it ran already when the resource was added.
+ */
+function hasAdopted(
+  heir: ServiceRuntime,
+  resource: ResourceConfig,
+  before: ClusterConfig,
+): boolean {
+  const {config, state, byHand} = heir;
+  if (config.removed === true || !isUpState(state) || !has(config, resource)) return false;
+  if (byHand || kindOf(resource).thing !== undefined) return true;
+  return before.services.some((old) => old.name === config.name && !has(old, resource));
+}
+
+/**
+ * Returns why the first probe of `service` says nothing yet, or null. A removed service may still
+ * run one of its resources where the probe can not see it. The service then stays UNKNOWN here, so
+ * that no node starts a second instance.
+ */
+export function hiddenByRemoved(
+  engine: Engine,
+  {config}: ServiceRuntime,
+  probe: ServiceProbe,
+): Cause | null {
+  if (config.removed === true || probe.state === 'up') return null;
+  for (const {config: removed, plan} of removedOf(engine)) {
+    // The process of an `app.simple` is only known under the name of the service that started it.
+    const isHidden = (one: ResourceConfig): boolean =>
+      plan !== null || !probe.verifiable || one.type === 'app.simple';
+    const shared = config.resources.find(
+      (one) => canRun(one) && isHidden(one) && has(removed, one),
+    );
+    if (shared === undefined) continue;
+    const text = `${shared.rid} may still run here as part of the removed service ${removed.name}`;
+    return cause('service-removed', `${text}; to stop it: ha stop ${removed.name}`);
+  }
+  return null;
+}
+
+/** The probe of a removed service, without the resources that other services have adopted. */
+export function withoutAdopted({config}: ServiceRuntime, probe: ServiceProbe): ServiceProbe {
+  if (config.removed !== true) return probe;
+  const own = probe.resources.filter(({rid}) => config.resources.some((one) => one.rid === rid));
+  return own.length === probe.resources.length ? probe : mergeProbes(own, config.resources);
+}
+
+function removedOf({services, config}: Engine): readonly ServiceRuntime[] {
+  if (services.length === config.services.length) return [];
+  return services.filter((one) => one.config.removed === true && activeStates.includes(one.state));
+}
+
+function has({resources}: ServiceConfig, resource: ResourceConfig): boolean {
+  return resources.some((one) => !one.disabled && isSameThing(one, resource));
+}
+
+function canRun({disabled, neutral, standby}: ResourceConfig): boolean {
+  return !disabled && !neutral && !standby;
+}
