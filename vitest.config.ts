@@ -1,39 +1,63 @@
-import {defineConfig} from 'vitest/config';
+import {availableParallelism} from 'node:os';
+import {relative} from 'node:path';
+import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config';
+import {BaseSequencer, type TestSpecification} from 'vitest/node';
 import {pinned} from './test/screens/pinned.ts';
+import {needOf, testFiles, type Need} from './test/suite/needs.ts';
+import {slow, slowRank} from './test/suite/slow.ts';
 
-// Units and simulations run anywhere. `cluster` needs root and namespaces, and runs after them.
-// They take three files at a time, however many cores there are: tests wait for the most part, but
-// on a busy machine a living node looks dead.
+/** `fast` for `npm test`, `slow` for `npm run test:slow`; anything else is both. */
+const part = process.env['HA_TEST_PART'];
+const files = testFiles().filter((path) => part !== (slowRank(path) === -1 ? 'slow' : 'fast'));
+
+function project(
+  need: Need,
+  settings: TestProjectInlineConfiguration['test'],
+): TestProjectInlineConfiguration {
+  return {
+    test: {
+      name: need,
+      include: files.filter((path) => needOf(path) === need),
+      // These tests wait for the most part, but on a busy machine a living node looks dead.
+      maxWorkers: 3,
+      // Its default of a second is over before a busy machine has begun.
+      expect: {poll: {timeout: 15_000, interval: 25}},
+      testTimeout: 60_000,
+      hookTimeout: 60_000,
+      ...settings,
+    },
+  };
+}
+
+/** A long file that starts last would keep the run waiting for it alone. */
+class SlowFirst extends BaseSequencer {
+  override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
+    const rankOf = ({moduleId}: TestSpecification): number => {
+      const rank = slowRank(relative(this.ctx.config.root, moduleId));
+      return rank === -1 ? slow.length : rank;
+    };
+    const ranked = (await super.sort(specifications)).map((one) => ({one, rank: rankOf(one)}));
+    return ranked.toSorted((left, right) => left.rank - right.rank).map(({one}) => one);
+  }
+}
+
+// One group runs after the other, so nothing keeps the processors busy beside a cluster.
 export default defineConfig({
   test: {
     ...pinned,
+    sequence: {sequencer: SlowFirst},
     projects: [
-      {
-        test: {
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: ['cluster', 'recipes', 'bench', 'packages', 'upgrade', 'vm'].map(
-            (name) => `test/${name}/**`,
-          ),
-          maxWorkers: 3,
-          // Its default of a second is over before a busy machine has begun.
-          expect: {poll: {timeout: 15_000, interval: 25}},
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-          sequence: {groupOrder: 0},
-        },
-      },
-      {
-        test: {
-          name: 'cluster',
-          include: ['test/{cluster,recipes}/**/*.test.ts'],
-          maxWorkers: 3,
-          // A run in which the machine stood still is repeated, twice at most.
-          testTimeout: 400_000,
-          hookTimeout: 60_000,
-          sequence: {groupOrder: 1},
-        },
-      },
+      project('pure', {
+        // Node itself loads each module, once for all files.
+        isolate: false,
+        experimental: {viteModuleRunner: false, nodeLoader: false},
+        maxWorkers: availableParallelism(),
+        sequence: {groupOrder: 1},
+      }),
+      project('processes', {sequence: {groupOrder: 2}}),
+      project('root', {sequence: {groupOrder: 2}}),
+      // A run in which the machine stood still is repeated, twice at most.
+      project('cluster', {testTimeout: 400_000, sequence: {groupOrder: 3}}),
     ],
   },
 });

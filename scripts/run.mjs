@@ -14,10 +14,12 @@ import {run, root, say} from './lib/process.mjs';
 import {test, testMachines, testPackages, testUpgrade} from './lib/test.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
+const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
 
 const verbs = {
   'start': async (args) => (await build()) || run(['bin/ha', 'demo', ...args]),
-  'test': (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args)),
+  'test': anyTests,
+  'test:slow': (args) => anyTests([...args, '--slow']),
   'test:vm': testMachines,
   'test:upgrade': testUpgrade,
   'test:packages': testPackages,

@@ -17,5 +17,5 @@ export async function fuzz(args) {
   say(`seed ${seed}, ${values.count} inputs for each property`);
   const files = positionals.length === 0 ? ['test/fuzz'] : positionals;
   const extra = {HA_FUZZ_SEED: seed, HA_FUZZ_COUNT: values.count};
-  return run(['vitest', 'run', '--project', 'unit', '--testTimeout', '0', ...files], extra);
+  return run(['vitest', 'run', '--testTimeout', '0', ...files], extra);
 }

@@ -1,4 +1,4 @@
-// `npm test`: checks, then every test, then the names of those that did not run and why. A skip is
+// `npm test`: checks, then the tests, then the names of those that did not run and why. A skip is
 // tolerated on a developer's machine only: where CI is set it is a failure.
 
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
@@ -12,6 +12,8 @@ import {root, run, say} from './process.mjs';
 const reporter = './scripts/lib/totals-reporter.mjs';
 /** Tests start thousands of short programs: what was compiled once is read by the next. */
 const compiled = join(root, 'node_modules/.cache/compiled');
+/** Below the project, so that it outlives a clean root. */
+const times = join(root, 'node_modules/.cache/test-times.txt');
 
 function readTotals(path) {
   try {
@@ -51,20 +53,31 @@ function conclude(totals, {lintFailed}) {
   return passed > 0 && failed.length === 0 && errors === 0 && !refused && !lintFailed;
 }
 
-async function vitest(args, totalsPath) {
+async function vitest(args, totalsPath, part) {
   const reporters = ['--reporter=default', `--reporter=${reporter}`];
-  const extra = {HA_TEST_TOTALS: totalsPath, NODE_COMPILE_CACHE: compiled};
+  const extra = {
+    HA_TEST_PART: part,
+    HA_TEST_TIMES: times,
+    HA_TEST_TOTALS: totalsPath,
+    NODE_COMPILE_CACHE: compiled,
+  };
   return run(['vitest', 'run', ...reporters, ...args], extra);
 }
 
-/** With arguments only the tests they select, without the checks; resolves to the exit code. */
+/**
+ * Without arguments the checks and the fast tests, with `--all` the slow ones too, with `--slow`
+ * those alone. Other arguments select tests, without the checks. Resolves to the exit code.
+ */
 export async function test(args) {
+  const selection = args.filter((arg) => arg !== '--all' && arg !== '--slow');
+  const part = args.includes('--slow') ? 'slow' : args.length === 0 ? 'fast' : 'all';
+  const checked = part !== 'slow' && selection.length === 0;
   installPackages();
   const built = await build();
   if (built !== 0) {
     return built;
   }
-  return runTests(args, {lintFailed: args.length === 0 && (await lint()) !== 0});
+  return runTests(selection, {part, lintFailed: checked && (await lint()) !== 0});
 }
 
 /** `npm run test:vm`: what needs a kernel of its own, in virtual machines. */
@@ -107,11 +120,11 @@ export async function testUpgrade(args) {
   return runTests([...config, ...(names ? rest : args)], {lintFailed: false});
 }
 
-async function runTests(args, {lintFailed}) {
+async function runTests(args, {part = 'all', lintFailed}) {
   const directory = mkdtempSync(join(tmpdir(), 'ha-test-'));
   try {
     const totalsPath = join(directory, 'totals.json');
-    const code = await vitest(args, totalsPath);
+    const code = await vitest(args, totalsPath, part);
     return conclude(readTotals(totalsPath), {lintFailed}) ? code : 1;
   } finally {
     rmSync(directory, {recursive: true, force: true});

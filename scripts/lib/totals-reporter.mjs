@@ -1,7 +1,10 @@
 // A vitest reporter that writes the totals, and each failed or skipped test with its reason, to the
-// file that HA_TEST_TOTALS names. scripts/lib/test.mjs prints them last and judges them.
+// file that HA_TEST_TOTALS names. scripts/lib/test.mjs prints them last and judges them. It also
+// tells of a failure at once, and keeps the time of each file in the one that HA_TEST_TIMES names.
 
-import {writeFileSync} from 'node:fs';
+import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {dirname} from 'node:path';
+import {say} from './process.mjs';
 
 function nameOf(module, test) {
   return `${module.relativeModuleId}: ${test.fullName}`;
@@ -23,7 +26,38 @@ function errorOf(result) {
   return line.slice(0, reasonCharsMax);
 }
 
+/** Lines of `SECONDS PROJECT FILE`, the longest first. Those of other files stay. */
+function noteTime(path, module) {
+  const {prepareDuration, collectDuration, duration} = module.diagnostic();
+  const seconds = ((prepareDuration + collectDuration + duration) / 1_000).toFixed(1);
+  const file = module.relativeModuleId;
+  const before = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
+  const lines = before.filter((line) => line !== '' && !line.endsWith(` ${file}`));
+  lines.push(`${seconds} ${module.project.name} ${file}`);
+  lines.sort((left, right) => Number.parseFloat(right) - Number.parseFloat(left));
+  mkdirSync(dirname(path), {recursive: true});
+  writeFileSync(path, `${lines.join('\n')}\n`);
+}
+
 export default class TotalsReporter {
+  onTestCaseResult(test) {
+    const result = test.result();
+    if (result.state === 'failed') {
+      say(`fails: ${nameOf(test.module, test)} (${errorOf(result)})`);
+    }
+  }
+
+  onTestModuleEnd(module) {
+    const errors = module.errors();
+    if (errors.length > 0) {
+      say(`fails: ${module.relativeModuleId} (${errorOf({errors})})`);
+    }
+    const path = process.env.HA_TEST_TIMES;
+    if (path !== undefined) {
+      noteTime(path, module);
+    }
+  }
+
   onTestRunEnd(modules, unhandledErrors) {
     const totals = {passed: 0, failed: [], skipped: [], errors: unhandledErrors.length};
     for (const module of modules) {

@@ -1,0 +1,28 @@
+/**
+ * The planted defects that are found quickly. The others are found by hand with
+ * `npm run sim:planted`, because each takes a simulator of its own.
+ */
+
+import {readFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {describe, expect, it} from 'vitest';
+import {projectRoot} from '../tidy/files.ts';
+import {catalogue} from './catalogue.ts';
+import {hunt} from './scratch.ts';
+
+const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
+const fast = catalogue.filter((defect) => defect.fast === true);
+
+describe('the planted defects', () => {
+  it.each(fast)('$name: is found', {timeout: 120_000}, async (defect) => {
+    expect((await hunt(defect)).kind).toBe('found');
+  });
+
+  it('are missed where nothing is wrong', {timeout: 120_000}, async () => {
+    const line = sourceOf(fast[0]!.file)
+      .split('\n')
+      .find((one) => one.startsWith('export'))!;
+    const change = {...fast[0]!, find: line, replace: `${line} // harmless`};
+    expect((await hunt(change)).kind).toBe('missed');
+  });
+});

@@ -1,0 +1,40 @@
+/**
+ * The test files that `npm test` leaves to `npm run test:slow`: those that take more than about ten
+ * seconds. A run writes the time of each file to node_modules/.cache/test-times.txt.
+ */
+
+import {matchesGlob} from 'node:path';
+
+/** Patterns below test/, without `.test.ts`. Files start in this order: the longest first. */
+export const slow: readonly string[] = [
+  'recipes/two-sites',
+  'cluster/pacemaker-migration',
+  'recipes/*',
+  'cluster/**/!(takeover|partition|fence|stall|etcd)',
+
+  'sim/more-seeds',
+  'planted/found',
+  'model/*',
+  'daemon/process/boundary*',
+  'daemon/{unit-file,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
+  'drivers/zfs/{copy,host-id,origin,zpool}',
+  'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
+  'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',
+  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,share/tgt}',
+  'drivers/{fs/unmount-share,host/spawn-lanes}',
+  'arbitration/io/etcd',
+  'arrays/io/*',
+  'cli/{array,drill,dr}',
+  'conformance/**/*',
+  'demo/*',
+  'web/{page/*,tls}',
+
+  'sim/{etcd,fence,quorum,swarm}',
+  'forecast/simulated',
+  'config/opensvc/generated',
+];
+
+/** The place of the first pattern that names the file, or -1 for a fast one. */
+export function slowRank(path: string): number {
+  return slow.findIndex((pattern) => matchesGlob(path, `test/${pattern}.test.ts`));
+}
