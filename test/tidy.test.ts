@@ -11,6 +11,7 @@ import {checkCircles} from './tidy/circles.ts';
 import {codeOnly} from './tidy/code-only.ts';
 import {checkDependencies, checkOpenings} from './tidy/documents.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
+import {checkForbiddenText} from './tidy/forbidden-text.ts';
 import {checkImports} from './tidy/imports.ts';
 import {checkPurity} from './tidy/purity.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
@@ -39,6 +40,7 @@ describe('the project', () => {
     ['has no work that was put off', checkUnfinished],
     ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
+    ['has no test that forbids a text which nothing prints', checkForbiddenText],
     ['names no path or host of one machine', checkTraces],
     ['has no source file that nothing reaches', (files) => checkReach(files)],
     ['keeps heavy rooms out of the start of the client', checkHotPath],
@@ -186,6 +188,37 @@ describe('text', () => {
     const manifest = sample('package.json', '{"dependencies": {"a": "1", "b": "1"}}');
     const page = sample('docs/dependencies.md', '| `b` | x |', '| `c` | x |', '| `b` | y |');
     expect(checkDependencies([manifest, page])).toHaveLength(3);
+  });
+});
+
+describe('a forbidden text', () => {
+  const product = sample('src/a.ts', '// OLD_CODE', "say('NEW_CODE', 'it was not aborted');");
+  const found = (...lines: readonly string[]): readonly string[] =>
+    checkForbiddenText([
+      product,
+      sample('test/kit.ts', "export const password = 'horse';"),
+      sample('test/a.test.ts', ...lines),
+    ]);
+
+  test.each([
+    ["expect(text).not.toContain('OLD_CODE');"],
+    ["expect(text).not.toContain('not aborted');"],
+    ["expect(text).not.toContain('horse');"],
+    ['expect(text).not.toMatch(', '  /NEW_CODE|OLD_CODE/,', ');'],
+    ['expect(all).toEqual([expect.not.stringContaining(`${node} is gone`)]);'],
+    ["expect(all.filter((line) => line.includes('gone'))).toEqual([]);"],
+    ['expect(all.some(({text}) => /^gone/.test(text))).toBe(false);'],
+    ["test('is gone', () => {", '// gone', "expect(text).not.toContain('gone');"],
+  ])('that nothing prints is found: %s', (...lines) => {
+    expect(found(...lines)).toHaveLength(1);
+  });
+
+  test.each([
+    ["expect(text).not.toContain('NEW_CODE');"],
+    ["expect(a).toContain('not aborted');", "expect(b).not.toContain('not aborted');"],
+    ["import {password} from './kit.ts';", "expect(text).not.toContain('horse');"],
+  ])('that can appear passes: %s', (...lines) => {
+    expect(found(...lines)).toEqual([]);
   });
 });
 

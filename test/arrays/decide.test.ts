@@ -333,7 +333,7 @@ describe('whatever the arrays say', () => {
         const {here, there, link} = situation;
         expect(typeof here).toBe('object');
         expect(JSON.stringify(here)).not.toMatch(
-          /Haupt|Aus|Other|Kaputt|"status":"St(?:art|opp)ing"/,
+          /Haupt|Aus|Other|Kaputt|"status":"(?:Starting|Stopping)"/,
         );
         if (turning.includes(decision.command.kind)) expect(link).not.toBe('unknown');
         if (decision.command.kind === 'reverse' || decision.command.kind === 'start') {

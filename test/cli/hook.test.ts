@@ -114,8 +114,8 @@ describe('ha hook install', () => {
     const place = new Place();
     writeFileSync(join(place.directory, 'etc'), '');
     const {exit, stderr} = await on(place, 'linux')('install');
-    expect([exit, stderr]).toEqual([1, expect.stringContaining('ENOTDIR')]);
-    expect(stderr).not.toContain('as root');
+    // Nothing follows the path with which the message of the system ends.
+    expect([exit, stderr]).toEqual([1, expect.stringMatching(/ENOTDIR.*'\n$/)]);
   });
 
   test("touches nothing where a file is another's", async () => {

@@ -76,7 +76,7 @@ pairTest('a series of drills makes each fault that ends well, and reports it', {
   expect([await whole.ended, whole.output()]).toEqual([0, expect.stringContaining('passed')]);
   const html = readFileSync(`${base}.html`, 'utf8');
   expect(html).toContain('<td>all links are cut for 6s<td>web: stays on node1<td>web: stays on');
-  expect(html).not.toMatch(/<script|https?:/);
+  expect(html).not.toMatch(/<script|:\/\//);
   expect(readFileSync(`${base}.txt`, 'utf8')).toContain('left out: the daemon of node1 dies');
   // Without a watchdog its service would run on both nodes if the daemon started late.
   expect(pair.daemon('node1').hasEnded()).toBe(false);

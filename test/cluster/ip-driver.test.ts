@@ -134,8 +134,8 @@ async function waitsForDuplicates(cluster: Cluster): Promise<void> {
     'start ip#6: done',
     'probe ip#6: up',
   ]);
-  expect(await node1.must(['ip', '-6', 'addr', 'show', 'dev', 'eth0'])).not.toMatch(
-    /2001:db8:50::100.*tentative/,
+  expect(await node1.must(['ip', '-6', 'addr', 'show', 'dev', 'eth0', '-tentative'])).toContain(
+    '2001:db8:50::100',
   );
   const [refused] = await drive(node2, conf, 'start ip#6');
   expect(refused?.kind).toBe('failed');

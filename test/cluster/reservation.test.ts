@@ -86,7 +86,7 @@ describe('the driver', () => {
     expect(await one.write('mine')).toEqual([0, 0]);
     const taken = await two.start(8);
     expect(taken).toMatchObject({kind: 'done'});
-    expect(taken.detail).not.toContain('without abort');
+    expect(taken.detail).not.toContain('not aborted');
     expect(await one.write('stale')).toEqual([conflict, conflict]);
     expect(await two.write('ours')).toEqual([0, 0]);
     expect(await target.read(two.devices[1], 3)).toBe('ours');

@@ -51,15 +51,18 @@ async function tryOut(pair: Pair): Promise<void> {
   const original = await seenAt(pair, 'node1', `${esx}1`);
   expect(original).toMatchObject({naa: '600144f0c49b910000004cbd12340abc'});
   const at = ['--node', 'node2'];
+  const datasets = (): Promise<string> =>
+    pair.node('node2').must(['zfs', 'list', '-H', '-o', 'name']);
   const begun = await pair.must('node1', 'dr', 'test', 'web', ...at);
   expect(begun).toContain(`${iqn} lun 3, naa.600144f0c49b910000004cbd12340abc, for ${esx}2:`);
   expect(await seenAt(pair, 'node2', `${esx}2`)).toEqual(original);
   expect(await seenAt(pair, 'node2', `${esx}1`)).toMatch(/refused the login|closed/);
   await pair.must('node1', 'dr', 'test', 'web', '--move', '0s', ...at);
   expect(await seenAt(pair, 'node2', `${esx}2`)).toEqual(original);
+  expect(await datasets()).toContain('trial');
   await pair.must('node1', 'dr', 'test', 'web', '--end', ...at);
   expect(await seenAt(pair, 'node2', `${esx}2`)).toMatch(/refused the login|closed/);
-  expect(await pair.node('node2').must(['zfs', 'list', '-H', '-o', 'name'])).not.toContain('trial');
+  expect(await datasets()).not.toContain('trial');
 }
 
 const canServe = existsSync('/sbin/zfs-fuse') && existsSync('/usr/sbin/tgtd');

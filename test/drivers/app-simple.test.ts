@@ -200,8 +200,9 @@ describe('a program in the foreground', () => {
     const lines = `trap 'exit 0' TERM; sleep 1000 & ${ready}; wait`;
     const one = resource([await folder.script('family', lines)]);
     await startReady(one);
-    process.kill(pidOf((await look(one)).detail), 'SIGTERM');
-    await expect.poll(async () => (await look(one)).detail).not.toContain('none');
+    const parent = pidOf((await look(one)).detail);
+    process.kill(parent, 'SIGTERM');
+    await expect.poll(async () => pidOf((await look(one)).detail)).not.toBe(parent);
     expect((await look(one)).state).toBe('up');
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
     expect((await look(one)).state).toBe('down');

@@ -33,7 +33,8 @@ test('the reload before a stop counts as a stop, so it runs even without a recor
     Before: 'ha.service',
   };
   const shown = shownProperties.map((name) => `${name}=${values[name] ?? ''}\n`).join('');
-  const systemctl = await folder.script('systemctl', `[ "$1" != show ] || printf '${shown}'`);
+  const lines = `echo "$@" >>${folder.path}/calls; [ "$1" != show ] || printf '${shown}'`;
+  const systemctl = await folder.script('systemctl', lines);
   const recorded: string[] = [];
   const actions: DriverHost['actions'] = {
     // This is the answer if the state directory is full.
@@ -46,5 +47,5 @@ test('the reload before a stop counts as a stop, so it runs even without a recor
   const driver = createSystemdDriver({node: nodeName('node1'), systemctl, actions});
   expect(await driver.stop(resource, context)).toMatchObject({kind: 'done'});
   expect(recorded).toEqual(['stop: daemon-reload', 'stop: stop']);
-  expect(context.lines.join('\n')).not.toContain('not run');
+  expect(await folder.read('calls')).toMatch(/daemon-reload[^]*\bstop /);
 });

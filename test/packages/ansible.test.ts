@@ -96,6 +96,7 @@ async function secretsOf(machine: Machine): Promise<readonly string[]> {
 
 test('the playbook makes a cluster of two machines, and does not print the key', async () => {
   const {code, text} = await play('first');
+  expect(text).toContain('Write the configuration]');
   expect(text).toContain('PLAY RECAP');
   expect(code).toBe(0);
   const keys = await Promise.all(

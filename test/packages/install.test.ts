@@ -101,11 +101,12 @@ test('the commands of the manual make a cluster of two fresh machines', async ()
 test('an upgrade of both nodes, one by one, is not noticed by a client', async () => {
   const {node1, node2} = pair;
   const before = await node1.run('cat /run/web.pid');
+  const systemdsComplaint = 'Failed to start transient';
   await whileAsked(node2, async () => {
     for (const machine of [node1, node2]) {
       const {code, text} = await install(machine, 'next');
       expect(code).toBe(0);
-      expect(text).not.toContain('Failed to start transient');
+      expect(text).not.toContain(systemdsComplaint);
       expect(await version(machine)).toBe(both('next'));
       await healthy(machine);
       // The safety net was set before the stop, after it, and before the start. Then it was ended.

@@ -46,5 +46,5 @@ test('the table has every service with a problem, however many there are', () =>
   );
   const text = toText(matrix(healthy({services}), {all: false}), {colour: false});
   expect(text.match(/^s\d+ /gm)).toHaveLength(services.length);
-  expect(text).not.toContain('without problems');
+  expect(text).not.toContain('ha status --all');
 });

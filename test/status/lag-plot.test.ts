@@ -53,5 +53,5 @@ test('the SVG has a bar for each hour, and says in words what it shows', () => {
   expect(svg).toContain('<title>2026-11-20T19:00Z: 3 h</title>');
   expect(svg).toContain('sync#1 of a&lt;b on dr1');
   expect(svg).toContain('no copy yet');
-  expect(svg).not.toMatch(/NaN|Infinity|undefined/);
+  for (const odd of [NaN, Infinity, undefined]) expect(svg).not.toContain(String(odd));
 });

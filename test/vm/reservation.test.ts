@@ -134,7 +134,7 @@ test('a target that can abort what the other one has under way is told to', asyn
     expect(await two.ask('write')).toContain('"code":1');
     const taken = await two.ask('start 8');
     expect(taken).toContain('"kind":"done"');
-    expect(taken).not.toContain('without abort');
+    expect(taken).not.toContain('not aborted');
     expect(await one.ask('write')).toContain('"code":1');
     expect(await two.ask('write')).toContain('"code":0');
     expect(await one.ask('probe')).toContain('"lost":true');

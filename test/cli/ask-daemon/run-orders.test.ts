@@ -227,7 +227,9 @@ describe('an order', () => {
     );
     const {exit, stderr} = await place.ha(['stop', 'web', '--no-wait']);
     expect(exit).toBe(exitCodes.unsafe);
-    expect(stderr).not.toContain('skipped');
+    // Only what a daemon has answered is told: no step that was left out.
+    const complaints = stderr.split('\n').filter((line) => line.startsWith('ha: '));
+    expect(complaints).toEqual([expect.stringContaining('so it is')]);
   });
 
   test('to stop goes on past a dead node, and says so', async () => {

@@ -155,7 +155,8 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     // ZFS itself sees no other system: nothing but the comparison keeps the two apart.
     const listed = await node2.run('zpool', 'import', '-d', `${folder.path}/disks`);
     expect(listed).toMatch(/pool: tank/);
-    expect(listed).not.toMatch(/another system/);
+    const zpoolsWarning = 'another system';
+    expect(listed).not.toContain(zpoolsWarning);
   });
 
   it('is told of by ha check, by its label alone', async () => {

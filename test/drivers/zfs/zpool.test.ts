@@ -76,7 +76,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     const [left, gone] = await node1.drive(conf, {}, 'stop disk#1', 'probe disk#1');
     expect(left?.kind).toBe('done');
     expect(left?.lines.join('\n')).toMatch(/tank is busy, held by \d+ \(sleep: folder\)/);
-    expect(left?.lines.join('\n')).not.toContain('zpool export -f');
+    expect(left?.detail).toMatch(/^zpool export tank: /); // without -f
     expect(gone).toMatchObject({state: 'down'});
   });
 

@@ -55,6 +55,7 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     two.command({verb: 'stop', service: web});
     two.finish('done');
     run(desks, 20_000);
+    expect(two.take()).toContain('run-plan start');
     expect(one.take()).not.toContain('run-plan start');
   });
 

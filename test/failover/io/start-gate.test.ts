@@ -142,6 +142,7 @@ describe('a start that is cancelled late', () => {
     use(() => rig.runner.abort(plan.id));
     const {plan, outcome} = rig.begin(named('web', 2));
     expect((await outcome).detail).toMatch(/^the start was cancelled; undone: app#1$/);
+    expect(rig.story()).toContain('start app#1 begin');
     expect(rig.story()).not.toContain('start app#2 begin');
     expect(started).toEqual(['app#1']);
   });
