@@ -17,20 +17,11 @@ const units = {port: 'ha-witness.service', etcd: 'ha-witness-etcd.service'};
 
 /** The nodes take the code that the witness prints, and start. */
 async function joined(pair: Pair, witness: Witness): Promise<void> {
-  const code = (await witness.must('witness', 'add', 'blue')).trim();
-  for (const node of ['node1', 'node2']) {
-    await waitFor(`the witness admits ${node}`, async () => {
-      const {code: exit, stderr} = await pair.ha(node, 'witness', 'use', code);
-      if (exit !== 0) throw new Error(stderr);
-      return true;
-    });
-  }
+  await witness.admit(pair.cluster.nodes);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
   // The service may run before. But without an earlier lease nobody is proved to be gone.
-  await waitFor('both nodes hold their leases', async () =>
-    /blue .*leases: node1 node2/.test(await witness.must('witness')),
-  );
+  await witness.untilLeases('node1', 'node2');
 }
 
 describe('a witness', () => {

@@ -89,7 +89,9 @@ keepPromises({
 /** `ha_link_up{direction,link,node}` by the type that stands above it. */
 function samples(): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
-  for (const view of playAll().views) {
+  const {views} = playAll();
+  const services = views[0]!.services.map((one) => ({...one, drpnodes: one.nodes.slice(1)}));
+  for (const view of [...views, {...views[0]!, services}]) {
     let type = '';
     for (const line of metricsText(view).split('\n')) {
       type = /^# TYPE \S+ (\w+)$/.exec(line)?.[1] ?? type;

@@ -26,7 +26,17 @@ export function pages(): readonly string[] {
 }
 
 /** Commands that act on files of the system, draw for ever or only end when told. */
-const notCalled = ['demo', 'monitor', 'carp', 'simulate', 'drill', 'hook', 'report', 'init'];
+const notCalled = [
+  'demo',
+  'monitor',
+  'carp',
+  'simulate',
+  'drill',
+  'hook',
+  'report',
+  'init',
+  'invite',
+];
 
 const words: Readonly<Record<string, readonly string[]>> = {
   SVC: ['web'],
@@ -81,6 +91,20 @@ ha proxy check
 ha node drain node2
 ha confirm-dead node2 --i-have-checked
 ha fence node2 --yes
+ha web openapi
+ha web certificate
+ha web token list
+ha web token add deploy --role look
+ha web token add deploy --role operate
+ha web token add deploy --role admin
+ha web token remove deploy
+ha alert list
+ha alert test
+ha witness check
+ha witness renew blue
+ha witness remove blue --yes
+ha import opensvc /nonexistent --dry-run
+ha import pacemaker /nonexistent --dry-run
 ha --version
 `);
 

@@ -1,5 +1,6 @@
 /** Keys that users wrote are written again: each must be read, and change what it changed. */
 
+import {alertKeys} from '../../src/config/alert.ts';
 import {arbitratorKeys} from '../../src/config/arbitrator.ts';
 import {arrayKeys} from '../../src/config/array.ts';
 import {fenceKeys} from '../../src/config/fence.ts';
@@ -13,6 +14,7 @@ import {commonKeys} from '../../src/config/resources/common-keys.ts';
 import {subsetKeys} from '../../src/config/resources/subsets.ts';
 import {kindList} from '../../src/config/resources/table.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
+import {webKeys} from '../../src/config/web.ts';
 import {isOpen, valuesFor} from './key-values.ts';
 import {keepPromises} from './promised.ts';
 import {sections} from './sections.ts';
@@ -30,6 +32,12 @@ const tables: Readonly<Record<string, KeyTable>> = {
   'cluster.conf [fence#NODE] agent': fenceKeys,
   'cluster.conf [fence#NODE] command': fenceKeys,
   'cluster.conf [ping]': pingKeys,
+  'cluster.conf [web]': webKeys,
+  'cluster.conf [web] files': webKeys,
+  'cluster.conf [alert#N] mail': alertKeys,
+  'cluster.conf [alert#N] webhook': alertKeys,
+  'cluster.conf [alert#N] webhook_file': alertKeys,
+  'cluster.conf [alert#N] command': alertKeys,
   'cluster.conf [arbitrator#1]': arbitratorKeys,
   'cluster.conf [service#NAME]': keys.serviceOverrideKeys,
   'cluster.conf [array#NAME] ssh': arrayKeys,
@@ -44,6 +52,7 @@ const tables: Readonly<Record<string, KeyTable>> = {
     kindList.filter(({sections: own}) => own.length > 0).map((kind) => [kind.type, kind.keys]),
   ),
   'sync.symclone symdg': kindOf('sync.symclone'),
+  'task.snapshot btrfs': kindOf('task.snapshot'),
   'task': {...kindOf('task'), ...actionKeysOf(['run'])},
   'task.rsync': {...kindOf('task.rsync'), ...actionKeysOf(['sync_nodes'])},
   'task.zfs': {...kindOf('task.zfs'), ...actionKeysOf(['sync_nodes'])},

@@ -1,7 +1,7 @@
 /**
  * What a release has promised, and whether the present program keeps it. A promise is a question
  * that the program answers: a line that is typed, a key that is written, a name in an answer. Each
- * release has a folder with the answers that it gave; `RECORD=0.2 npm test -- test/promises` makes
+ * release has a folder with the answers that it gave; `RECORD=0.3 npm test -- test/promises` makes
  * that of 0.2. What is new needs no word here, what is gone or answers otherwise fails.
  */
 
@@ -67,6 +67,12 @@ export function keepPromises(promised: Promised): void {
       test(`are recorded as those of ${recorded}`, () => record(recorded, promised), askMsMax);
       return;
     }
+    // Releases share most of their questions.
+    const asked = new Map<string, ReturnType<Promised['ask']>>();
+    const ask: Promised['ask'] = (question) => {
+      if (!asked.has(question)) asked.set(question, promised.ask(question));
+      return asked.get(question) ?? null;
+    };
     test.each(releases())(
       'of %s are still there',
       async (release) => {
@@ -74,7 +80,7 @@ export function keepPromises(promised: Promised): void {
         if (!existsSync(path)) return;
         const answers = JSON.parse(readFileSync(path, 'utf8')) as Answers;
         expect(Object.keys(answers).length).toBeGreaterThan(0);
-        expect(await broken(answers, promised, release)).toEqual([]);
+        expect(await broken(answers, {...promised, ask}, release)).toEqual([]);
       },
       askMsMax,
     );

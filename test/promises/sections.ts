@@ -97,6 +97,17 @@ export const sections: Readonly<Record<string, Place>> = {
     'status = /opt/is-off node2',
   ]),
   'cluster.conf [ping]': cluster('[ping]', ['targets = 192.0.2.1 192.0.2.2 192.0.2.3']),
+  'cluster.conf [web]': cluster('[web]', []),
+  'cluster.conf [web] files': cluster('[web]', proxyLines),
+  'cluster.conf [alert#N] mail': cluster('[alert#1]', [
+    'mail = ops@example.com',
+    'from = ha@example.com',
+    'smtp = smtp://ha@mail.example.com:587',
+    'password_file = /etc/ha/mail.password',
+  ]),
+  'cluster.conf [alert#N] webhook': cluster('[alert#1]', ['webhook = https://example.com/hook']),
+  'cluster.conf [alert#N] webhook_file': cluster('[alert#1]', ['webhook_file = /etc/ha/url']),
+  'cluster.conf [alert#N] command': cluster('[alert#1]', ['command = /opt/tell']),
   'cluster.conf [arbitrator#1]': cluster('[arbitrator#1]', [
     'type = etcd',
     'endpoints = https://192.0.2.1:2379 https://192.0.2.2:2379 https://192.0.2.3:2379',
@@ -143,6 +154,11 @@ export const sections: Readonly<Record<string, Place>> = {
     [],
     `${app}subset = g1\n${app.replace('#9', '#8')}subset = g1\n`,
   ),
+  'ip.netns': service(
+    '[ip#1]',
+    ['type = netns', 'netns = container#0', 'ipname = 192.0.2.9', 'ipdev = br0', 'netmask = 24'],
+    `${app}[container#0]\ntype = docker\nimage = ghcr.io/opensvc/pause\n`,
+  ),
   ...Object.fromEntries(
     Object.entries({
       'ip': ['ipname = 192.0.2.9', 'ipdev = eth0'],
@@ -171,6 +187,7 @@ export const sections: Readonly<Record<string, Place>> = {
       'fs.flag': ['type = flag'],
       'fs.directory': ['type = directory', 'path = /srv/data/spool'],
       'fs': ['type = ext4', 'dev = /dev/sdb', 'mnt = /srv/data', 'scsireserv = yes'],
+      'fs.volume': ['name = data'],
       'share.nfs': ['type = nfs', 'path = /srv/data', 'opts = 192.0.2.0/24(rw,sync)'],
       'share.iscsi': [
         'type = iscsi',
@@ -188,6 +205,16 @@ export const sections: Readonly<Record<string, Place>> = {
       'app.systemd': ['unit = nginx.service'],
       'app.rc': ['service = nginx'],
       'task': ['command = /opt/web/backup'],
+      'task.container': ['type = docker', 'image = docker.io/library/alpine:3'],
+      'task.btrfs': [
+        'type = btrfs',
+        'src = data:web',
+        'target = nodes',
+        'keep_src = daily=7',
+        'keep_dst = daily=7',
+      ],
+      'task.snapshot': ['type = zfssnap', 'dataset = tank/web'],
+      'task.snapshot btrfs': ['type = btrfssnap', 'subvol = data:web'],
       'sync.hp3par': [
         'type = hp3par',
         'mode = sync',
@@ -218,6 +245,10 @@ function headingOf(type: string): string {
     'app.rc': 'rc',
     'task.rsync': 'sync',
     'task.zfs': 'sync',
+    'task.btrfs': 'sync',
+    'task.snapshot': 'sync',
+    'task.snapshot btrfs': 'sync',
+    'fs.volume': 'volume',
   };
   return own[type] ?? type.split(/[. ]/)[0]!;
 }

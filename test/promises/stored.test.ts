@@ -10,12 +10,16 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {gunzipSync} from 'node:zlib';
 import {describe, expect, onTestFinished, test} from 'vitest';
+import {readBook} from '../../src/alerts/io/book-file.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import {readAccepted} from '../../src/daemon/config-files/accepted-files.ts';
 import {readFacts} from '../../src/daemon/saved-state/facts-store.ts';
+import {LagHistory} from '../../src/daemon/sync/lag-history.ts';
+import {SyncRecords} from '../../src/daemon/sync/records.ts';
 import {ActionRecords} from '../../src/drivers/host/action-records.ts';
 import {BootFolder} from '../../src/drivers/host/boot-folder.ts';
 import {LeaderRecords} from '../../src/drivers/host/leader-records.ts';
+import {RunHistory} from '../../src/failover/io/run-history.ts';
 import {replayVerdict} from '../../src/forecast/replay.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
@@ -43,7 +47,7 @@ function copyOf(release: string): string {
 
 function configOf(folder: string): ClusterConfig {
   const conf = join(folder, 'conf');
-  const names = readdirSync(conf).filter((name) => name !== 'secret.key');
+  const names = readdirSync(conf).filter((name) => name.endsWith('.conf'));
   const texts = names.map((name) => [name, readFileSync(join(conf, name), 'utf8')] as const);
   return accept(Object.fromEntries(texts));
 }
@@ -74,6 +78,25 @@ function read(bytes: Uint8Array, auth: HmacAuthenticator): Frame {
   const frame = decodeFrame(bytes, auth, {padded: true});
   if (!frame.ok) throw new Error(`a frame is dropped: ${frame.error}`);
   return frame.value;
+}
+
+/** What a node noted of tasks, copies and alerts. Null or empty where it has no such file. */
+async function notesOf(state: string): Promise<unknown> {
+  const runs = async (file: string, ...jobs: readonly string[]): Promise<unknown> => {
+    const history = new RunHistory(state, file);
+    await history.load();
+    return jobs.map((job) => history.lastOf(job)).find((run) => run !== null) ?? null;
+  };
+  const [sums, lags] = [new SyncRecords(state), new LagHistory(state)];
+  await Promise.all([sums.load(), lags.load()]);
+  return {
+    task: await runs('schedule.json', 'job/task#1'),
+    scheduledCopy: await runs('copies.json', 'files/sync#1'),
+    copied: await runs('copied.json', 'files/sync#1@node2', 'files/sync#1'),
+    sum: sums.of('files'),
+    lags: lags.of('files/sync#1'),
+    alerts: await readBook(state),
+  };
 }
 
 async function openAll(release: string): Promise<unknown> {
@@ -110,6 +133,7 @@ async function openAll(release: string): Promise<unknown> {
     verdicts: verdicts.map((record) => replayVerdict(record).outcome),
     actions: actions.found,
     leader: leader.value,
+    notes: await Promise.all(nodes.map((node) => notesOf(join(folder, node, 'state')))),
   };
 }
 

@@ -21,6 +21,13 @@ const expected: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     mail: 'FROZEN_START adopted epoch 1',
     web: 'STARTED adopted epoch 4',
   },
+  '0.2': {
+    db: 'START_FAILED found-stopped epoch 2',
+    files: 'STOPPED found-stopped epoch 1',
+    job: 'STOPPED found-stopped epoch 1',
+    mail: 'FROZEN_START adopted epoch 1',
+    web: 'STARTED adopted epoch 7',
+  },
 };
 
 afterEach(() => site.remove());

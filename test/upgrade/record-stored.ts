@@ -1,10 +1,19 @@
 /**
- * What a version leaves behind, for the tests that later ones open it: a pair of its daemons lives
- * through a start, a switch, a failure, a freeze, a drain, a takeover and an announced maintenance,
- * then the one that is left is killed. Its files, the disk and frames of both are kept as they are.
+ * What a version leaves behind, for the tests that later ones open it: a pair of its daemons with a
+ * witness lives through a start, a switch, a failure, a takeover, a copy, a freeze, a drain and an
+ * announced maintenance, then the one that is left is killed. The files of all three machines, the
+ * disk, frames of both nodes, and what the commands handed out are kept as they are.
  */
 
-import {cpSync, lstatSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import {join} from 'node:path';
 import {gzipSync} from 'node:zlib';
 import {viewOf} from '../../src/cli/ask-daemon/ask.ts';
@@ -15,7 +24,9 @@ import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
-import {builtVersion, oldCommit} from './version.ts';
+import {Witness, witnessAddress} from '../cluster/kit/witness.ts';
+import {makeSshFiles, startSsh} from '../cluster/kit/zfs-pair.ts';
+import {builtVersion} from './version.ts';
 
 const listener = join(projectRoot, 'test/upgrade/listen.ts');
 /** Of both nodes on both links: each says the whole. */
@@ -32,12 +43,23 @@ const service = (lines: string): string => `[DEFAULT]\nnodes = node1 node2\n${li
 
 const extra = {
   'mail.conf': service(`[app#1]\n${script('mail')}`),
-  'db.conf': service(`restarts = 0\n[app#1]\n${script('db', 'exit 7')}`),
+  'db.conf': service(`restarts = 0\nfailure_memory = 0\n[app#1]\n${script('db', 'exit 7')}`),
   'job.conf': service(
     '[app#1]\ntype = simple\nstart = /bin/sleep 1000000\n' +
       '[task#1]\ncommand = /bin/true\nschedule = @1\n[task#2]\ncommand = /bin/sleep 1000000',
   ),
+  'files.conf': service(
+    'class = exclusive\n[fs#1]\ntype = flag\n' +
+      '[sync#1]\ntype = rsync\nsrc = /run/files/\ndst = /run/files-copy\ntarget = nodes\n' +
+      'schedule = @1',
+  ),
 };
+const sections = ['[web]\ntls = yes\norders = yes', '[alert#1]\ncommand = /bin/true\nafter = 0'];
+/** The script of the harness lies in a folder of this run, which the files must not name. */
+const webScript = '/run/web.sh';
+
+/** Texts by the names of their files. */
+type Handed = Readonly<Record<string, string>>;
 
 /** What a station hears that hangs on the same links as the nodes. */
 async function framesHeard({cluster}: Pair): Promise<readonly string[]> {
@@ -61,12 +83,41 @@ async function isKeeping(pair: Pair, name: string): Promise<boolean> {
   return view?.nodes.find((node) => node.name === name)?.keeping === true;
 }
 
-async function live(pair: Pair, ha: string): Promise<readonly string[]> {
+/** What a node needs after each boot. */
+async function prepare(pair: Pair, name: string): Promise<void> {
+  const node = pair.node(name);
+  await node.must(['ln', '-sf', pair.service.script, webScript]);
+  await node.must(['sh', '-ec', 'mkdir /run/files /run/files-copy; echo one >/run/files/one']);
+  await startSsh(pair, node);
+}
+
+/** Before the first start: the witness, a token, and the authority of the HTTP port. */
+async function setUp(pair: Pair, witness: Witness, ha: string): Promise<Handed> {
+  const files = pair.files();
+  const web = files['web.conf']!.replace(pair.service.script, webScript);
+  await makeSshFiles(pair);
+  for (const node of pair.cluster.nodes) {
+    node.configure({...files, 'web.conf': web});
+    await prepare(pair, node.name);
+  }
+  await witness.setUp('create', witnessAddress);
+  await witness.must('witness', 'add', 'gone');
+  await witness.must('witness', 'remove', 'gone', '--yes');
+  const ask = (...words: string[]): Promise<string> => pair.node('node1').must([ha, ...words]);
+  return {
+    'witness-code.txt': `${await witness.admit(pair.cluster.nodes)}\n`,
+    'token.txt': await ask('web', 'token', 'add', 'deploy', '--role', 'operate'),
+    'authority.pem': await ask('web', 'certificate'),
+  };
+}
+
+async function live(pair: Pair, witness: Witness, ha: string): Promise<readonly string[]> {
   const run = (name: string): Promise<void> => pair.startAs(name, [ha, 'daemon']);
   const order = (name: string, ...words: string[]): Promise<string> =>
     pair.node(name).must([ha, ...words], {deadlineMs: 60_000});
   await Promise.all(['node1', 'node2'].map(run));
   await pair.untilRuns('node1', 'node2');
+  await witness.untilLeases('node1', 'node2');
   await waitFor('db has failed on both nodes', async () => {
     const {services} = await pair.status('node1');
     const states = Object.values(services['db']!.instances).map(({state}) => state);
@@ -77,10 +128,16 @@ async function live(pair: Pair, ha: string): Promise<readonly string[]> {
   await pair.powerOff('node2');
   await pair.untilState('node1', 'STARTED');
   await pair.node('node2').powerOn();
+  await prepare(pair, 'node2');
   await run('node2');
   await waitFor('node1 hears node2 again', async () => {
     return (await pair.status('node1')).nodes['node2']?.state === 'alive';
   });
+  await waitFor('node2 gets its copies', () => order('node1', 'sync', 'nodes', 'files'));
+  for (const file of ['alerts.json', 'copies.json']) {
+    const path = join(pair.node('node1').directory, 'state', file);
+    await waitFor(`node1 has written ${file}`, () => existsSync(path));
+  }
   await order('node1', 'freeze', 'mail', '--why', 'new disk');
   await order('node1', 'drain', 'node2', '--why', 'kernel update');
   const frames = await framesHeard(pair);
@@ -102,9 +159,7 @@ const isFile = (path: string): boolean => {
 };
 
 /** Files as they are after a kill of the daemon of node1, whose services go on. */
-async function keep(pair: Pair, frames: readonly string[], release: string): Promise<void> {
-  const folder = join(projectRoot, 'test/promises/stored', release);
-  rmSync(folder, {recursive: true, force: true});
+async function keep(pair: Pair, frames: readonly string[], folder: string): Promise<void> {
   const killed = pair.daemon('node1');
   killed.signal('SIGKILL');
   await killed.ended;
@@ -124,9 +179,21 @@ async function keep(pair: Pair, frames: readonly string[], release: string): Pro
   writeFileSync(join(folder, 'at.txt'), `${new Date().toISOString()}\n`);
 }
 
-export function recordStored(release: string): void {
-  pairTest(`what ${oldCommit} stores is kept as that of ${release}`, {extra}, async (pair) => {
-    const folder = await builtVersion(oldCommit);
-    await keep(pair, await live(pair, join(folder, 'bin/ha')), release);
+export function recordStored(commit: string, release: string): void {
+  const title = `what ${commit} stores is kept as that of ${release}`;
+  pairTest(title, {extra, sections}, async (pair) => {
+    const ha = join(await builtVersion(commit), 'bin/ha');
+    const witness = await Witness.plug(pair.cluster, ha);
+    const handed = await setUp(pair, witness, ha);
+    const frames = await live(pair, witness, ha);
+    const folder = join(projectRoot, 'test/promises/stored', release);
+    rmSync(folder, {recursive: true, force: true});
+    await keep(pair, frames, folder);
+    // All other files of a witness are made from this one.
+    cpSync(join(witness.folder, 'witness/witness.json'), join(folder, 'witness.json'));
+    mkdirSync(join(folder, 'handed'));
+    for (const [name, text] of Object.entries(handed)) {
+      writeFileSync(join(folder, 'handed', name), text);
+    }
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Two neighbouring versions run one cluster: `npm run test:upgrade`, with a commit for the old one.
+ * Each release runs one cluster with this version: `npm run test:upgrade`, or with another commit.
  * Nothing may run twice, and nothing may stop that nobody stopped.
  */
 
@@ -7,17 +7,14 @@ import {join} from 'node:path';
 import {beforeAll, describe, expect} from 'vitest';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
+import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {recordStored} from './record-stored.ts';
-import {builtVersion, oldCommit} from './version.ts';
+import {builtVersion, oldCommits} from './version.ts';
 
 const {RECORD: recorded} = process.env;
 const versions = {old: '', new: join(projectRoot, 'bin/ha')};
 type Version = keyof typeof versions;
-
-beforeAll(async () => {
-  versions.old = join(await builtVersion(oldCommit), 'bin/ha');
-});
 
 const start = (pair: Pair, node: string, version: Version): Promise<void> =>
   pair.startAs(node, [versions[version], 'daemon']);
@@ -68,26 +65,46 @@ function pairOf(first: Version, second: Version): void {
     expect(pair.doubleOwners()).toEqual([]);
   });
 
-  pairTest('takes over after a crash of either node', {}, async (pair) => {
+  /** `untilProvable` waits until the loss of either node can be proved. */
+  async function crashes(pair: Pair, untilProvable: () => Promise<void>): Promise<void> {
     await Promise.all([start(pair, 'node1', first), start(pair, 'node2', second)]);
     await pair.untilRuns('node1', 'node2');
-    await untilWell(pair);
+    await untilProvable();
     await pair.powerOff('node1');
     await pair.untilState('node2', 'STARTED');
     await pair.node('node1').powerOn();
     await start(pair, 'node1', first);
-    await untilWell(pair);
+    await untilProvable();
     await pair.untilRuns('node2', 'node1');
     await pair.powerOff('node2');
     await pair.untilState('node1', 'STARTED');
     expect(pair.starts()).toEqual(['node1', 'node2', 'node1']);
     expect(pair.doubleOwners()).toEqual([]);
+  }
+
+  pairTest('takes over after a crash of either node', {}, (pair) =>
+    crashes(pair, () => untilWell(pair)),
+  );
+
+  const arbitrated = {disk: 'none', sections: arbitratorSection('5s')} as const;
+  pairTest('does so by the leases in etcd', arbitrated, async (pair) => {
+    const members = await EtcdMembers.start(pair.cluster);
+    await crashes(pair, async () => {
+      await untilWell(pair);
+      for (const name of ['node1', 'node2']) {
+        await waitFor(`${name} has its lease`, () => members.hasLease(name));
+      }
+    });
   });
 }
 
-if (recorded === undefined) {
-  describe(`a pair of ${oldCommit} and this version`, () => pairOf('old', 'new'));
-  describe(`a pair of this version and ${oldCommit}`, () => pairOf('new', 'old'));
+function besideVersion(commit: string): void {
+  beforeAll(async () => {
+    versions.old = join(await builtVersion(commit), 'bin/ha');
+  });
+
+  describe('a pair of the old version and this one', () => pairOf('old', 'new'));
+  describe('a pair of this version and the old one', () => pairOf('new', 'old'));
 
   describe('an upgrade while the service runs', () => {
     pairTest('stops nothing, one node after the other, and back again', {}, async (pair) => {
@@ -104,4 +121,7 @@ if (recorded === undefined) {
       expect(pair.doubleOwners()).toEqual([]);
     });
   });
-} else recordStored(recorded);
+}
+
+if (recorded === undefined) describe.each(oldCommits)('%s', besideVersion);
+else recordStored(oldCommits.at(-1)!, recorded);

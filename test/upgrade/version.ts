@@ -5,12 +5,13 @@ import {join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
-/** The first version whose surface and files are promised. */
-const firstPromised = '926acf9';
+/** The releases 0.1 and 0.2, whose surface and files are promised. */
+const released = ['926acf9', 'c5c59fd4'];
 const buildMsMax = 500_000;
 
-/** The commit that `npm run test:upgrade` names. */
-export const oldCommit = process.env['HA_OLD_COMMIT'] ?? firstPromised;
+const {HA_OLD_COMMIT: named} = process.env;
+/** The commit that `npm run test:upgrade` names, else those of all releases, oldest first. */
+export const oldCommits: readonly string[] = named === undefined ? released : [named];
 
 /** Folder of the built version; its program is `bin/ha` there. */
 export async function builtVersion(commit: string): Promise<string> {

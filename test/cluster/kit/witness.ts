@@ -10,7 +10,7 @@ import {fileURLToPath} from 'node:url';
 import type {Cluster} from '../harness/cluster.ts';
 import {runCommand, type CommandResult} from '../harness/command.ts';
 import {freezer} from '../harness/freezer.ts';
-import {projectRoot} from '../harness/node.ts';
+import {projectRoot, type ClusterNode} from '../harness/node.ts';
 import {waitFor} from '../harness/wait-for.ts';
 
 const station = 'witness';
@@ -30,17 +30,19 @@ export interface HolderCounts {
 export class Witness {
   readonly folder: string;
   readonly #cluster: Cluster;
+  readonly #program: string;
   readonly #children = new Map<string, ChildProcess>();
 
-  private constructor(cluster: Cluster) {
+  private constructor(cluster: Cluster, program: string) {
+    this.#program = program;
     this.#cluster = cluster;
     this.folder = join(cluster.shared, station);
   }
 
-  /** Its etcd runs. Nothing is set up yet. */
-  static async plug(cluster: Cluster): Promise<Witness> {
+  /** Its etcd runs. Nothing is set up yet. `program` is its `ha`. */
+  static async plug(cluster: Cluster, program = join(projectRoot, 'bin/ha')): Promise<Witness> {
     await cluster.network.plug(station, number);
-    const witness = new Witness(cluster);
+    const witness = new Witness(cluster, program);
     mkdirSync(witness.folder);
     witness.startEtcd();
     return witness;
@@ -49,7 +51,7 @@ export class Witness {
   /** `ha ARGS` on the third machine. */
   async ha(...args: readonly string[]): Promise<CommandResult> {
     const namespace = this.#cluster.network.namespaceOf(station);
-    const argv = ['ip', 'netns', 'exec', namespace, join(projectRoot, 'bin/ha'), ...args];
+    const argv = ['ip', 'netns', 'exec', namespace, this.#program, ...args];
     const env = {...process.env, HA_CONF: this.folder};
     return runCommand(argv, {env, deadlineMs: 120_000});
   }
@@ -64,6 +66,23 @@ export class Witness {
   async setUp(...args: readonly string[]): Promise<void> {
     await this.must('witness', ...args);
     await this.startPort();
+  }
+
+  /** Gives the cluster `blue` access, and lets the nodes take its code, which is returned. */
+  async admit(nodes: readonly ClusterNode[]): Promise<string> {
+    const code = (await this.must('witness', 'add', 'blue')).trim();
+    for (const node of nodes) {
+      await waitFor(`the witness admits ${node.name}`, () =>
+        node.must([this.#program, 'witness', 'use', code], {deadlineMs: 60_000}),
+      );
+    }
+    return code;
+  }
+
+  async untilLeases(...nodes: readonly string[]): Promise<void> {
+    await waitFor(`${nodes.join(' and ')} hold their leases`, async () =>
+      new RegExp(`blue .*leases: ${nodes.join(' ')}`).test(await this.must('witness')),
+    );
   }
 
   startEtcd(): void {

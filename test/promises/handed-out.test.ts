@@ -1,0 +1,61 @@
+/** What a release handed out still opens the door: tokens, certificates, codes of a witness. */
+
+import {X509Certificate} from 'node:crypto';
+import {existsSync, readdirSync, readFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {fileURLToPath} from 'node:url';
+import {describe, expect, test} from 'vitest';
+import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import type {Result} from '../../src/kernel/result.ts';
+import {ownIdentity} from '../../src/web/io/own-certificate.ts';
+import {sumOf} from '../../src/web/io/token-list.ts';
+import {readTokens} from '../../src/web/tokens.ts';
+import {accessText, readCode} from '../../src/witness/code.ts';
+import {portIdentity} from '../../src/witness/io/certificates.ts';
+import {readRecord} from '../../src/witness/record.ts';
+
+const stored = fileURLToPath(new URL('stored', import.meta.url));
+/** 0.1 had none of these. */
+const releases = readdirSync(stored).filter((name) => existsSync(join(stored, name, 'handed')));
+
+function must<Value>(result: Result<Value, unknown>): Value {
+  if (!result.ok) throw new Error(JSON.stringify(result.error));
+  return result.value;
+}
+
+function isIssued(certificate: string, by: string): boolean {
+  const [own, authority] = [new X509Certificate(certificate), new X509Certificate(by)];
+  return own.checkIssued(authority) && own.verify(authority.publicKey);
+}
+
+describe.each(releases)('of what %s handed out', (release) => {
+  const text = (path: string): string => readFileSync(join(stored, release, path), 'utf8');
+
+  test('a token has its holder and its role', () => {
+    expect(must(readTokens(text('conf/web-tokens')))).toEqual([
+      {name: 'deploy', role: 'operate', sum: sumOf(text('handed/token.txt').trim())},
+    ]);
+  });
+
+  test('the authority of the HTTP port vouches for the certificate that a node makes now', () => {
+    const [key] = must(parseKeyFile(text('conf/secret.key'), 'secret.key'));
+    const own = {cluster: 'test', names: ['node1', 'node2'], addresses: []};
+    const {cert} = ownIdentity(key!.secret, own, Date.now());
+    expect(isIssued(cert.toString(), text('handed/authority.pem'))).toBe(true);
+  });
+
+  test('the code of a witness gives a node the same file', () => {
+    const grant = must(readCode(text('handed/witness-code.txt')));
+    expect(grant).toMatchObject({name: 'blue', address: '10.50.0.90'});
+    expect(accessText(grant)).toBe(text('conf/witness.pem'));
+  });
+
+  test('that code fits the witness that is restored from its file', () => {
+    const grant = must(readCode(text('handed/witness-code.txt')));
+    const {address, authority, clusters, ended} = must(readRecord(text('witness.json')));
+    expect(clusters).toMatchObject([{name: 'blue', password: grant.password}]);
+    expect(ended).toHaveLength(1);
+    expect(isIssued(grant.identity.cert, authority.cert)).toBe(true);
+    expect(isIssued(portIdentity(authority, address, Date.now()).cert, grant.authority)).toBe(true);
+  });
+});
