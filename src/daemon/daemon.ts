@@ -36,6 +36,7 @@ import {Orders} from './loop/waiting-clients.ts';
 import {Peers} from './node/peers.ts';
 import {openControl} from './requests/open-control.ts';
 import type {Prepared} from './start/prepare.ts';
+import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
 import type {Copies} from './sync/copies.ts';
 import {createCopies} from './sync/create.ts';
@@ -82,6 +83,8 @@ export class Daemon {
   readonly #tasks: Tasks;
   readonly #copies: Copies;
   readonly #auth: HmacAuthenticator;
+  readonly #turns = new ReaderTurns();
+  readonly #events: EventFeed;
   readonly #requests: Requests;
   #config: ClusterConfig;
   #keys: readonly ClusterKey[];
@@ -139,6 +142,7 @@ export class Daemon {
     });
     this.#tasks = this.#createTasks();
     this.#copies = this.#createCopies();
+    this.#events = new EventFeed(prepared.journal, this.#services.news, this.#turns);
     this.#requests = this.#createRequests();
     this.#files = this.#createFiles();
     this.#shutdown = createShutdown({
@@ -321,12 +325,13 @@ export class Daemon {
   }
 
   #createRequests(): Requests {
-    const {life, prepared, clocks, log} = this.#setup;
+    const {life, clocks, log} = this.#setup;
     return new Requests({
       node: this.#node,
       log,
       orders: this.#orders,
-      events: new EventFeed(prepared.journal, this.#services.news),
+      events: this.#events,
+      turns: this.#turns,
       news: this.#services.news,
       clocks,
       config: () => this.#config,
@@ -407,7 +412,7 @@ export class Daemon {
       this.#senses,
     ]);
     await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#arbiter, this.#media]);
-    await closeInTurn([this.#viewFile, this.#peers]);
+    await closeInTurn([this.#viewFile, this.#peers, this.#events]);
     await inTurn({'closing the control socket': () => this.#server?.close()});
     await closeInTurn([journal, store, actions]);
     await inTurn({

@@ -112,6 +112,18 @@ test('an answer that others got is not fresh', async () => {
   expect(await Promise.all(answers)).toEqual([stored, stored, stored]);
 });
 
+test('reads of the journal wait for each other, and a health check for none of them', async () => {
+  const sent: {readonly id: number; readonly question: {readonly kind: string}}[] = [];
+  const ignore = (): void => undefined;
+  const listener = {begin: ignore, renew: ignore, record: ignore, lost: ignore};
+  const client = new GateClient((text) => sent.push(JSON.parse(text) as never), listener);
+  const answers = Array.from({length: 60}, (_, since) => client.ask({...question, since}));
+  answers.push(client.ask({kind: 'node'}));
+  expect(sent.map((one) => one.question.kind)).toEqual(['events', 'events', 'events', 'node']);
+  for (const {id} of sent) client.hear(Buffer.from(`${JSON.stringify({id, answer: stored})}\n`));
+  expect(await Promise.all(answers)).toEqual(answers.map(() => stored));
+});
+
 test('a client that does not take its answer loses its place', async () => {
   await talk(async ({response, text}) => {
     const {socket} = response;

@@ -56,6 +56,8 @@ const defaultLimits: PeerLimits = {
 };
 /** Maximum number of open requests. */
 const requestsMax = 256;
+/** After a chunk of this size the loop gets a turn, so that a long answer delays no heartbeat. */
+const longBytes = 8 * 1_024;
 
 /** The common fields of the client's internal requests, such as pings. */
 const unasked = {v: protocolVersion, id: 0, node: null, actor: ''} as const;
@@ -259,6 +261,9 @@ export class PeerClient {
   #onData(connection: Connection, bytes: Uint8Array): void {
     for (const text of connection.splitter.push(bytes)) this.#onLine(text);
     if (connection.splitter.broken) connection.socket.destroy();
+    if (bytes.length < longBytes) return;
+    connection.socket.pause();
+    setImmediate(() => connection.socket.resume());
   }
 
   #onLine(text: string): void {

@@ -196,7 +196,17 @@ export class Session {
   #reply(id: number, reply: Reply): void {
     if (!this.#open.has(id) || this.#packing.has(id)) return;
     if (reply.kind === 'end') this.#answer({id, ...reply});
-    else this.#write({id, ...reply});
+    else {
+      if (reply.kind === 'event') this.#gather();
+      this.#write({id, ...reply});
+    }
+  }
+
+  /** Lines that are written in one go leave with one system call. */
+  #gather(): void {
+    if (this.#stream.writableCorked > 0) return;
+    this.#stream.cork();
+    process.nextTick(() => this.#stream.uncork());
   }
 
   #answer(end: End): void {

@@ -9,10 +9,12 @@ import type {Exchange} from '../../control/io/session.ts';
 import type {Request} from '../../control/types.ts';
 import type {JournalFile} from '../../journal/io/journal-file.ts';
 import {concerns} from '../../journal/concerns.ts';
-import {readJournal} from '../../journal/io/read-journal.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {limits} from '../../kernel/limit-table.ts';
+import {JournalReader} from './journal-reader.ts';
+import type {ReaderPiece} from './journal-reader-process.ts';
+import type {ReaderTurns} from './reader-turns.ts';
 
 type EventsRequest = Extract<Request, {readonly op: 'events'}>;
 
@@ -26,20 +28,21 @@ const followersMax = limits.running.followers.most;
  * sent. If the buffer overflows, the client must repeat its request.
  */
 const heldMax = 4_096;
-/**
- * Stored records are sent in batches of this size. Between batches, the daemon waits for the client
- * to catch up, and has time to send heartbeats.
- */
-const recordsPerTurn = 64;
+/** How often a client that waits for the journal is told so, ms. Silence would make it give up. */
+const stillReadingMs = 2_000;
 
 export class EventFeed {
   readonly #journal: JournalFile;
   readonly #news: Pick<ActionNews, 'follow'>;
+  readonly #turns: ReaderTurns;
+  readonly #reader: JournalReader;
   #followerCount = 0;
 
-  constructor(journal: JournalFile, news: Pick<ActionNews, 'follow'>) {
+  constructor(journal: JournalFile, news: Pick<ActionNews, 'follow'>, turns: ReaderTurns) {
     this.#journal = journal;
     this.#news = news;
+    this.#turns = turns;
+    this.#reader = new JournalReader(journal.directory);
   }
 
   /** Sends the records to the client until the request ends or the client disconnects. */
@@ -52,24 +55,49 @@ export class EventFeed {
       return;
     }
     const follower = request.follow ? this.#follow(request, exchange) : null;
-    const tail = await readJournal(this.#journal.directory, request);
-    if (!tail.ok) {
-      const {message} = tail.error;
-      follower?.stop(message);
-      exchange.reply({kind: 'end', exit: exitCodes.failed, text: message, data: null});
+    const stored = await this.#sendStored(request, exchange);
+    if (typeof stored === 'string') {
+      follower?.stop(stored);
+      exchange.reply({kind: 'end', exit: exitCodes.failed, text: stored, data: null});
       return;
     }
-    for (const [index, record] of tail.value.records.entries()) {
-      if (index % recordsPerTurn === recordsPerTurn - 1) await exchange.room?.();
-      exchange.reply({kind: 'event', record});
-    }
+    const {lastSeq, corruptCount} = stored;
     if (follower !== null) {
-      follower.goLive(tail.value.records.at(-1)?.seq ?? request.sinceSeq);
+      follower.goLive(lastSeq);
       return;
     }
-    const {corruptCount} = tail.value;
     const text = corruptCount === 0 ? '' : `${corruptCount} lines of the journal are damaged`;
     exchange.reply({kind: 'end', exit: exitCodes.done, text, data: null});
+  }
+
+  close(): void {
+    this.#reader.close();
+  }
+
+  /** Sends the stored records, one piece in each turn. Returns an error message if that fails. */
+  async #sendStored(
+    {sinceSeq, service, limit}: EventsRequest,
+    exchange: Exchange,
+  ): Promise<{readonly lastSeq: number; readonly corruptCount: number} | string> {
+    let lastSeq = sinceSeq;
+    if (limit === 0) return {lastSeq, corruptCount: 0};
+    const gone = new AbortController();
+    exchange.onGone(() => gone.abort());
+    const still = setInterval(() => {
+      exchange.reply({kind: 'progress', text: 'reading the journal'});
+    }, stillReadingMs);
+    try {
+      for await (const text of this.#reader.read({sinceSeq, service, limit}, gone.signal)) {
+        const piece = await this.#turns.take('slow', () => sendPiece(text, exchange));
+        if ('error' in piece) return piece.error;
+        lastSeq = piece.records.at(-1)?.seq ?? lastSeq;
+        if (piece.isLast) return {lastSeq, corruptCount: piece.corruptCount};
+        await exchange.room?.();
+      }
+      return 'gone';
+    } finally {
+      clearInterval(still);
+    }
   }
 
   /**
@@ -115,6 +143,13 @@ export class EventFeed {
       },
     };
   }
+}
+
+function sendPiece(text: string, exchange: Exchange): ReaderPiece {
+  const piece = JSON.parse(text) as ReaderPiece;
+  if ('records' in piece)
+    for (const record of piece.records) exchange.reply({kind: 'event', record});
+  return piece;
 }
 
 interface Follower {

@@ -11,6 +11,7 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import type {EventFeed} from './follow-events.ts';
+import type {ReaderTurns} from './reader-turns.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
 import type {Copies} from '../sync/copies.ts';
@@ -21,6 +22,7 @@ export interface RequestPorts {
   readonly node: NodeName;
   readonly orders: Orders;
   readonly events: EventFeed;
+  readonly turns: ReaderTurns;
   readonly news: Pick<ActionNews, 'read' | 'recent'>;
   clocks(): BothClocks;
   config(): ClusterConfig;

@@ -22,6 +22,7 @@ import {answerPlan} from './plan-answer.ts';
 import {readSshKeys} from '../sync/ssh-keys.ts';
 import {CommandRequests} from './command-requests.ts';
 import {OtherNodes} from './other-nodes.ts';
+import type {Lane} from './reader-turns.ts';
 import {nobody, type Answering, type Origin, type RequestPorts} from './request-ports.ts';
 
 /** Requests that only daemons send to each other. Clients have no reason to use them. */
@@ -35,6 +36,15 @@ const peerOnly: readonly Request['op'][] = [
   'config-entries',
   'log-part',
   'outdate-copy',
+];
+
+/** Requests that change nothing, and whose work grows with the cluster. */
+const slowReads: readonly Request['op'][] = [
+  'plan',
+  'copy-lags',
+  'config-sums',
+  'config-files',
+  'config-entries',
 ];
 
 type TaskRequest = Extract<Request, {readonly op: 'run-task'}>;
@@ -97,7 +107,14 @@ export class Requests {
     return this.#serve(request, exchange, {actor, forward: false, peer});
   }
 
+  /** Commands are handled at once. Readers wait for their turn. */
   #serve(request: Request, exchange: Exchange, origin: Origin): Answering {
+    const lane = laneOf(request);
+    if (lane === null) return this.#handle(request, exchange, origin);
+    return this.#ports.turns.serve(lane, exchange, () => this.#handle(request, exchange, origin));
+  }
+
+  #handle(request: Request, exchange: Exchange, origin: Origin): Answering {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
@@ -280,6 +297,12 @@ export class Requests {
     const isOlder = end.exit === exitCodes.usage;
     return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
   }
+}
+
+/** Null for a request that needs no turn. The event feed takes its own turns. */
+function laneOf(request: Request): Lane | null {
+  if (request.op !== 'view') return slowReads.includes(request.op) ? 'slow' : null;
+  return typeof request.about === 'string' && request.allAlarms !== true ? 'quick' : 'slow';
 }
 
 function stateHere({services, node}: DaemonView, name: ServiceName): ServiceState {

@@ -156,12 +156,14 @@ export class Answerer {
     since: sinceSeq,
     limit,
   }: Extract<Question, {readonly kind: 'events'}>): Promise<Answer> {
-    const records: unknown[] = [];
+    // Kept as text, which takes a fraction of the memory.
+    const records: string[] = [];
     const wish = {op: 'events', node, service, sinceSeq, limit, follow: false} as Wish;
-    const end = await this.#ask(wish, readMs, (record) => records.push(record));
+    const end = await this.#ask(wish, readMs, (record) => records.push(JSON.stringify(record)));
     if (!end.ok) return fault(503, end.error.message);
     const {exit, text} = end.value;
-    return exit === exitCodes.done ? json(200, records) : fault(503, text);
+    if (exit !== exitCodes.done) return fault(503, text);
+    return {status: 200, type: 'application/json', body: `[${records.join(',')}]\n`};
   }
 
   async #command(line: readonly string[], actor: string): Promise<Answer> {

@@ -42,12 +42,16 @@ const forLookers: readonly Question['kind'][] = [
   'metrics',
 ];
 
+const largeChars = 64 * 1_024;
+const unreadCharsMax = 32 * 1_024 * 1_024;
+
 export class Front {
   readonly #ports: FrontPorts;
   readonly #streams: Streams;
   readonly #door = new Door();
   readonly #settings: FrontSettings;
   #open: OpenPorts | null = null;
+  #unreadChars = 0;
 
   constructor(settings: FrontSettings, ports: FrontPorts) {
     this.#settings = settings;
@@ -134,8 +138,21 @@ export class Front {
         const refusal = forLookers.includes(question.kind) ? await this.#mayLook(talk) : null;
         if (refusal !== null) send(response, refusal);
         else if (route.kind === 'stream') await this.#stream(route.question, talk);
-        else send(response, await this.#ports.ask(question));
+        else this.#answer(response, await this.#ports.ask(question));
       }
+    }
+  }
+
+  /** Refuses a large answer while the clients have left too much of the earlier ones unread. */
+  #answer(response: ServerResponse, answer: Answer): void {
+    const chars = answer.body.length;
+    if (chars < largeChars) send(response, answer);
+    else if (this.#unreadChars >= unreadCharsMax) {
+      send(response, fault(503, 'too many large answers at the same time: try again in a moment'));
+    } else if (!response.destroyed) {
+      this.#unreadChars += chars;
+      response.once('close', () => (this.#unreadChars -= chars));
+      send(response, answer);
     }
   }
 

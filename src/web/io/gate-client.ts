@@ -29,14 +29,28 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
   explain: 1_000,
 };
 /**
+ * How many requests of a kind are passed to the gate at a time. The others wait here. Clients can
+ * vary these requests without end, so the cache does not limit them, and they would crowd out the
+ * health checks.
+ */
+const atOnce: Readonly<Partial<Record<Question['kind'], number>>> = {events: 3, explain: 4};
+/**
  * The timeout for a response from the gate process, in ms. This only matters if the gate hangs,
  * because the gate has shorter timeouts of its own.
  */
 const answerMsMax = 20_000;
+/** With this many open requests, no further one may wait. */
+const openMax = 256;
 /** Maximum number of cached responses. */
 const keptMax = 256;
 /** Maximum size of one message from the gate process, bytes. */
 const lineBytesMax = 256 * 1_024 * 1_024;
+
+interface Open {
+  readonly question: Question;
+  readonly end: (answer: Answer) => void;
+  isSent: boolean;
+}
 
 interface Kept {
   /** When the request was sent. The data in the response is at least this recent. */
@@ -55,7 +69,7 @@ export class GateClient {
   readonly #write: (text: string) => void;
   readonly #listener: GateListener;
   readonly #splitter = new LineSplitter(lineBytesMax);
-  readonly #open = new Map<number, (answer: Answer) => void>();
+  readonly #open = new Map<number, Open>();
   readonly #kept = new Map<string, Kept>();
   #lastId = 0;
 
@@ -83,11 +97,20 @@ export class GateClient {
     if (keptMs[question.kind] === 0) return answer;
     this.#kept.delete(key);
     this.#kept.set(key, {askedMs: nowMs, answer});
+    // An answer can have megabytes, so do not keep it longer than it is of use.
+    setTimeout(() => {
+      if (this.#kept.get(key)?.askedMs === nowMs) this.#kept.delete(key);
+    }, keptMs[question.kind]).unref();
     if (this.#kept.size > keptMax) this.#kept.delete(this.#kept.keys().next().value!);
     return answer;
   }
 
   #send(question: Question): Promise<Answer> {
+    if (question.kind in atOnce && this.#open.size >= openMax) {
+      return Promise.resolve(
+        fault(503, 'too many requests at the same time: try again in a moment'),
+      );
+    }
     this.#lastId += 1;
     const id = this.#lastId;
     return new Promise((resolve) => {
@@ -95,15 +118,28 @@ export class GateClient {
         clearTimeout(timer);
         this.#open.delete(id);
         resolve(answer);
+        this.#passOn(question.kind);
       };
       const ownMs = question.kind === 'order' ? patienceMs(question.order) : 0;
       const timer = setTimeout(
         () => end(fault(504, 'timeout: no answer from the daemon')),
         answerMsMax + ownMs,
       );
-      this.#open.set(id, end);
-      this.tell({id, question});
+      this.#open.set(id, {question, end, isSent: false});
+      this.#passOn(question.kind);
     });
+  }
+
+  /** Sends the oldest requests of this kind that are within its limit. */
+  #passOn(kind: Question['kind']): void {
+    let room = atOnce[kind] ?? Infinity;
+    for (const [id, open] of this.#open) {
+      if (open.question.kind !== kind) continue;
+      if (!open.isSent) this.tell({id, question: open.question});
+      open.isSent = true;
+      room -= 1;
+      if (room === 0) return;
+    }
   }
 
   #take(message: GateMessage): void {
@@ -111,6 +147,6 @@ export class GateClient {
     else if ('tls' in message) this.#listener.renew(message.tls);
     else if ('record' in message) this.#listener.record(message.record);
     else if ('lost' in message) this.#listener.lost(message.lost);
-    else this.#open.get(message.id)?.(message.answer);
+    else this.#open.get(message.id)?.end(message.answer);
   }
 }

@@ -14,6 +14,7 @@ type EventsQuestion = Extract<Question, {readonly kind: 'events'}>;
 
 const streamsMax = limits.running.webFollowers.most;
 const unsentBytesMax = 1_024 * 1_024;
+const longChars = 64 * 1_024;
 /** Maximum number of live records that are queued for a client while its history is being read. */
 const heldMax = 1_000;
 /**
@@ -45,6 +46,7 @@ export class Streams {
    */
   #recent: readonly {readonly record: unknown; readonly atMs: number}[] = [];
   #timer: NodeJS.Timeout | null = null;
+  #turn: Promise<void> = Promise.resolve();
 
   constructor(onFollow: (wanted: boolean) => void) {
     this.#onFollow = onFollow;
@@ -79,6 +81,11 @@ export class Streams {
     if (isFirst) this.#begin();
     response.write('retry: 1000\n\n');
     const answer = await stored(isFirst);
+    // Many clients can share one long history. Send it to one of them in each turn of the loop.
+    if (answer.body.length > longChars) {
+      this.#turn = this.#turn.then(() => new Promise((resolve) => void setImmediate(resolve)));
+      await this.#turn;
+    }
     // Stop if the client disconnected while the history was read. Writing to the closed connection
     // would crash this process.
     if (!this.#streams.has(stream)) return;
@@ -143,6 +150,7 @@ function seqOf(record: unknown): number | null {
 
 function send(stream: Stream, record: unknown): void {
   const {response, service} = stream;
+  if (response.destroyed) return;
   if (!isEventRecord(record) || (service !== null && !concerns(record, service))) return;
   const seq = seqOf(record);
   if (seq !== null) {

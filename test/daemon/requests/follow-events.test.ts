@@ -5,6 +5,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {call} from '../../../src/control/io/client.ts';
 import {listenUnix} from '../../../src/control/io/unix-server.ts';
 import {EventFeed} from '../../../src/daemon/requests/follow-events.ts';
+import {ReaderTurns} from '../../../src/daemon/requests/reader-turns.ts';
 import {openJournal} from '../../../src/journal/io/journal-file.ts';
 import {serviceName} from '../../../src/kernel/ids.ts';
 import type {Exchange} from '../../../src/control/io/session.ts';
@@ -15,6 +16,7 @@ import {eventually} from '../../eventually.ts';
 
 let directory = '';
 let journal: JournalFile;
+let feed: EventFeed;
 /** Steps that begin; `tell` is what the runner says. */
 const followers = new Set<(record: EventRecord) => void>();
 const news = {
@@ -28,8 +30,10 @@ beforeEach(async () => {
   const opened = await openJournal({directory, incarnation: 1, wallMs: () => 0});
   if (!opened.ok) throw new Error(opened.error.message);
   ({journal} = opened.value);
+  feed = new EventFeed(journal, news, new ReaderTurns());
 });
 afterEach(async () => {
+  feed.close();
   await journal.close();
   rmSync(directory, {recursive: true, force: true});
 });
@@ -75,14 +79,14 @@ describe('the feed of events', () => {
   test('gives what is kept and ends', async () => {
     await append(1, 3);
     const {seen, exchange} = client();
-    await new EventFeed(journal, news).answer(request, exchange);
+    await feed.answer(request, exchange);
     expect(seen).toEqual(['1', '2', '3', 'end 0']);
   });
 
   test('goes on with live records without a gap and without a double', async () => {
     await append(1, 3);
     const {seen, exchange, leave} = client();
-    const answered = new EventFeed(journal, news).answer({...request, follow: true}, exchange);
+    const answered = feed.answer({...request, follow: true}, exchange);
     const during = append(4, 6);
     await Promise.all([answered, during]);
     await append(7, 8);
@@ -95,7 +99,7 @@ describe('the feed of events', () => {
   test('follows one service', async () => {
     const {seen, exchange, leave} = client();
     const service = serviceName('db');
-    await new EventFeed(journal, news).answer({...request, follow: true, service}, exchange);
+    await feed.answer({...request, follow: true, service}, exchange);
     await append(1, 2);
     await append(3, 3, 'db');
     expect(seen).toEqual(['3']);
@@ -105,7 +109,6 @@ describe('the feed of events', () => {
   test('tells steps that begin to those who follow, or follow that service', async () => {
     const [web, all] = [client(), client()];
     const service = serviceName('web');
-    const feed = new EventFeed(journal, news);
     await feed.answer({...request, follow: true, service}, web.exchange);
     await feed.answer({...request, follow: true}, all.exchange);
     for (const [name, seq] of [
@@ -127,7 +130,6 @@ describe('the feed of events', () => {
     const cause = {reason: 'adopted', detail} as const;
     const entry = {kind: 'step', service: 'web', node: 'n', atMs: 0, cause, data: {}};
     await journal.append(Array.from({length: 10_000}, () => entry));
-    const feed = new EventFeed(journal, news);
     const socketPath = join(directory, 'ha.sock');
     const server = await listenUnix(socketPath, (asked, exchange) => {
       if (asked.op === 'events') void feed.answer(asked, exchange);
@@ -142,8 +144,49 @@ describe('the feed of events', () => {
     expect(count).toBe(10_000);
   });
 
+  test('sends one piece in a turn of the loop, however many clients read', async () => {
+    await append(1, 2_000);
+    const many = Array.from({length: 20}, client);
+    const sent = (): number => many.reduce((sum, {seen}) => sum + seen.length, 0);
+    const all = Promise.all(
+      many.map(({exchange}) => feed.answer({...request, limit: 2_000}, exchange)),
+    );
+    let most = 0;
+    while (many.some(({seen}) => seen.at(-1)?.startsWith('end') !== true)) {
+      const before = sent();
+      await new Promise(setImmediate);
+      most = Math.max(most, sent() - before);
+    }
+    await all;
+    // A piece has 96 KiB, and each of these records has over 150 bytes.
+    expect(most).toBeLessThan(1_000);
+    const whole = [...Array.from({length: 2_000}, (_, at) => String(at + 1)), 'end 0'];
+    for (const {seen} of many) expect(seen).toEqual(whole);
+  });
+
+  test('frees the places of clients that leave, whether they read or wait', async () => {
+    await append(1, 2_000);
+    const many = Array.from({length: 20}, client);
+    const all = many.map(({exchange}) => feed.answer({...request, limit: 2_000}, exchange));
+    for (const {leave} of many) leave();
+    await Promise.all(all);
+    for (const {seen} of many) expect(seen.length).toBeLessThan(1_000);
+    const late = client();
+    await feed.answer({...request, limit: 1}, late.exchange);
+    expect(late.seen).toEqual(['2000', 'end 0']);
+  });
+
+  test('fails a read whose process has ended, and starts another for the next', async () => {
+    await append(1, 2_000);
+    const [first, second] = [client(), client()];
+    const room = async (): Promise<void> => feed.close();
+    await feed.answer({...request, limit: 2_000}, {...first.exchange, room});
+    expect(first.seen.at(-1)).toBe('end 1');
+    await feed.answer({...request, limit: 1}, second.exchange);
+    expect(second.seen).toEqual(['2000', 'end 0']);
+  });
+
   test('has a limit of followers, and room again when one goes', async () => {
-    const feed = new EventFeed(journal, news);
     const many = Array.from({length: 33}, client);
     for (const {exchange} of many) await feed.answer({...request, follow: true}, exchange);
     expect(many[32]!.seen).toEqual(['end 109']);

@@ -8,6 +8,7 @@ import {packAnswer} from '../../../src/control/io/packed-answer.ts';
 import type {Exchange, RequestHandler} from '../../../src/control/io/session.ts';
 import {listenUnix} from '../../../src/control/io/unix-server.ts';
 import {EventFeed} from '../../../src/daemon/requests/follow-events.ts';
+import {ReaderTurns} from '../../../src/daemon/requests/reader-turns.ts';
 import {taskRunsParallelMax} from '../../../src/daemon/tasks/tasks.ts';
 import {run} from '../../../src/drivers/host/run.ts';
 import {RunHistory} from '../../../src/failover/io/run-history.ts';
@@ -124,7 +125,7 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
     ),
   followers: (count) =>
     withJournal(async (journal) => {
-      const feed = new EventFeed(journal, {follow: () => () => undefined});
+      const feed = new EventFeed(journal, {follow: () => () => undefined}, new ReaderTurns());
       const said: string[] = [];
       const exchange: Exchange = {
         reply: (line) =>
@@ -135,6 +136,7 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
       for (const id of numbers(count)) {
         await feed.answer({...ask, id, limit: 1, follow: true}, exchange);
       }
+      feed.close();
       return said.join('\n');
     }),
   requests: (count) =>
