@@ -55,19 +55,20 @@ export class Console {
         exchange.reply({kind: 'event', record});
       }
       exchange.reply({kind: 'end', exit: exitCodes.done, text: '', data: null});
-    } else if (request.op === 'command') this.#order(node, request.command, exchange);
+    } else if (request.op === 'command') this.#order(request.node, request.command, exchange);
     else exchange.reply({kind: 'end', exit: exitCodes.noSuch, text: '', data: null});
   }
 
-  #order(node: string, command: Command, exchange: Exchange): void {
+  /** As in the daemon, only an order that names no node is passed on. */
+  #order(node: string | null, command: Command, exchange: Exchange): void {
     if (!this.#stage.isHonest(command)) {
       this.refused.push(command);
       exchange.reply({kind: 'end', exit: exitCodes.unsafe, text: 'not typed', data: null});
       return;
     }
-    const answer = this.#stage.order(node, command);
+    const answer = this.#stage.order(node ?? this.#seat, command);
     this.#refresh();
-    if (answer?.askNode != null) {
+    if (node === null && answer?.askNode != null) {
       this.#order(answer.askNode, command, exchange);
       return;
     }

@@ -30,8 +30,9 @@ export interface Step {
    * - `each`: fails the command; always runs
    * - `wanted`: only prints a warning; skipped after a failure
    * - `finally`: only prints a warning; always runs
+   * - `unless-failed`: like `finally`, but skipped after a failure
    */
-  readonly duty: 'needed' | 'wanted' | 'each' | 'finally';
+  readonly duty: 'needed' | 'wanted' | 'each' | 'finally' | 'unless-failed';
   /**
    * True if the step shuts the daemon down. If the connection then closes without a response, the
    * step counts as successful.
@@ -100,8 +101,7 @@ export async function runSteps(
       // With `--no-wait`, a step that is still running does not count as failed, so the next step
       // is sent.
       const known = patience.wait ? ends : ends.filter(({exit}) => exit !== exitCodes.running);
-      const failed = worstExit(steps, known) !== exitCodes.done;
-      if (failed && step.duty !== 'each' && step.duty !== 'finally') left.push(step);
+      if (isSkipped(step, worstExit(steps, known))) left.push(step);
       else note(step, await runStep(invocation, step, {line, patience, signal: interrupt.signal}));
     }
   } finally {
@@ -120,6 +120,12 @@ export async function runSteps(
   if (json) printJson(invocation.world, {exit, steps: ends});
   else if (afterword !== '') invocation.world.stdout.write(`${afterword}\n`);
   return exit;
+}
+
+/** `exit` is the result of the steps so far. */
+function isSkipped({duty}: Step, exit: number): boolean {
+  if (exit === exitCodes.done || duty === 'each' || duty === 'finally') return false;
+  return duty !== 'unless-failed' || exit !== exitCodes.running;
 }
 
 function notOrdered({title, node}: Step): StepEnd {

@@ -1,13 +1,14 @@
 /**
  * Runs a command for one of OpenSVC's predefined groups of services. For example, `allupservices`
  * are the services that run on this node, and `allprimaryservices` are those that list this node
- * first in `nodes`. If the command fails for one service, it still runs for the others.
+ * first in `nodes`. With `--node`, that node takes the place of this one. If the command fails for
+ * one service, it still runs for the others.
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {printable} from '../../status/text.ts';
-import {askView} from '../ask-daemon/ask.ts';
+import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 
@@ -35,10 +36,11 @@ export async function runForAll(invocation: Invocation, verb: Verb): Promise<num
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
   const seen = needDaemon(invocation, await askView(local, null));
   if (typeof seen === 'number') return seen;
-  const meant = seen.services.filter((service) => catchAll[name]!(service, seen.node));
+  const node = nodeFlag(invocation) ?? seen.node;
+  const meant = seen.services.filter((service) => catchAll[name]!(service, node));
   if (meant.length === 0) {
     invocation.world.stderr.write(
-      `ha: ${printable(name)}: this selector does not match any service on ${seen.node}\n`,
+      `ha: ${printable(name)}: this selector does not match any service on ${printable(node)}\n`,
     );
     return exitCodes.noSuch;
   }

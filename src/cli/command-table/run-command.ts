@@ -20,7 +20,9 @@ export async function runCommand(
     world.stdout.write(commandHelp(command));
     return exitCodes.done;
   }
-  const wrong = operandFault(command, operands);
+  // An empty variable in a script must not widen the command to other nodes.
+  const wrong =
+    flags['node'] === '' ? '--node needs the name of a node' : operandFault(command, operands);
   if (wrong !== null) return complain(world, command, wrong);
   const verb = await command.load(program);
   const invocation = {command, operands, flags, paths: pathsOf(world, flags), world};

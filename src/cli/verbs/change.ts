@@ -53,7 +53,10 @@ export async function start(invocation: Invocation): Promise<number> {
   const isOurs = ownNames.has(invocation.world.programName);
   const node = target.asked ?? (isOurs ? bestNode(view, service) : view.node);
   const select = selectionOf(invocation);
-  if (select !== null) return actOnPart(invocation, {verb: 'start', service, node, select});
+  if (select !== null) {
+    const where = target.asked ?? service.owner ?? node;
+    return actOnPart(invocation, {verb: 'start', service, node: where, select});
+  }
   const isAcross = changesSite(service, node);
   const force = invocation.flags['force'] === true || isAcross ? {force: true} : {};
   const refused = isAcross
@@ -63,11 +66,13 @@ export async function start(invocation: Invocation): Promise<number> {
       : null;
   if (refused !== null) return refused;
   const frozen = service.instances.filter(isFrozenInstance).map((instance) => instance.node);
+  // If the node that `--node` names does not start the service, no other node may do it instead.
+  const duty = target.asked === null ? 'finally' : 'unless-failed';
   const unfreeze = (where: NodeName): Step => ({
     node: where,
     command: {verb: 'unfreeze', scope: {kind: 'service', service: service.name}},
     title: `unfreeze ${service.name} on ${where}`,
-    duty: where === node ? 'needed' : 'finally',
+    duty: where === node ? 'needed' : duty,
     toldByStart: true,
   });
   return runSteps(invocation, [

@@ -30,6 +30,9 @@ export async function dr(invocation: Invocation): Promise<number> {
   if (action === undefined) {
     return misuse(world, command, `expected one of ${actions.join(', ')}, found "${word}"`);
   }
+  if (nodeFlag(invocation) !== null && !['test', 'failover', 'failback'].includes(action)) {
+    return misuse(world, command, `${action} works only on this machine, and takes no --node`);
+  }
   if (action === 'setup-user' || action === 'check-user') {
     return (await import('../disaster-recovery/setup-user.ts')).setupUser(invocation, action);
   }

@@ -12,11 +12,12 @@ import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {isPresent} from '../../status/model.ts';
-import {askView} from '../ask-daemon/ask.ts';
+import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {findService} from '../config/find-service.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
+import {misuse} from '../command-line/usage.ts';
 import {start, switchOver} from './change.ts';
 import {sync} from './sync.ts';
 
@@ -47,6 +48,14 @@ function aside(invocation: Invocation): Invocation {
   return {...invocation, world: {...world, stdout: world.stderr}};
 }
 
+/** Refuses a `--node` that is none of the nodes that would act. Returns the exit code, or null. */
+function otherThanAsked(invocation: Invocation, acting: readonly string[]): number | null {
+  const asked = nodeFlag(invocation);
+  if (asked === null || acting.includes(asked)) return null;
+  const text = `this would act on ${acting.join(' and ')}, but --node names ${asked}`;
+  return misuse(invocation.world, invocation.command, text);
+}
+
 export async function failover(invocation: Invocation, name: string): Promise<number> {
   const seen = await look(invocation, name);
   if (typeof seen === 'number') return seen;
@@ -61,7 +70,10 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
     invocation.world.stderr.write(`ha: no other node can start ${name} now\n`);
     return exitCodes.noProof;
   }
-  if (owner === null || !isThere(owner)) {
+  const isDown = owner === null || !isThere(owner);
+  const refused = otherThanAsked(invocation, isDown ? [node] : [owner, node]);
+  if (refused !== null) return refused;
+  if (isDown) {
     // No reachable node runs the service, so its latest changes can not be copied. Continue as a
     // forced `ha start`, which shows what data would be lost and asks for confirmation.
     return start(as(invocation, [name], {node, force: true}));
@@ -92,6 +104,8 @@ export async function failback(invocation: Invocation, name: string): Promise<nu
     );
     return exitCodes.unsafe;
   }
+  const elsewhere = otherThanAsked(invocation, [owner]);
+  if (elsewhere !== null) return elsewhere;
   const line = ['resync', name];
   const listed = await sync(aside(as(invocation, line, {'node': owner, 'dry-run': true})));
   if (listed !== exitCodes.done || invocation.flags['dry-run'] === true) return listed;

@@ -31,10 +31,9 @@ export class CommandRequests {
   }
 
   answer(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {
-    const all =
-      origin.forward && request.node === null
-        ? fanOutOf(request.command, this.#ports.view(serviceMeant(request.command)))
-        : null;
+    const all = origin.forward
+      ? fanOutOf(request.command, this.#ports.view(serviceMeant(request.command)))
+      : null;
     if (all === null) return this.#one(request, exchange, origin);
     return this.#askAll(all, request, exchange);
   }

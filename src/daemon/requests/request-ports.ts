@@ -61,7 +61,7 @@ export type CommandRequest = Extract<Request, {readonly op: 'command'}>;
 /** Who sent the request, and over which channel. */
 export interface Origin {
   readonly actor: string;
-  /** True if the request may be forwarded to another node. */
+  /** True if the request may be forwarded to another node. Never if it names a node. */
   readonly forward: boolean;
   /** The node that sent the request. Null for a local client. */
   readonly peer: NodeName | null;

@@ -86,7 +86,8 @@ export class Requests {
       return;
     }
     if (request.node === null || request.node === this.#ports.node) {
-      return this.#serve(request, exchange, {actor: request.actor, forward: true, peer: null});
+      const forward = request.node === null;
+      return this.#serve(request, exchange, {actor: request.actor, forward, peer: null});
     }
     return this.#others.forward(request.node, request, exchange);
   }
@@ -248,7 +249,7 @@ export class Requests {
       .view(request.service)
       .services.find((one) => one.name === request.service);
     const owner = service?.owner ?? null;
-    if (owner !== null && owner !== this.#ports.node && origin.forward && request.node === null) {
+    if (owner !== null && owner !== this.#ports.node && origin.forward) {
       this.#others.forward(owner, request, exchange);
       return;
     }
@@ -264,7 +265,7 @@ export class Requests {
     const name = 'service' in command ? command.service : null;
     const owner = this.#ports.view().services.find((one) => one.name === name)?.owner ?? null;
     const planned = ['stop', 'restart', 'switch'].includes(command.verb);
-    if (planned && owner !== null && owner !== node && origin.forward && request.node === null) {
+    if (planned && owner !== null && owner !== node && origin.forward) {
       return this.#others.forward(owner, request, exchange);
     }
     const rehearsal = this.#ports.rehearse({command, handed, handedBy: origin.peer});

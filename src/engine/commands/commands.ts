@@ -25,7 +25,7 @@ import {
   tooManyOrders,
   withdrawStart,
 } from '../service/orders.ts';
-import {orderPart, type PartCommand} from '../resources/parts.ts';
+import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, neededBy, unmetHere} from '../placement/relations.ts';
@@ -155,7 +155,7 @@ function isOfPart({state, held}: ServiceRuntime, {select}: PartCommand): boolean
 
 function onPart(engine: Engine, service: ServiceRuntime, command: PartCommand, asked: Asked): void {
   const elsewhere = command.verb !== 'stop' && service.state === 'STOPPED';
-  if (elsewhere && redirect(engine, service, asked)) return;
+  if (elsewhere && !isOfStandby(service, command) && redirect(engine, service, asked)) return;
   const outcome = orderPart(engine, service, command, asked);
   if (outcome.kind === 'refused') reply(engine, asked.id, outcome.answer);
   if (outcome.kind !== 'first') return;

@@ -71,6 +71,13 @@ export function orderPart(
   return {kind: 'taken'};
 }
 
+/** True if the command selects only standby resources. Each node has its own of these. */
+export function isOfStandby({config}: ServiceRuntime, {select}: PartCommand): boolean {
+  if (select === undefined) return false;
+  const plan = buildPlan(config, {kind: 'start', epoch: 0, count: 0, selection: select});
+  return plan.ok && plan.value.steps.every(({standby}) => standby);
+}
+
 function begin(
   engine: Engine,
   service: ServiceRuntime,

@@ -144,7 +144,7 @@ export function standbyEnded(
   const rids = side.rids.join(',');
   const hint =
     `; there are no more automatic retries. To retry: ha start ${service.config.name} --rid ` +
-    rids;
+    `${rids} --node ${engine.node}`;
   const detail = `${outcome.detail}${isOver && side.kind === 'start' ? hint : ''}`;
   notice(engine, isOver ? 'alarm' : 'warning', service, cause('standby-failed', detail));
 }
