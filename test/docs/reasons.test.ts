@@ -22,7 +22,7 @@ const judging = /\/(?:may-start|pass-peers|rank|start-answer|judge|judge-disk)\.
 /** Reasons that the engine and the judge give for waiting or refusing. */
 function waitingReasons(): readonly string[] {
   const pattern = /(?:\bno|frozen|wait|refusal)\(\s*(?:'\w+',\s*)?'([a-z-]+)'/g;
-  const given = readFiles('src/engine', 'src/arbitration')
+  const given = readFiles('src/engine', 'src/ownership', 'src/arbitration')
     .filter(({path}) => judging.test(path))
     .flatMap((file) => [...file.text.matchAll(pattern)].map((match) => match[1]!));
   return [...new Set(given)].filter((reason) => reason in reasons);
