@@ -72,11 +72,7 @@ describe('an etcd of three members', () => {
     await pair.untilRuns('node1', 'node2');
     expect(pair.service.entries().map(({what}) => what)).not.toContain('stop');
     await pair.powerOff('node1');
-    await waitFor('node2 says why it waits', async () => {
-      const reason = (await pair.status('node2')).reasonOf(serviceName, 'node2');
-      if (reason !== 'arbiter-unreachable') throw new Error(`it says ${reason}`);
-      return true;
-    });
+    await pair.untilRefuses('node2', 'arbiter-unreachable');
     await delay(quietMs); // a takeover that must not happen can only be waited for
     expect(pair.starts()).toEqual(['node1']);
   });

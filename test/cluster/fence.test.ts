@@ -26,14 +26,6 @@ async function untilAlarm(pair: Pair, node: string, code: string): Promise<strin
   });
 }
 
-async function untilDead(pair: Pair, asked: string, other: string): Promise<void> {
-  await waitFor(`${other} is dead for ${asked}`, async () => {
-    const seen = (await pair.status(asked)).nodes[other]?.state;
-    if (seen !== 'dead') throw new Error(`it is ${seen}`);
-    return true;
-  });
-}
-
 /** Everything that a node keeps or shows, as far as a password must not be in it. */
 async function traces(pair: Pair, name: string): Promise<string> {
   const commands = [
@@ -98,7 +90,7 @@ describe('ha fence', () => {
       );
       expect(await traces(pair, 'node2')).not.toContain('incorrect-horse');
       await pair.powerOff('node1');
-      await delay(quietMs); // a takeover that must not happen can only be waited for
+      await pair.untilRefuses('node2', 'fence-failed');
       expect(pair.starts()).toEqual(['node1']);
     },
   );
@@ -158,15 +150,14 @@ describe('a node that falls silent', () => {
     await pair.cluster.network.isolate('node1');
     await pair.node('node2').untilOff();
     expect(pair.cluster.bmc('node2').orders()).toEqual(['set power 0']);
-    await untilDead(pair, 'node1', 'node2');
-    await delay(quietMs); // a second shot that must not come can only be waited for
+    await pair.untilPeer('node1', 'node2', 'dead');
     expect(pair.cluster.bmc('node1').orders()).toEqual([]);
     expect((await pair.status('node1')).stateOf(serviceName, 'node1')).toBe('STARTED');
 
     // It boots while the links are still cut: who has heard nobody yet shoots at nobody.
     await pair.node('node2').powerOn();
     await pair.start('node2');
-    await delay(quietMs); // the same
+    await pair.untilRefuses('node2', 'peer-not-proven-dead');
     expect(pair.cluster.bmc('node1').orders()).toEqual([]);
     expect(pair.cluster.bmc('node2').orders()).toEqual(['set power 0']);
     expect(pair.starts()).toEqual(['node1']);

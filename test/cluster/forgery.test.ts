@@ -1,13 +1,10 @@
 /** Packets on the heartbeat network that no node of the cluster has sent, or not now. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {Intruder} from './harness/intruder.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
 
-/** Longer than dead time, lease and grace of these tests together. */
-const quietMs = 8_000;
 const heartbeats = {link: 0, group: '239.192.71.1', port: 10_000};
 
 /** Packets that this node did not believe, by reason. */
@@ -35,16 +32,14 @@ describe('heartbeats that are played again or altered', () => {
       const drops = await dropsOf(pair, 'node2');
       return ['older-life', 'replayed', 'bad-tag'].every((reason) => (drops.get(reason) ?? 0) > 99);
     });
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'peer-runs-it');
     await pair.untilRuns('node1', 'node2');
     expect(pair.starts()).toEqual(['node1', 'node2', 'node1']);
 
     // What can not be verified may come from a living node with another key: that is no silence.
     await pair.powerOff('node1');
-    await waitFor('node2 says why it waits', async () =>
-      (await pair.must('node2', 'explain', serviceName)).includes('auth-failing (node1)'),
-    );
-    await delay(quietMs);
+    await pair.untilPeer('node2', 'node1', 'silent');
+    await pair.untilRefuses('node2', 'auth-failing');
     expect(pair.starts()).toEqual(['node1', 'node2', 'node1']);
 
     intruder.alterNothing();

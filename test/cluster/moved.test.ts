@@ -1,11 +1,7 @@
 /** A person moves a service by hand, past all daemons, while the cluster is frozen. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, type Pair} from './kit/pair.ts';
-
-/** Long enough for several beats, probes and graces: what could happen has happened. */
-const quietMs = 4_000;
 
 async function moveByHand(pair: Pair, from: string, to: string): Promise<void> {
   await pair.node(from).must([pair.service.script, 'stop']);
@@ -20,7 +16,7 @@ describe('a service that is moved by hand while all is frozen', () => {
     await moveByHand(pair, 'node1', 'node2');
     await pair.must('node1', 'unfreeze', '--all');
     await pair.untilRuns('node2', 'node1');
-    await delay(quietMs);
+    await pair.untilRefuses('node1', 'peer-runs-it');
     expect(pair.holders()).toEqual(['node2']);
     expect(pair.starts()).toEqual(['node1', 'node2']);
     expect(pair.doubleOwners()).toEqual([]);
@@ -35,10 +31,10 @@ describe('a service that is moved by hand while all is frozen', () => {
     await moveByHand(pair, 'node1', 'node2');
     await pair.must('node1', 'unfreeze', '--node', 'node1');
     await pair.untilRuns('node2', 'node1');
-    await delay(quietMs);
+    await pair.untilRefuses('node1', 'peer-runs-it');
     await pair.must('node1', 'unfreeze', '--node', 'node2');
-    await delay(quietMs);
     await pair.untilRuns('node2', 'node1');
+    await pair.untilRefuses('node1', 'peer-runs-it');
     expect(pair.starts()).toEqual(['node1', 'node2']);
     expect(pair.doubleOwners()).toEqual([]);
   });

@@ -23,14 +23,6 @@ function expectUndisturbed(pair: Pair): void {
   expect(pair.doubleOwners()).toEqual([]);
 }
 
-async function untilNode(pair: Pair, asked: string, other: string, state: string): Promise<void> {
-  await waitFor(`${asked} sees ${other} ${state}`, async () => {
-    const seen = (await pair.status(asked)).nodes[other]?.state;
-    if (seen !== state) throw new Error(`it sees ${String(seen)}`);
-    return true;
-  });
-}
-
 async function untilAlarm(pair: Pair, name: string, code: string): Promise<void> {
   await waitFor(`${name} raises ${code}`, async () => {
     const {codes} = await pair.status(name);
@@ -47,7 +39,7 @@ describe('links', () => {
     await delay(quietMs); // a takeover that must not happen can only be waited for
     expectUndisturbed(pair);
     await pair.cluster.network.heal();
-    await untilNode(pair, 'node2', 'node1', 'alive');
+    await pair.untilPeer('node2', 'node1', 'alive');
     await pair.untilRuns('node1', 'node2');
     expectUndisturbed(pair);
   });
@@ -56,7 +48,7 @@ describe('links', () => {
     await running(pair);
     await pair.cluster.network.isolate('node2');
     await untilAlarm(pair, 'node2', 'JEOPARDY');
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'peer-runs-it');
     expectUndisturbed(pair);
   });
 
@@ -74,11 +66,11 @@ describe('links', () => {
   pairTest('heard one way only: DEGRADED, and no takeover', {}, async (pair) => {
     await running(pair);
     await pair.cluster.network.impair({from: 'node2', to: 'node1'});
-    await untilNode(pair, 'node2', 'node1', 'degraded');
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilPeer('node2', 'node1', 'degraded');
+    await pair.untilRefuses('node2', 'peer-runs-it');
     expectUndisturbed(pair);
     await pair.cluster.network.heal();
-    await untilNode(pair, 'node2', 'node1', 'alive');
+    await pair.untilPeer('node2', 'node1', 'alive');
   });
 
   pairTest('that forget the groups are heard by copies', {disk: 'none'}, async (pair) => {
@@ -131,7 +123,7 @@ describe('a total partition', () => {
 
     pair.cluster.disk.heal('node1');
     await pair.cluster.network.heal();
-    await untilNode(pair, 'node1', 'node2', 'alive');
+    await pair.untilPeer('node1', 'node2', 'alive');
     await pair.untilRuns('node2', 'node1');
     expect(pair.starts()).toEqual(['node1', 'node2']);
     expect(pair.doubleOwners()).toEqual([]);

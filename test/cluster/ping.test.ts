@@ -1,12 +1,9 @@
 /** Ping targets: a node that is cut off takes nothing over, though its cables have carrier. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
 
-/** Longer than dead time and grace together: what could happen has happened. */
-const quietMs = 8_000;
 const gateway = {name: 'gateway', number: 99, address: '10.50.0.99'};
 const options: PairOptions = {
   disk: 'none',
@@ -34,7 +31,7 @@ describe('ping targets', () => {
     await pair.cluster.network.isolate('node2');
     await untilAlarms(pair, 'node2', 'PEER_SILENT');
     await untilAlarms(pair, 'node2', 'PING_UNANSWERED');
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'ping-unanswered');
     expect(pair.starts()).toEqual(['node1']);
     expect(pair.doubleOwners()).toEqual([]);
     expect(await pair.must('node2', 'explain', serviceName)).toContain('ping-unanswered');

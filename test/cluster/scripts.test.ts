@@ -1,11 +1,8 @@
 /** Scripts that hang, lie, or fail half way: what they leave is never taken for stopped. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, serviceName, untilCleared, type Pair} from './kit/pair.ts';
 
-/** Long enough for several beats, probes and graces: what could happen has happened. */
-const quietMs = 4_000;
 const brief = {timeout: '2s'};
 
 /** Which of its starts and stops still run. The monitor calls it too, to ask for its status. */
@@ -27,7 +24,7 @@ describe('a stop', () => {
       pair.service.spoil('node1', 'stop', trouble);
       expect((await pair.ha('node1', 'switch', serviceName, '--to', 'node2')).code).toBe(1);
       await pair.untilState('node1', 'STOP_FAILED');
-      await delay(quietMs); // a start that must not happen can only be waited for
+      await pair.untilRefuses('node2', 'peer-stop-failed');
       expect(pair.starts()).toEqual(['node1']);
       expect(await scriptsOn(pair, 'node1')).toBe('');
 

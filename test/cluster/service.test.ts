@@ -1,12 +1,8 @@
 /** A service that fails, by itself or by its scripts, while nodes and links are in order. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, serviceName, untilCleared, type Pair} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
-
-/** Long enough for several beats, probes and graces: what could happen has happened. */
-const quietMs = 4_000;
 
 async function running(pair: Pair): Promise<void> {
   await pair.start();
@@ -64,7 +60,7 @@ describe('a stop that fails', () => {
     const failed = await pair.ha('node1', 'switch', serviceName, '--to', 'node2');
     expect(failed.code).toBe(1);
     await pair.untilState('node1', 'STOP_FAILED');
-    await delay(quietMs); // a start that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'peer-stop-failed');
     expect(pair.starts()).toEqual(['node1']);
     expect((await pair.status('node1')).codes).toContain('STOP_FAILED');
     const takeover = await pair.ha('node2', 'takeover', serviceName, '--yes');

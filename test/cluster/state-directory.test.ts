@@ -2,15 +2,12 @@
 
 import {cpSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, serviceName} from './kit/pair.ts';
 import type {Pair} from './kit/pair.ts';
 import {must} from './harness/command.ts';
 import {waitFor} from './harness/wait-for.ts';
 
-/** Longer than dead time, lease and grace of these tests together. */
-const quietMs = 8_000;
 const state = '/var/lib/ha';
 
 describe('a full disk', () => {
@@ -25,7 +22,7 @@ describe('a full disk', () => {
     await waitFor('node2 can not write down that it takes over', async () =>
       (await pair.status('node2')).codes.includes('PERSIST_FAILED'),
     );
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'journal-refused');
     expect(pair.starts()).toEqual(['node1']);
 
     await node.must(['rm', `${state}/rest`]);
@@ -107,7 +104,7 @@ describe('the state of a former life', () => {
     await pair.node('node2').powerOn();
     await pair.start('node2');
     await pair.untilState('node2', 'FROZEN_STOP');
-    await delay(quietMs); // a start that must not happen can only be waited for
+    await pair.untilPeer('node2', 'node1', 'silent');
     expect(pair.starts()).toEqual(['node1']);
     expect(await pair.must('node2', 'explain', serviceName)).toContain('facts.json is damaged');
     await pair.must('node2', 'unfreeze', serviceName, '--node', 'node2');

@@ -3,7 +3,6 @@
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
-import {waitFor} from './harness/wait-for.ts';
 
 /**
  * Longer than dead time, lease and grace of these tests together: what could happen has happened.
@@ -15,15 +14,6 @@ async function running(pair: Pair): Promise<void> {
   await pair.start();
   await pair.untilRuns('node1', 'node2');
   expect(pair.holders()).toEqual(['node1']);
-}
-
-/** The other node is known to be silent, and the service waits here for that reason. */
-async function untilWaiting(pair: Pair, name: string, reason: string): Promise<void> {
-  await waitFor(`${name} waits because of ${reason}`, async () => {
-    const seen = (await pair.status(name)).reasonOf(serviceName, name);
-    if (seen !== reason) throw new Error(`it says ${seen}`);
-    return true;
-  });
 }
 
 describe('a node that loses power', () => {
@@ -46,7 +36,7 @@ describe('a node that loses power', () => {
   pairTest('is not taken over from on silence alone', {disk: 'none'}, async (pair) => {
     await running(pair);
     await pair.powerOff('node1');
-    await untilWaiting(pair, 'node2', 'peer-not-proven-dead');
+    await pair.untilRefuses('node2', 'peer-not-proven-dead');
     await delay(quietMs); // a takeover that must not happen can only be waited for
     expect(pair.holders()).toEqual([]);
     expect(pair.starts()).toEqual(['node1']);
@@ -75,10 +65,8 @@ describe('a node that loses power', () => {
     await pair.must('node1', 'freeze', serviceName, '--why', 'test');
     await pair.untilState('node1', 'FROZEN_START');
     await pair.powerOff('node1');
-    await waitFor('node2 knows that node1 is gone', async () =>
-      ['silent', 'dead'].includes((await pair.status('node2')).nodes['node1']?.state ?? ''),
-    );
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilPeer('node2', 'node1', 'silent');
+    await pair.untilState('node2', 'FROZEN_STOP');
     expect(pair.starts()).toEqual(['node1']);
   });
 });
@@ -160,8 +148,7 @@ describe('both nodes', () => {
       await pair.powerOff('node2');
       await pair.node('node2').powerOn();
       await pair.start('node2');
-      await untilWaiting(pair, 'node2', 'peer-not-proven-dead');
-      await delay(quietMs); // a takeover that must not happen can only be waited for
+      await pair.untilRefuses('node2', 'peer-not-proven-dead');
       expect(pair.starts()).toEqual(['node1']);
       await pair.must('node2', 'confirm-dead', 'node1', '--i-have-checked');
       await pair.untilState('node2', 'STARTED');

@@ -1,13 +1,10 @@
 /** A path that leads to the heartbeat disk of another cluster, as after a slip on the array. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {diskPath} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {makeSecret, pairTest, type Pair} from './kit/pair.ts';
 
-/** Longer than dead time, lease and grace of these tests together. */
-const quietMs = 10_000;
 const other = '/run/other';
 
 /** One more daemon on node2, of a cluster that knows nothing of ours, with the slot of node1. */
@@ -34,7 +31,7 @@ describe('the heartbeat disk', () => {
       return links.some(({fault}) => fault?.includes('another program wrote to the slot') === true);
     });
     await pair.powerOff('node1');
-    await delay(quietMs); // a takeover that must not happen can only be waited for
+    await pair.untilRefuses('node2', 'disk-unreadable');
     const said = (await pair.ha('node2', 'status')).stdout;
     expect(said).toContain('hb#9 proves nothing: the slot of node1 belongs to another cluster');
     expect(pair.starts()).toEqual(['node1']);

@@ -5,6 +5,8 @@
  */
 
 import {randomBytes} from 'node:crypto';
+import type {NodeState} from '../../../src/engine/state/view.ts';
+import type {ReasonCode} from '../../../src/kernel/reasons.ts';
 import type {CommandResult} from '../harness/command.ts';
 import type {Cluster} from '../harness/cluster.ts';
 import {clusterTest} from '../harness/cluster-test.ts';
@@ -166,6 +168,24 @@ export class Pair {
     await waitFor(`${serviceName} is ${state} on ${asked}`, async () => {
       const seen = (await this.status(asked)).stateOf(serviceName, asked);
       if (seen !== state) throw new Error(`${serviceName} is ${seen} on ${asked}`);
+      return true;
+    });
+  }
+
+  /** Waits until `asked` has decided against a start of the service, for that reason. */
+  async untilRefuses(asked: string, reason: ReasonCode): Promise<void> {
+    await waitFor(`${asked} does not start ${serviceName} because of ${reason}`, async () => {
+      const seen = (await this.status(asked)).reasonOf(serviceName, asked);
+      if (seen !== reason) throw new Error(`it says ${seen}`);
+      return true;
+    });
+  }
+
+  /** Waits until `asked` sees the node `other` in that state. */
+  async untilPeer(asked: string, other: string, state: NodeState): Promise<void> {
+    await waitFor(`${asked} sees ${other} ${state}`, async () => {
+      const seen = (await this.status(asked)).nodes[other]?.state;
+      if (seen !== state) throw new Error(`it sees ${String(seen)}`);
       return true;
     });
   }

@@ -34,6 +34,7 @@ export interface StatusJson {
       {
         readonly state: string;
         readonly incarnation: number;
+        readonly heardAgeMs: number | null;
         readonly fence?: {readonly seenOn?: boolean | null} | null;
       }
     >
