@@ -6,7 +6,8 @@
 
 import type {PlanOutcome, PlanStep, StepOutcome} from './types.ts';
 
-interface End {
+/** How a step has ended. `outcome` is null if the action was cancelled before the step began. */
+export interface StepEnd {
   readonly step: PlanStep;
   readonly outcome: StepOutcome | null;
 }
@@ -19,7 +20,7 @@ interface End {
  */
 export function withRefusal<Ended extends Omit<PlanOutcome, 'durationMs'>>(
   ended: Ended,
-  ends: readonly End[],
+  ends: readonly StepEnd[],
 ): Ended {
   const failed = ends.filter(({step, outcome}) => outcome?.kind !== 'done' && !step.optional);
   const isRefused = failed.every(({outcome}) => outcome?.untouched === true);

@@ -1,3 +1,5 @@
+import {wait, type Work} from '../kernel/work.ts';
+
 /**
  * Blocks all starts after a stall, until the daemon has read all waiting messages (docs/safety.md).
  * A start that was decided before the stall may be wrong now. So the engine checks each waiting
@@ -30,13 +32,8 @@ export class StartGate {
     for (const goOn of this.#waiting.splice(0)) goOn();
   }
 
-  /** Calls `goOn` as soon as starts are allowed again. */
-  onOpen(goOn: () => void): void {
-    this.#waiting.push(goOn);
-  }
-
-  /** Resolves as soon as starts are allowed again. */
-  opened(): Promise<void> {
-    return new Promise((resolve) => this.onOpen(resolve));
+  /** Waits until starts are allowed. It checks again, because a new stall may have come since. */
+  *pass(): Work<void> {
+    while (this.#isShut) yield* wait<void>((resume) => this.#waiting.push(resume));
   }
 }

@@ -1,3 +1,5 @@
+import {wait, type Work} from './work.ts';
+
 /**
  * Limits how many functions run at the same time. Further ones wait, and start in the order of
  * their calls.
@@ -19,17 +21,33 @@ export class Places {
 
   /** Runs `work` as soon as the limit allows it. */
   async within<Value>(work: () => Promise<Value>): Promise<Value> {
-    if (this.#takenCount >= this.#placesMax) {
-      await new Promise<void>((resolve) => {
-        this.#waiting.push(resolve);
-      });
-    } else this.#takenCount += 1;
+    if (!this.#takeFree()) await new Promise<void>((resolve) => void this.#waiting.push(resolve));
     try {
       return await work();
     } finally {
-      this.#takenCount -= 1;
-      this.#letIn();
+      this.#leave();
     }
+  }
+
+  /** Like `within`, for a coroutine. */
+  *during<Value>(work: Work<Value>): Work<Value> {
+    if (!this.#takeFree()) yield* wait<void>((resume) => this.#waiting.push(resume));
+    try {
+      return yield* work;
+    } finally {
+      this.#leave();
+    }
+  }
+
+  #takeFree(): boolean {
+    if (this.#takenCount >= this.#placesMax) return false;
+    this.#takenCount += 1;
+    return true;
+  }
+
+  #leave(): void {
+    this.#takenCount -= 1;
+    this.#letIn();
   }
 
   /**

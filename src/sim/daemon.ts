@@ -1,20 +1,21 @@
 /**
- * One run of a simulated daemon, from start to exit. It uses the real engine. When the daemon
- * resumes after a pause, it behaves like Node.js: overdue timers run first, then the inputs that
- * arrived during the pause.
+ * One run of a simulated daemon, from start to exit. It uses the real engine, executor and runner.
+ * When the daemon resumes after a pause, it behaves like Node.js: overdue timers run first, then
+ * the inputs that arrived during the pause.
  */
 
+import {WriteAheadExecutor} from '../engine/executor.ts';
 import {createEngine, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../engine/state/types.ts';
 import {isPlacedByLoad} from '../config/placement.ts';
 import type {LinkId} from '../kernel/ids.ts';
-import {SimExecutor} from './executor.ts';
 import {SimLeftovers} from './leftovers.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import {Roughness} from './rough.ts';
 import {SimShell, type ShellProcess} from './shell.ts';
 import {beginSenses} from './senses.ts';
+import {StorageWrites} from './storage-writes.ts';
 
 /** The date on which the simulated machines boot. It is only used to display dates. */
 export const wallOffsetMs = 1_767_225_600_000;
@@ -25,7 +26,7 @@ const latenessMsMax = 3;
 export class Daemon implements ShellProcess {
   readonly engine: Engine;
   readonly #ports: DaemonPorts;
-  readonly #executor: SimExecutor;
+  readonly #executor: WriteAheadExecutor;
   readonly #shell: SimShell;
   /**
    * Unblocks service starts. After a pause, starts are blocked until the daemon has read and
@@ -36,6 +37,7 @@ export class Daemon implements ShellProcess {
   readonly #inbox: Input[] = [];
   readonly #lateTimers: (() => void)[] = [];
   readonly #waiting: (() => void)[] = [];
+  readonly #soon: (() => void)[] = [];
   readonly #bootId: string;
   #packetsWaiting = 0;
   #working = false;
@@ -48,16 +50,17 @@ export class Daemon implements ShellProcess {
     const {machine, config, auth} = ports;
     this.#bootId = machine.bootId;
     this.#rough = new Roughness(ports.rough);
-    this.#executor = new SimExecutor({
-      life: this,
-      storage: machine.storage,
+    this.#executor = new WriteAheadExecutor({
+      timers: this,
+      storage: new StorageWrites(this, machine.storage, (effect) =>
+        ports.observer.onDurable(machine.node, effect, ports.clock.nowMs()),
+      ),
       perform: (effect) => this.#shell.perform(effect),
       dropped: (effect) => this.#shell.dropped(effect),
       storageState: (failed, detail) => {
         ports.observer.onStorage(machine.node, failed, ports.clock.nowMs());
         this.give({type: 'storage-state', failed, detail});
       },
-      onDurable: (effect) => ports.observer.onDurable(machine.node, effect, ports.clock.nowMs()),
     });
     const leftovers = new SimLeftovers({
       life: this,
@@ -107,12 +110,27 @@ export class Daemon implements ShellProcess {
 
   later(ms: number, run: () => void): () => void {
     const {clock, machine} = this.#ports;
+    let isCancelled = false;
     const due = (): void => {
-      if (this.#dead) return;
-      if (this.#paused) this.#lateTimers.push(run);
+      if (this.#dead || isCancelled) return;
+      if (this.#paused) this.#lateTimers.push(due);
       else this.#turn(run);
     };
-    return clock.at(clock.nowMs() + ms / machine.rate, due);
+    const cancel = clock.at(clock.nowMs() + ms / machine.rate, due);
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
+  }
+
+  soon(run: () => void): void {
+    this.#soon.push(run);
+    if (!this.#working) this.#turn(noop);
+  }
+
+  /** What a real daemon would log and survive is a defect, and ends the simulation. */
+  onFault(_place: string, error: unknown): void {
+    throw error;
   }
 
   event(run: () => void): void {
@@ -182,7 +200,7 @@ export class Daemon implements ShellProcess {
     this.#packetsWaiting = 0;
     this.#armedMs = Infinity;
     this.#turn(() => this.#tickIfDue());
-    for (const run of this.#lateTimers.splice(0)) this.#turn(run);
+    for (const due of this.#lateTimers.splice(0)) due();
     for (const run of this.#waiting.splice(0)) this.#turn(run);
   }
 
@@ -208,13 +226,20 @@ export class Daemon implements ShellProcess {
     }
     this.#working = true;
     run();
+    this.#runSoon();
     for (let input = this.#inbox.shift(); input !== undefined; input = this.#inbox.shift()) {
       this.#tickIfDue();
+      this.#runSoon();
       if (this.#dead) break;
       this.#step(input);
+      this.#runSoon();
     }
     this.#working = false;
     this.#arm();
+  }
+
+  #runSoon(): void {
+    while (this.#soon.length > 0 && !this.#dead) this.#soon.shift()!();
   }
 
   #tickIfDue(): void {

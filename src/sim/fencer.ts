@@ -13,8 +13,7 @@ import type {FenceReport, PowerState} from '../failover/types.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import type {BmcAction, BmcAnswer, SimBmc} from './bmc.ts';
 import type {Life} from './life.ts';
-import {drive, wait} from './work.ts';
-import type {Work} from './work.ts';
+import {drive, wait, type Work} from '../kernel/work.ts';
 
 export interface FencerPorts {
   readonly life: Life;
@@ -48,7 +47,7 @@ export class SimFencer {
     const [first] = this.#ports.fences(node);
     if (known && first !== undefined) this.#seenOn.note(first, 'on');
     const begunMs = life.nowMs();
-    drive(this.#run(node), ({off, level, detail}) => {
+    drive(this.#ports.life, this.#run(node), ({off, level, detail}) => {
       const report = {off, level, detail, durationMs: life.nowMs() - begunMs};
       this.#ports.onReport(node, report);
       life.event(() => this.#ports.give({type: 'fence-result', node, attempt, report}));
@@ -70,7 +69,7 @@ export class SimFencer {
       life.event(() => give({type: 'power', node, attempt, state}));
     };
     if (fence === undefined) tell(null);
-    else drive(this.#ask(fence, 'status', life.nowMs() + fence.timeoutMs), tell);
+    else drive(this.#ports.life, this.#ask(fence, 'status', life.nowMs() + fence.timeoutMs), tell);
   }
 
   *#run(node: NodeName): Work<Omit<FenceReport, 'durationMs'>> {

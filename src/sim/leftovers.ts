@@ -8,12 +8,11 @@
 import type {ClusterConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
 import {killGraceMs, unkillableMs} from '../kernel/ending.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import {resourceId, serviceName, type ServiceName} from '../kernel/ids.ts';
+import {wait, type Work} from '../kernel/work.ts';
 import type {Machine} from './machine.ts';
 import type {Resource} from './resource.ts';
 import type {Life} from './life.ts';
-import {wait} from './work.ts';
-import type {Work} from './work.ts';
 
 export interface LeftoverPorts {
   readonly life: Life;
@@ -56,7 +55,11 @@ export class SimLeftovers {
     return new Map([...this.#remains].map(([name, {kind}]) => [name, kind]));
   }
 
-  has(resource: Resource): boolean {
+  /** True if a script of the resource may be left. `key` is `SERVICE/RID`. */
+  has(key: string): boolean {
+    if (this.#remains.size === 0) return false;
+    const [service = '', rid = ''] = key.split('/');
+    const resource = this.#ports.machine.resource(serviceName(service), resourceId(rid));
     return [...this.#remains.values()].some(({left}) => left.includes(resource));
   }
 

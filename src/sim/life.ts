@@ -1,12 +1,9 @@
 /** What the code of a simulated daemon needs from its process: a clock, timers and events. */
 
-export interface Life {
-  nowMs(): number;
-  /**
-   * Sets a timer in the daemon process. The timer is delayed while the process is paused, and never
-   * fires after the process has exited.
-   */
-  later(ms: number, run: () => void): () => void;
+import type {Runtime} from '../kernel/work.ts';
+
+/** Timers are delayed while the process is paused, and never fire after it has exited. */
+export interface Life extends Runtime {
   /**
    * Delivers an external event to the daemon, such as a completed write. Delivery is delayed while
    * the process is paused.

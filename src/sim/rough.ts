@@ -1,6 +1,6 @@
 /**
  * Provokes events in a simulated daemon that would otherwise be rare: late and reordered results,
- * refused starts, and lost packets.
+ * refused starts, failing triggers, and lost packets.
  */
 
 import type {Input} from '../engine/state/types.ts';
@@ -22,6 +22,7 @@ const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
 const latePercent = 10;
 const lateMsMax = 1_500;
 const refusedPercent = 3;
+const triggerPercent = 20;
 const lostPercent = 3;
 /**
  * Maximum number of packets that are queued while the daemon is paused. The rest are dropped. The
@@ -54,6 +55,10 @@ export class Roughness {
 
   refusesStart(): boolean {
     return this.#chance?.percent(refusedPercent) === true;
+  }
+
+  failsTrigger(): boolean {
+    return this.#chance?.percent(triggerPercent) === true;
   }
 
   losesFrame(): boolean {

@@ -5,26 +5,6 @@ import {actionMsMax} from '../kernel/ending.ts';
 import type {Exit, Resource} from './resource.ts';
 import type {Life} from './life.ts';
 
-/** Cancels a script, like AbortSignal in the real program. */
-export class Signal {
-  #aborted = false;
-  readonly #listeners: (() => void)[] = [];
-
-  get aborted(): boolean {
-    return this.#aborted;
-  }
-
-  abort(): void {
-    if (this.#aborted) return;
-    this.#aborted = true;
-    for (const listener of this.#listeners) listener();
-  }
-
-  onAbort(listener: () => void): void {
-    this.#listeners.push(listener);
-  }
-}
-
 /** The outcome of a script call. `unended` means that the script is stuck in the kernel. */
 export type Ending = Exit | 'timed-out' | 'aborted' | 'unended';
 
@@ -33,7 +13,7 @@ export interface ScriptCall {
   readonly resource: Resource;
   readonly action: 'start' | 'stop';
   readonly deadlineMs: number;
-  readonly signal: Signal;
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -60,7 +40,7 @@ export function callScript(call: ScriptCall, resume: (ending: Ending) => void): 
     life.later(actionMsMax(deadlineMs) - deadlineMs, () => settle('unended'));
   };
   life.later(deadlineMs, () => end('timed-out'));
-  signal.onAbort(() => end('aborted'));
+  signal.addEventListener('abort', () => end('aborted'));
 }
 
 export const refusal = 'the check script refused the start';

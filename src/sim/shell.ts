@@ -2,16 +2,16 @@
 
 import type {ArbiterQuestion} from '../arbitration/arbiter.ts';
 import type {Input} from '../engine/state/types.ts';
+import type {OutwardEffect} from '../engine/executor.ts';
 import {unrecordedAnswer} from '../engine/commands/unrecorded.ts';
 import type {ActionPlan} from '../failover/types.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import type {SharedDisk} from './disk.ts';
-import type {OutwardEffect} from './executor.ts';
 import {SimFencer} from './fencer.ts';
 import type {SimLeftovers} from './leftovers.ts';
 import type {Life} from './life.ts';
+import {LocalServices} from './local-services.ts';
 import type {Roughness} from './rough.ts';
-import {SimRunner} from './runner.ts';
 import {Servant} from './servant.ts';
 
 /** The duration of a call to the watchdog's driver, ms. */
@@ -26,11 +26,10 @@ export interface ShellProcess extends Life {
 }
 
 export class SimShell {
-  readonly runner: SimRunner;
+  readonly runner: LocalServices;
   readonly #process: ShellProcess;
   readonly #ports: DaemonPorts;
   readonly #rough: Roughness;
-  readonly #leftovers: SimLeftovers;
   readonly #bootId: string;
   readonly #fencer: SimFencer;
   readonly #servants: readonly Servant[];
@@ -43,9 +42,8 @@ export class SimShell {
     this.#process = process;
     this.#ports = ports;
     this.#rough = own.rough;
-    this.#leftovers = own.leftovers;
     this.#bootId = ports.machine.bootId;
-    this.runner = this.#createRunner();
+    this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
     this.#servants = ports.disks.map((disk) => this.#createServant(disk));
   }
@@ -73,7 +71,7 @@ export class SimShell {
         return;
       }
       case 'look-for-obstacle':
-        this.runner.lookForObstacle(effect.service, effect.refusedBy);
+        this.#lookForObstacle(effect);
         return;
       case 'run-plan': {
         const {plan} = effect;
@@ -118,6 +116,11 @@ export class SimShell {
       case 'notice':
       case 'progress':
     }
+  }
+
+  #lookForObstacle(effect: OutwardEffect & {type: 'look-for-obstacle'}): void {
+    const service = this.#ports.config.services.find(({name}) => name === effect.service);
+    if (service !== undefined) this.runner.lookForObstacle({...effect, service});
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
@@ -229,24 +232,5 @@ export class SimShell {
       onReport: (node, report) => observer.onFenceEnd(machine.node, node, report, clock.nowMs()),
       give: (input) => this.#process.give(input),
     });
-  }
-
-  #createRunner(): SimRunner {
-    const {machine, observer, clock, parallelMax} = this.#ports;
-    return new SimRunner(
-      {
-        life: this.#process,
-        leftovers: this.#leftovers,
-        resource: (service, rid) => machine.resource(service, rid),
-        onProgress: (progress) => this.#process.give({type: 'plan-progress', progress}),
-        onResult: (plan, outcome) =>
-          this.#process.give({type: 'plan-result', plan: plan.id, service: plan.service, outcome}),
-        onProbe: (service, probe) => this.#process.give({type: 'probe-result', service, probe}),
-        onObstacle: (service, detail) => this.#process.give({type: 'obstacle', service, detail}),
-        onAction: (plan, action, rid) =>
-          observer.onScript({node: machine.node, plan, action, rid, atMs: clock.nowMs()}),
-      },
-      parallelMax,
-    );
   }
 }

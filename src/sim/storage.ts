@@ -5,18 +5,16 @@
 
 import type {Chance} from '../kernel/chance.ts';
 import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {DurableEffect} from '../engine/executor.ts';
 import {frozenFacts, traceServices} from '../engine/service/lost-facts.ts';
 import type {DurableFacts, NodeFacts, ServiceFacts} from '../engine/state/saved-state.ts';
-import type {Effect, RecordEntry} from '../engine/state/types.ts';
+import type {RecordEntry} from '../engine/state/types.ts';
 import {nextIncarnation} from '../heartbeat/next-life.ts';
 import type {ServiceName} from '../kernel/ids.ts';
 
 export type StorageMode = 'ok' | 'full' | 'slow';
 
-export type DurableEffect = Extract<
-  Effect,
-  {readonly type: 'record' | 'persist-service' | 'persist-node'}
->;
+export type {DurableEffect};
 
 const imagesMax = 128;
 const imageEveryMs = 1_000;

@@ -1,337 +1,63 @@
-/**
- * Carries out the engine's decisions in order, with write-ahead logging: a decision's journal
- * record must be on disk BEFORE the decision is carried out. Pending records are written in
- * batches.
- *
- * Heartbeats have no record and never wait for the disk, so a hung disk does not make the node look
- * dead.
- *
- * If a journal write fails or times out, the decisions that depend on it are dropped, and this is
- * reported. The write is retried until it succeeds.
- */
+/** The executor (engine/executor.ts) as the daemon uses it: with the real clock and disk. */
 
 import {apart, settled} from '../../drivers/host/faults.ts';
-import {SlotOrder} from '../../engine/turn/slot-order.ts';
+import {hostRuntime} from '../../drivers/host/runtime.ts';
+import {WriteAheadExecutor} from '../../engine/executor.ts';
+import type {ExecutorLimits, ExecutorPorts} from '../../engine/executor.ts';
 import type {Effect} from '../../engine/state/types.ts';
-import {assert} from '../../kernel/assert.ts';
 import type {HaError} from '../../kernel/result.ts';
+import type {Timers} from '../../kernel/work.ts';
 import {inCore} from '../process/core-fault.ts';
-import type {CommitOutcome, DurableEffect, Storage} from '../saved-state/storage.ts';
+import type {Storage} from '../saved-state/storage.ts';
 
-export type OutwardEffect = Exclude<Effect, DurableEffect>;
+export type {OutwardEffect} from '../../engine/executor.ts';
 
-export interface ExecutorPorts {
-  readonly storage: Storage;
-  /** Carries out a decision. Must neither throw nor wait. */
-  perform(effect: OutwardEffect): void;
-  /**
-   * Called in place of `perform` for a decision that depends on records that could not be written
-   * to disk.
-   */
-  dropped(effect: OutwardEffect, error: HaError): void;
-  storageState(failed: boolean, detail: string): void;
-}
+/** An error in the executor ends the daemon, like one in the engine. */
+const timers: Timers = {
+  nowMs: () => hostRuntime.nowMs(),
+  later: (ms, run) => hostRuntime.later(ms, () => inCore(run)),
+  soon: (run) => hostRuntime.soon(() => inCore(run)),
+};
 
-export interface ExecutorLimits {
-  /** A disk write counts as failed if it takes longer than this many ms. Default 5,000. */
-  readonly commitMsMax: number;
-  /** The pause before the next attempt to write, ms. Default 2,000. */
-  readonly retryMs: number;
-  /**
-   * Maximum number of batches that may wait for the disk. A batch holds the decisions from one
-   * engine input. If more are waiting, the disk counts as failed. Default 4,096.
-   */
-  readonly waitingMax: number;
-}
-
-const defaultLimits: ExecutorLimits = {commitMsMax: 5_000, retryMs: 2_000, waitingMax: 4_096};
-/** Maximum number of records in one write, about 400 KB of journal. */
-const commitEffectsMax = 1_024;
-
-const keptInOrder: ReadonlySet<Effect['type']> = new Set(['run-plan', 'reply', 'progress', 'exit']);
-
-interface Batch {
-  readonly effects: readonly Effect[];
-  next: number;
-  outcome: CommitOutcome | 'none' | 'pending';
-  readonly done: (() => void) | undefined;
-}
-
-export class Executor {
-  readonly #ports: ExecutorPorts;
-  readonly #limits: ExecutorLimits;
-  readonly #waiting: Batch[] = [];
-  readonly #slots = new SlotOrder();
-  #committing = false;
-  #failure: HaError | null = null;
-  #lostCount = 0;
-  #retryTimer: NodeJS.Timeout | null = null;
-  #closed = false;
-
-  constructor(ports: ExecutorPorts, limits: Partial<ExecutorLimits> = {}) {
-    this.#ports = ports;
-    this.#limits = {...defaultLimits, ...limits};
+export class Executor extends WriteAheadExecutor {
+  constructor(
+    ports: Omit<ExecutorPorts, 'timers' | 'storage'> & {readonly storage: Storage},
+    limits: Partial<ExecutorLimits> = {},
+  ) {
+    super({...ports, timers, storage: withCallbacks(ports.storage)}, limits);
   }
 
-  /** The number of batches of decisions that wait for the disk. */
-  get waitingCount(): number {
-    return this.#waiting.length;
-  }
-
-  /**
-   * Carries out the decisions, each as soon as the journal records that precede it are on disk.
-   * `done` is called when the last decision was carried out or dropped.
-   */
-  submit(effects: readonly Effect[], done?: () => void): void {
-    const left = this.#passDirectly(effects);
-    if (left.length === 0) {
-      end(done);
-      return;
-    }
-    this.#waiting.push({effects: left, next: 0, outcome: 'none', done});
-    if (this.#waiting.length > this.#limits.waitingMax) {
-      this.#fail({
-        code: 'HA_STORAGE_BEHIND',
-        message:
-          `the disk that holds the state directory is too slow: ${this.#waiting.length} batches ` +
-          'of records are waiting to be written',
-      });
-    }
-    this.#pump();
-  }
-
-  /** Stops retrying failed writes. */
-  close(): void {
-    this.#closed = true;
-    if (this.#retryTimer !== null) clearTimeout(this.#retryTimer);
-    this.#retryTimer = null;
-  }
-
-  /**
-   * Carries out the decisions that do not need to wait for a journal write. Returns the other
-   * decisions in their original order.
-   */
-  #passDirectly(effects: readonly Effect[]): readonly Effect[] {
-    if (effects.some(isDurable)) return this.#withoutDrain(effects);
-    if (this.#waiting.length === 0) {
-      for (const effect of effects) this.#perform(effect);
-      return [];
-    }
-    const left: Effect[] = [];
-    let barred = false;
-    for (const effect of effects) {
-      if (!barred && this.#mayPass(effect)) {
-        this.#perform(effect);
-      } else {
-        left.push(effect);
-        barred ||= effect.type === 'run-plan' || effect.type === 'exit';
-      }
-    }
-    return left;
-  }
-
-  /**
-   * Carries out any `drain` (the engine's request to read all queued packets) immediately, and
-   * returns the remaining decisions. A drain must not wait for the disk, because the engine sends
-   * no heartbeats until the drain is done. A drain changes nothing, so it needs no journal record.
-   */
-  #withoutDrain(effects: readonly Effect[]): readonly Effect[] {
-    if (!effects.some((effect) => effect.type === 'drain')) return effects;
-    for (const effect of effects) if (effect.type === 'drain') this.#perform(effect);
-    return effects.filter((effect) => effect.type !== 'drain');
-  }
-
-  /**
-   * True if the decision can be carried out ahead of earlier decisions that are still waiting for a
-   * disk write. Starts, stops, replies and `exit` always keep their order. A cancellation keeps its
-   * order only if the start or stop that it cancels is still in the queue.
-   */
-  #mayPass(effect: Effect): boolean {
-    if (keptInOrder.has(effect.type)) return false;
-    if (effect.type !== 'abort-plan') return true;
-    return !this.#waiting.some((batch) => batch.effects.some((one) => runs(one, effect.plan)));
-  }
-
-  #pump(): void {
-    while (this.#waiting[0] !== undefined && this.#advance(this.#waiting[0])) {
-      end(this.#waiting.shift()?.done);
-    }
-  }
-
-  /**
-   * Carries out the effects of a batch in their order. Returns false if it has to pause until a
-   * journal record or saved state has been written to disk.
-   */
-  #advance(batch: Batch): boolean {
-    for (; batch.next < batch.effects.length; batch.next += 1) {
-      const effect = batch.effects[batch.next]!;
-      if (!isDurable(effect)) {
-        this.#perform(effect);
-        continue;
-      }
-      if (batch.outcome === 'none' && this.#failure === null) this.#commitSoon();
-      const error = this.#errorOf(batch, effect);
-      if (error === 'pending') return false;
-      if (error !== null) {
-        this.#drop(batch, error);
-        return true;
-      }
-    }
-    return true;
-  }
-
-  #errorOf(batch: Batch, effect: DurableEffect): HaError | null | 'pending' {
-    const {outcome} = batch;
-    if (outcome === 'none' && this.#failure !== null) return this.#failure;
-    if (outcome === 'none' || outcome === 'pending') return 'pending';
-    return effect.type === 'record' ? outcome.record : outcome.persist;
-  }
-
-  #drop(batch: Batch, error: HaError): void {
-    for (const effect of batch.effects.slice(batch.next)) {
-      if (isDurable(effect)) {
-        if (effect.type === 'record') this.#lostCount += 1;
-        this.#ports.storage.remember(effect);
-      } else {
-        this.#ports.dropped(effect, error);
-      }
-    }
-  }
-
-  /**
-   * Defers the write to the end of this event loop iteration, to batch all records that arrive
-   * until then.
-   */
-  #commitSoon(): void {
-    if (this.#committing) return;
-    this.#committing = true;
-    queueMicrotask(() => inCore(() => this.#commit()));
-  }
-
-  /**
-   * Writes the waiting records together. If there are too many for one write, the rest follows in
-   * the next one.
-   */
-  #commit(): void {
-    const batches: Batch[] = [];
-    const effects: DurableEffect[] = [];
-    for (const batch of this.#waiting) {
-      if (effects.length >= commitEffectsMax) break;
-      batches.push(batch);
-      batch.outcome = 'pending';
-      for (const effect of batch.effects) if (isDurable(effect)) effects.push(effect);
-    }
-    if (effects.length === 0) {
-      this.#committing = false; // Everything that waited was dropped meanwhile.
-      return;
-    }
-    const {commitMsMax} = this.#limits;
-    const late = setTimeout(() => {
-      const message = `a write to the state directory timed out after ${commitMsMax} ms`;
-      inCore(() => {
-        this.#fail({
-          code: 'HA_STORAGE_LATE',
-          message,
-          hint: 'Check the disk that holds the state directory.',
-        });
-        this.#pump();
-      });
-    }, commitMsMax);
-    void this.#tryCommit(effects).then((outcome) => {
-      clearTimeout(late);
-      inCore(() => {
-        this.#committing = false;
-        for (const batch of batches) if (batch.outcome === 'pending') batch.outcome = outcome;
-        const error = outcome.record ?? outcome.persist;
-        if (error !== null) this.#fail(error);
-        this.#pump();
-      });
-    });
-  }
-
-  /** Writes the records. If the write throws an error, none of them counts as written. */
-  #tryCommit(effects: readonly DurableEffect[]): Promise<CommitOutcome> {
-    return settled(
-      'a write to the state directory',
-      async () => this.#ports.storage.commit(effects),
-      (message) => {
-        const error = {code: 'HA_STORAGE_IO', message};
-        return {record: error, persist: error};
-      },
-    );
-  }
-
-  /**
-   * Marks the state directory as failed, and all pending records as not written. This is called
-   * when a write fails or times out, or when too many decisions are waiting for the disk.
-   */
-  #fail(error: HaError): void {
-    for (const batch of this.#waiting) {
-      if (batch.outcome === 'pending') batch.outcome = {record: error, persist: error};
-    }
-    if (this.#failure !== null || this.#closed) return;
-    this.#failure = error;
-    this.#ports.storageState(true, error.message);
-    this.#retryLater();
-  }
-
-  #retryLater(): void {
-    if (this.#closed) return;
-    this.#retryTimer = setTimeout(() => {
-      // If a write hangs, no second one is started, because it would hang too.
-      if (this.#committing) this.#retryLater();
-      else void this.#recover();
-    }, this.#limits.retryMs);
-  }
-
-  async #recover(): Promise<void> {
-    inCore(() => assert(!this.#committing, 'a write retry began during another write'));
-    this.#committing = true;
-    const lostCount = this.#lostCount;
-    const error = await settled<HaError | null>(
-      'a write to the state directory',
-      async () => this.#ports.storage.recover(lostCount),
-      (message) => ({code: 'HA_STORAGE_IO', message}),
-    );
-    this.#committing = false;
-    if (error !== null) {
-      this.#retryLater();
-      return;
-    }
-    this.#lostCount -= lostCount;
-    this.#failure = null;
-    inCore(() => {
-      const good = 'the state directory is writable again';
-      if (!this.#closed) this.#ports.storageState(false, good);
-      this.#pump();
-    });
-  }
-
-  #perform(effect: Effect): void {
-    assert(
-      !isDurable(effect),
-      'internal error: a record that must be saved was passed to code that does not save records',
-    );
-    if (effect.type === 'write-slot' && !this.#slots.take(effect)) return;
-    // If the state directory is not writable at the moment, the command that this reply answers
-    // might not have been carried out or saved. So pass the reply to `dropped` instead of
-    // `perform`. `dropped` still answers the client, and reports the storage error if necessary.
-    if (effect.type === 'reply' && this.#failure !== null) {
-      this.#ports.dropped(effect, this.#failure);
-    } else this.#ports.perform(effect);
+  override submit(effects: readonly Effect[], done?: () => void): void {
+    super.submit(effects, done && (() => apart('reporting that an input was processed', done)));
   }
 }
 
-function end(done: (() => void) | undefined): void {
-  if (done !== undefined) apart('reporting that an input was processed', done);
+function withCallbacks(storage: Storage): ExecutorPorts['storage'] {
+  return {
+    commit: (effects, done) =>
+      write(
+        () => storage.commit(effects),
+        (error) => ({record: error, persist: error}),
+        done,
+      ),
+    remember: (effect) => storage.remember(effect),
+    recover: (lostCount, done) =>
+      write(
+        () => storage.recover(lostCount),
+        (error) => error,
+        done,
+      ),
+  };
 }
 
-function isDurable(effect: Effect): effect is DurableEffect {
-  return (
-    effect.type === 'record' || effect.type === 'persist-service' || effect.type === 'persist-node'
+/** Runs a write. If it throws an error, nothing of it counts as written. */
+function write<Outcome>(
+  work: () => Promise<Outcome>,
+  failed: (error: HaError) => Outcome,
+  done: (outcome: Outcome) => void,
+): void {
+  const otherwise = (message: string): Outcome => failed({code: 'HA_STORAGE_IO', message});
+  void settled('a write to the state directory', work, otherwise).then((outcome) =>
+    inCore(() => done(outcome)),
   );
-}
-
-function runs(effect: Effect, plan: string): boolean {
-  return effect.type === 'run-plan' && effect.plan.id === plan;
 }

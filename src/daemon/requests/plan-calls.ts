@@ -4,8 +4,8 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {guarded} from '../../failover/io/act.ts';
-import {owes} from '../../failover/io/passive-copy.ts';
+import {askDriver} from '../../failover/io/runner.ts';
+import {owes} from '../../failover/run/passive-copy.ts';
 import {describePlan} from '../../failover/plan.ts';
 import type {ActionPlan, Driver, PlanStep, ResourceProbe} from '../../failover/types.ts';
 
@@ -43,10 +43,9 @@ async function callsOfStep(
   if (isDone && (action === 'start' || !(owesStop || owes(plan, probe))))
     return [`# already ${rests}`];
   const driver = driverFor(resource);
-  const signal = AbortSignal.timeout(probeMs);
-  const host = {signal, deadlineMs: probeMs, log: () => undefined};
-  const context = {service: config, epoch: plan.epoch, ...host};
-  const ask = async (): Promise<readonly string[]> =>
-    (await driver.foresee?.(resource, action, context)) ?? driver.describe(resource, action);
-  return guarded(ask, probeMs, (fault) => [`# ${fault}`]);
+  const context = {service: config, epoch: plan.epoch, deadlineMs: probeMs, log: () => undefined};
+  const ask = async (signal: AbortSignal): Promise<readonly string[]> =>
+    (await driver.foresee?.(resource, action, {...context, signal})) ??
+    driver.describe(resource, action);
+  return askDriver(ask, probeMs, (fault) => [`# ${fault}`]);
 }

@@ -3,30 +3,14 @@
  * writes, so doing them in sequence would double its wait.
  */
 
-import type {Effect} from '../../engine/state/types.ts';
+import type {CommitOutcome, DurableEffect} from '../../engine/executor.ts';
 import type {JournalFile} from '../../journal/io/journal-file.ts';
 import type {JournalEntry} from '../../journal/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {HaError} from '../../kernel/result.ts';
 import type {FactsStore} from './facts-store.ts';
 
-/**
- * Data that the engine wants on disk: a journal record, or the saved state of a service or of this
- * node. The daemon must write it before it carries out the related decision.
- */
-export type DurableEffect = Extract<
-  Effect,
-  {readonly type: 'record' | 'persist-service' | 'persist-node'}
->;
-
-/**
- * The result of a write. `record` is the error from writing the journal, and `persist` the error
- * from writing the saved state. Each is null on success.
- */
-export interface CommitOutcome {
-  readonly record: HaError | null;
-  readonly persist: HaError | null;
-}
+export type {CommitOutcome, DurableEffect};
 
 /**
  * Writes the journal and the facts to disk. The methods return errors, and their promises never

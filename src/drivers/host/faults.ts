@@ -6,6 +6,7 @@
  */
 
 import {channel} from 'node:diagnostics_channel';
+import {whyOf} from '../../kernel/work.ts';
 
 export interface Fault {
   /** What was running, in a few words. */
@@ -60,8 +61,4 @@ export function apart(place: string, work: () => unknown): void {
     async () => work(),
     () => undefined,
   );
-}
-
-function whyOf(place: string, error: unknown): string {
-  return `${place} failed: ${error instanceof Error ? error.message : String(error)}`;
 }

@@ -1,464 +1,86 @@
-/**
- * Runs starts and stops from a queue. Only a limited number run in parallel, and only one per
- * service. Stops have priority over starts, so a node can stop a service quickly even while a
- * thousand other services are starting.
- *
- * A start ends with a probe of its last resource. That probe is postponed while other starts are
- * queued, because it does not bring any service up sooner. The start is then called "parked".
- */
+/** The runner (run/runner.ts) as the daemon uses it: with the real clock, and with promises. */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {apart, settled} from '../../drivers/host/faults.ts';
-import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
-import {plansParallelMax, servicesMax} from '../../kernel/limits.ts';
-import type {
-  ActionPlan,
-  Driver,
-  PlanId,
-  PlanOutcome,
-  PlanProgress,
-  ServiceProbe,
-  StepOutcome,
-} from '../types.ts';
-import type {SeenUp} from '../probes-after-start.ts';
-import {look, type Lingering} from './act.ts';
-import {EarlyProbes} from './early-probes.ts';
-import {executePlan} from './execute.ts';
-import {findObstacle, type ObstacleQuestion} from './obstacles.ts';
-import {Prober} from './prober.ts';
-import {StartGate} from '../start-gate.ts';
-import {actorOf, type Execution} from './execution.ts';
+import {hostRuntime} from '../../drivers/host/runtime.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {awaited, promised} from '../../kernel/work.ts';
+import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
+import type {ObstacleQuestion} from '../run/obstacles.ts';
+import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
+import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
 
-export interface RunnerOptions {
+export type {ServiceLine} from '../run/runner.ts';
+
+/** The ports of the runner, with promises in place of work. */
+export interface RunnerOptions extends Omit<
+  RunnerPorts,
+  'runtime' | 'driverFor' | 'runTriggers' | 'leftovers'
+> {
   readonly driverFor: (resource: ResourceConfig) => Driver;
-  readonly onProgress: (progress: PlanProgress) => void;
-  /**
-   * Called exactly once for each action that was passed to `run`, even if the action was refused.
-   * Never called before `run` has returned.
-   */
-  readonly onResult: (plan: ActionPlan, outcome: PlanOutcome) => void;
-  readonly onLog: (line: ServiceLine) => void;
-  /**
-   * Runs the configured commands of a service, such as `pre_start` or `post_stop`. If a command
-   * fails and that must make the start or stop fail too, returns the result of that command.
-   * Otherwise returns null. If this function is absent, no commands are run.
-   */
-  readonly runTriggers?: Execution['runTriggers'];
-  /** Actions that the previous daemon began, and that may still be running. Default: none. */
+  readonly runTriggers?: (call: TriggerCall) => Promise<StepOutcome | null>;
   readonly leftovers?: RunnerLeftovers;
-  /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
-  readonly parallelMax?: number;
-  /**
-   * The final probe of a start is postponed so that queued starts can run first. After waiting this
-   * many ms, the probe gets priority over them. Default: 5,000.
-   */
-  readonly lookWaitsMsMax?: number;
-  /** Maximum number of waiting actions. Default: twice the maximum number of services. */
-  readonly queueMax?: number;
 }
 
 export interface RunnerLeftovers extends Lingering {
-  /**
-   * The previous daemon may have left actions of this service running. The promise resolves once
-   * this daemon has tried to kill them.
-   */
   settled(service: ServiceName): Promise<void>;
 }
 
-/** A line for the log of a service. It has no control characters and a limited length. */
-export interface ServiceLine {
-  readonly service: ServiceName;
-  /** The id of the resource. Null for a line about the service as a whole. */
-  readonly rid: ResourceId | null;
-  readonly level: 'info' | 'error';
-  readonly line: string;
-}
-
-export interface Runner {
-  /**
-   * Adds the action to the queue. The result is passed to `onResult`, even if the action is
-   * refused.
-   */
-  run(plan: ActionPlan, service: ServiceConfig): void;
-  /**
-   * Speeds up a start: probes its first resource while the daemon is still writing the decision to
-   * disk. This is safe, because a probe does not change the resource.
-   */
-  lookAhead(plan: ActionPlan, service: ServiceConfig): void;
-  /**
-   * Cancels a waiting or running action. A cancelled start of the service is undone. Returns false
-   * if there is no such action, or if it has already ended.
-   */
-  abort(plan: PlanId): boolean;
-  /** Probes every enabled resource, with a timeout. Never rejects. */
+/** See `PlanRunner`. No promise of it rejects. */
+export interface Runner extends Pick<
+  PlanRunner,
+  'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
+> {
   probe(service: ServiceConfig): Promise<ServiceProbe>;
-  /** Returns what would prevent a start now. Null if no obstacle is found. Never rejects. */
   obstacle(question: ObstacleQuestion): Promise<string | null>;
-  /**
-   * Call this after a stall, a period in which the daemon could not run. It blocks the start of
-   * further resources, and returns a function that lifts the block. Call that function once the
-   * daemon has processed all messages that arrived during the stall. If `hold` is called again in
-   * the meantime, only the function from the latest call lifts the block.
-   */
-  hold(): () => void;
-  /**
-   * True if other work for the service, such as a task, may begin now. False while a start or stop
-   * of the service is running or waiting, while starts are blocked after a stall, and after `close`
-   * was called.
-   */
-  isQuiet(service: ServiceName): boolean;
-  /**
-   * Counts the running and the waiting actions. A start can pause before its final probe, to let
-   * the queued starts of other services go first. Such a start counts as waiting.
-   */
-  counts(): {readonly running: number; readonly waiting: number};
-  /**
-   * Cancels all actions, and accepts no new ones. Resolves when all actions have ended and the
-   * cancelled starts are undone.
-   */
   close(): Promise<void>;
 }
 
-/** Default of the option `lookWaitsMsMax`, ms. */
-const lookWaitsMsMax = 5_000;
-/** The share of the parallel slots that starts may use. The rest is reserved for stops. */
-const startShare = 7 / 8;
-const logCharsMax = 500;
-
-interface Job {
-  readonly plan: ActionPlan;
-  readonly service: ServiceConfig;
-  readonly controller: AbortController;
-  /** Resources that this action has started, and whose probe reported up. */
-  readonly up: Map<ResourceId, SeenUp>;
-}
-
 export function createRunner(options: RunnerOptions): Runner {
-  return new PlanRunner(options);
-}
-
-/**
- * A service start that only lacks its final probe: all its resources have been started. The probe
- * is postponed so that queued starts can run first. Calling `goOn` lets the probe begin.
- */
-interface Parked {
-  readonly sinceMs: number;
-  readonly goOn: () => void;
-}
-
-class PlanRunner implements Runner {
-  readonly #options: RunnerOptions;
-  readonly #prober: Prober;
-  readonly #early = new EarlyProbes();
-  readonly #parallelMax: number;
-  readonly #queueMax: number;
-  readonly #lookWaitsMsMax: number;
-  /** The waiting actions, in the order in which they arrived. */
-  readonly #waiting = {stop: new Map<PlanId, Job>(), start: new Map<PlanId, Job>()};
-  readonly #running = new Map<PlanId, Job>();
-  /**
-   * The parked starts: those that have postponed their last probe to let other starts go first.
-   * Ordered by waiting time, longest first.
-   */
-  readonly #parked = new Map<PlanId, Parked>();
-  readonly #busyServices = new Set<ServiceName>();
-  readonly #idle: (() => void)[] = [];
-  readonly #gate = new StartGate();
-  readonly #own = new Set<string>();
-  readonly #lingering: Execution['lingering'];
-  #runningStarts = 0;
-  #isClosed = false;
-
-  constructor(options: RunnerOptions) {
-    this.#options = options;
-    this.#parallelMax = options.parallelMax ?? plansParallelMax;
-    this.#lookWaitsMsMax = options.lookWaitsMsMax ?? lookWaitsMsMax;
-    this.#queueMax = options.queueMax ?? 2 * servicesMax;
-    this.#lingering = {
-      has: (key) => this.#own.has(key) || options.leftovers?.has(key) === true,
-      add: (key) => this.#own.add(key),
-    };
-    this.#prober = new Prober({
-      driverFor: options.driverFor,
-      log: (service, rid, line) => this.#log({service, rid, level: 'info', line}),
-      lingering: this.#lingering,
-    });
-  }
-
-  run(plan: ActionPlan, service: ServiceConfig): void {
-    // If an action with this id is already waiting or running, the new call changes nothing.
-    if (this.#isKnown(plan.id)) return;
-    const refusal = this.#refusalOf();
-    if (refusal !== null) {
-      this.#refuse(plan, refusal);
-      return;
-    }
-    if (plan.kind === 'stop') this.#overtake(service.name);
-    const job = {plan, service, controller: new AbortController(), up: new Map()};
-    this.#waiting[plan.kind].set(plan.id, job);
-    this.#startWhatFits();
-  }
-
-  lookAhead(plan: ActionPlan, service: ServiceConfig): void {
-    const [step] = plan.steps;
-    const isCrowded =
-      this.#activeCount() >= this.#parallelMax || this.#busyServices.has(plan.service);
-    if (plan.kind !== 'start' || step === undefined || isCrowded) return;
-    if (this.#isKnown(plan.id)) return;
-    const job = {plan, service, controller: new AbortController(), up: new Map()};
-    const actor = actorOf(this.#executionOf(job), step);
-    if (actor === null) return;
-    const {driver, resource} = actor;
-    const isKnownDown = this.#prober.downAtRest(service, step.rid) !== null;
-    if (driver.startsAgain === true && isKnownDown) driver.prepare?.(resource);
-    else this.#early.begin(plan.id, (ended) => look(actor, step.probeMs, ended));
-  }
-
-  abort(id: PlanId): boolean {
-    this.#early.forget(id);
-    const waiting = this.#waiting.stop.get(id) ?? this.#waiting.start.get(id);
-    if (waiting !== undefined) {
-      this.#waiting[waiting.plan.kind].delete(id);
-      this.#startWhatFits();
-      this.#refuse(waiting.plan, 'cancelled before it began');
-      return true;
-    }
-    const running = this.#running.get(id);
-    running?.controller.abort();
-    this.#goOn(id);
-    return running !== undefined;
-  }
-
-  probe(service: ServiceConfig): Promise<ServiceProbe> {
-    return this.#prober.probe(service);
-  }
-
-  obstacle(question: ObstacleQuestion): Promise<string | null> {
-    return findObstacle(this.#options.driverFor, question);
-  }
-
-  /**
-   * Blocks all starts after a stall. Also discards the cached probe results, which may now be
-   * outdated. If discarding them throws, the error is only logged, and the starts stay blocked.
-   */
-  hold(): () => void {
-    const release = this.#gate.shut();
-    apart('discarding old probe results after a stall', () => this.#prober.doubt());
-    return release;
-  }
-
-  isQuiet(service: ServiceName): boolean {
-    if (this.#gate.isShut || this.#isClosed || this.#busyServices.has(service)) return false;
-    const waiting = [...this.#waiting.stop.values(), ...this.#waiting.start.values()];
-    return waiting.every((job) => job.service.name !== service);
-  }
-
-  counts(): {readonly running: number; readonly waiting: number} {
-    return {running: this.#activeCount(), waiting: this.#waitingCount() + this.#parked.size};
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#gate.open();
-    const {stop, start} = this.#waiting;
-    for (const id of [...stop.keys(), ...start.keys(), ...this.#running.keys()]) this.abort(id);
-    const probesEnded = Promise.all([this.#prober.close(), this.#early.close()]);
-    if (this.#running.size > 0) {
-      await new Promise<void>((resolve) => {
-        this.#idle.push(resolve);
-      });
-    }
-    await probesEnded;
-  }
-
-  #isKnown(id: PlanId): boolean {
-    return this.#waiting.stop.has(id) || this.#waiting.start.has(id) || this.#running.has(id);
-  }
-
-  #waitingCount(): number {
-    return this.#waiting.stop.size + this.#waiting.start.size;
-  }
-
-  #refusalOf(): string | null {
-    if (this.#isClosed) return 'this daemon accepts no more actions: it is shutting down';
-    if (this.#waitingCount() < this.#queueMax) return null;
-    return `${this.#queueMax} starts and stops are already waiting: try again when some have ended`;
-  }
-
-  /**
-   * Cancels the queued starts of a service when a stop of that service is requested. Stops have
-   * priority, so those starts would otherwise run after the stop and bring the service up again.
-   */
-  #overtake(name: ServiceName): void {
-    for (const {plan} of this.#waiting.start.values()) {
-      if (plan.service !== name) continue;
-      this.#waiting.start.delete(plan.id);
-      this.#refuse(plan, 'cancelled, because a stop of the service was requested');
-    }
-  }
-
-  /**
-   * Reports that an action was refused. Nothing was changed, so a refused start needs no undo.
-   * After a refused stop, the service may still be running.
-   */
-  #refuse(plan: ActionPlan, detail: string): void {
-    const clean = plan.kind === 'start';
-    // Delay `onResult` to a later turn of the event loop, so that the caller of `run` or `abort`
-    // can finish its own work first.
-    setImmediate(() => {
-      this.#options.onResult(plan, {kind: 'failed', clean, detail, durationMs: 0});
-    });
-  }
-
-  #startWhatFits(): void {
-    while (this.#beginNext());
-    const isCrowded = this.#waiting.start.size > 0 || this.#parked.size > 0;
-    const givesWay = isCrowded && !this.#hasStartPlace();
-    apart('changing the number of parallel probes', () => this.#prober.giveWay(givesWay));
-  }
-
-  /**
-   * Begins one piece of queued work if the limit on parallel actions allows it. Returns true if it
-   * did. Two actions for one service never run at the same time. The order of priority is:
-   * - stops
-   * - final probes of starts that have been parked for at least `lookWaitsMsMax`
-   * - starts
-   * - final probes of the other parked starts
-   */
-  #beginNext(): boolean {
-    if (this.#activeCount() >= this.#parallelMax) return false;
-    const stop = this.#next('stop');
-    if (stop !== null) return this.#begin(stop);
-    if (!this.#hasStartPlace()) return false;
-    const [[id, parked] = [null, null]] = this.#parked;
-    const isLate = parked !== null && performance.now() - parked.sinceMs >= this.#lookWaitsMsMax;
-    const start = isLate ? null : this.#next('start');
-    if (start !== null) return this.#begin(start);
-    return id !== null && this.#goOn(id);
-  }
-
-  #begin(job: Job): true {
-    this.#waiting[job.plan.kind].delete(job.plan.id);
-    this.#running.set(job.plan.id, job);
-    this.#busyServices.add(job.service.name);
-    if (job.plan.kind === 'start') this.#runningStarts += 1;
-    apart(`the plan ${job.plan.id}`, () => this.#execute(job));
-    return true;
-  }
-
-  /**
-   * Resumes a parked start: one that has postponed its last probe to let other starts go first.
-   * Returns false if the start is not parked.
-   */
-  #goOn(id: PlanId): boolean {
-    const parked = this.#parked.get(id);
-    if (parked === undefined) return false;
-    this.#parked.delete(id);
-    this.#runningStarts += 1;
-    parked.goOn();
-    return true;
-  }
-
-  /**
-   * Postpones the last probe of a start, so that queued starts of other services can begin first.
-   * Resolves when it is the probe's turn, or at once if no start is queued.
-   */
-  #park({plan, controller}: Job): Promise<void> {
-    if (this.#waiting.start.size === 0 || controller.signal.aborted) return Promise.resolve();
-    this.#runningStarts -= 1;
-    return new Promise((goOn) => {
-      this.#parked.set(plan.id, {sinceMs: performance.now(), goOn});
-      this.#startWhatFits();
-    });
-  }
-
-  #activeCount(): number {
-    return this.#running.size - this.#parked.size;
-  }
-
-  #hasStartPlace(): boolean {
-    return this.#runningStarts < this.#startsMax() && this.#activeCount() < this.#parallelMax;
-  }
-
-  #startsMax(): number {
-    return Math.max(1, Math.floor(this.#parallelMax * startShare));
-  }
-
-  #next(kind: 'stop' | 'start'): Job | null {
-    for (const job of this.#waiting[kind].values()) {
-      if (!this.#busyServices.has(job.service.name)) return job;
-    }
-    return null;
-  }
-
-  async #execute(job: Job): Promise<void> {
-    const {plan, service} = job;
-    const outcome = await settled<PlanOutcome>(
-      `the plan ${plan.id}`,
-      async () => {
-        await this.#settled(plan);
-        return executePlan(this.#executionOf(job));
+  const {driverFor, runTriggers, leftovers, ...others} = options;
+  const runner = new PlanRunner({
+    ...others,
+    runtime: hostRuntime,
+    driverFor: (resource) => asWork(driverFor(resource)),
+    ...(runTriggers && {runTriggers: (call) => awaited(runTriggers(call))}),
+    ...(leftovers && {
+      leftovers: {
+        has: (key) => leftovers.has(key),
+        settled: (service) => awaited(leftovers.settled(service)),
       },
-      (detail) => ({kind: 'unknown', clean: false, detail, durationMs: 0}),
-    );
-    this.#running.delete(plan.id);
-    this.#busyServices.delete(service.name);
-    apart('updating the stored probe results', () => {
-      this.#prober.forget(service.name);
-      if (outcome.kind === 'done') this.#prober.keep(service, job.up);
-    });
-    if (plan.kind === 'start') this.#runningStarts -= 1;
-    apart('reporting the result of a start or stop', () => this.#options.onResult(plan, outcome));
-    this.#startWhatFits();
-    if (this.#running.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
-  }
+    }),
+  });
+  return {
+    run: (plan, service) => runner.run(plan, service),
+    lookAhead: (plan, service) => runner.lookAhead(plan, service),
+    abort: (plan) => runner.abort(plan),
+    hold: () => runner.hold(),
+    isQuiet: (service) => runner.isQuiet(service),
+    counts: () => runner.counts(),
+    probe: (service) => promised(hostRuntime, runner.probe(service)),
+    obstacle: (question) => promised(hostRuntime, runner.obstacle(question)),
+    close: () => promised(hostRuntime, runner.close()),
+  };
+}
 
-  /**
-   * Delays an action until this daemon has tried to kill the scripts that the previous daemon left
-   * running for the service. Otherwise two scripts could act on one resource at once. If the wait
-   * throws an error, a stop runs anyway, but a start does not.
-   */
-  async #settled({service, kind}: ActionPlan): Promise<void> {
-    const wait = async (): Promise<void> => this.#options.leftovers?.settled(service);
-    if (kind === 'start') await wait();
-    else
-      await settled(
-        `waiting for the previous daemon's actions on ${service}`,
-        wait,
-        () => undefined,
-      );
-  }
+function asWork(driver: Driver): WorkDriver {
+  return {
+    startsAgain: driver.startsAgain === true,
+    label: (resource) => driver.label(resource),
+    prepare: (resource) => driver.prepare?.(resource),
+    probe: (resource, context) => awaited(driver.probe(resource, context)),
+    start: (resource, context) => awaited(driver.start(resource, context)),
+    stop: (resource, context) => awaited(driver.stop(resource, context)),
+    obstacle: (resource, context) =>
+      awaited(driver.obstacle?.(resource, context) ?? Promise.resolve(null)),
+  };
+}
 
-  #executionOf(job: Job): Execution {
-    const {plan, service, controller, up} = job;
-    return {
-      plan,
-      service,
-      signal: controller.signal,
-      driverFor: this.#options.driverFor,
-      onProgress: (progress) => apart('reporting a step', () => this.#options.onProgress(progress)),
-      ...this.#triggers(service.name),
-      log: (line) => this.#log({service: service.name, level: 'info', ...line}),
-      gate: this.#gate,
-      lingering: this.#lingering,
-      lastLook: () => this.#park(job),
-      seenAhead: () => this.#early.take(job.plan.id),
-      onSeenUp: (rid, seen) => void up.set(rid, {seen, atMs: performance.now()}),
-      downAtRest: (rid) => this.#prober.downAtRest(service, rid),
-    };
-  }
-
-  /** Wraps `runTriggers` so that an exception becomes the result `unknown`, a failed trigger. */
-  #triggers(service: ServiceName): Pick<Execution, 'runTriggers'> {
-    const {runTriggers} = this.#options;
-    if (runTriggers === undefined) return {};
-    const what = `the commands of ${service}`;
-    const unknown = (detail: string): StepOutcome => ({kind: 'unknown', detail, durationMs: 0});
-    return {runTriggers: (call) => settled(what, async () => runTriggers(call), unknown)};
-  }
-
-  #log(line: ServiceLine): void {
-    const short = {...line, line: line.line.slice(0, logCharsMax)};
-    apart('the log of a service', () => this.#options.onLog(short));
-  }
+/** Asks a driver outside of a start or stop. If it throws or takes too long, `failed` answers. */
+export function askDriver<Value>(
+  ask: (signal: AbortSignal) => Promise<Value>,
+  deadlineMs: number,
+  failed: (detail: string) => Value,
+): Promise<Value> {
+  const work = guarded(hostRuntime, {deadlineMs}, (signal) => awaited(ask(signal)), failed);
+  return promised(hostRuntime, work);
 }

@@ -24,6 +24,7 @@ const folders = [
   'daemon/',
   'control/io/',
   'failover/io/',
+  'failover/run/',
   'heartbeat/io/',
   'journal/io/',
   'arbitration/io/',
@@ -205,7 +206,7 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     await node2.kill(); // It would take over from a node that stands still.
     await node1.sees('node2', 'silent'); // Until then no start is decided.
     await node1.command({verb: 'stop', service: flag});
-    await order({plant: 'failover/io/', only: [method]});
+    await order({plant: 'failover/run/', only: [method]});
     await order(then);
     await node1.command({verb: 'start', service: flag});
     await node1.says(`planted in ${method}`);

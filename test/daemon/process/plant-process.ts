@@ -16,7 +16,14 @@ const source = new URL('../../../src/', import.meta.url);
 type Methods = Record<string, unknown>;
 
 /** These are the deciding core: what throws there ends the daemon, and must. */
-const core = new Set(['Loop', 'LagMeter', 'Executor', 'HmacAuthenticator', 'Boundary']);
+const core = new Set([
+  'Loop',
+  'LagMeter',
+  'Executor',
+  'PlanRunner',
+  'HmacAuthenticator',
+  'Boundary',
+]);
 /** As are these: the engine holds true what it was told to keep in memory for the next write. */
 const kept = new Set(['remember', 'setService', 'setNode']);
 /** What throws within a plan leaves its service in doubt, which only a person can end. */

@@ -1,9 +1,8 @@
 import {expect, test} from 'vitest';
-import {Prober} from '../../../src/failover/io/prober.ts';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
-import {driverOf} from './rig.ts';
+import {driverOf, makeRig} from './rig.ts';
 
 test('all resources of a service are asked at once, in the time of the slowest', async () => {
   const count = 12;
@@ -21,9 +20,9 @@ test('all resources of a service are asked at once, in the time of the slowest',
       return {state: 'up', verifiable: true, detail: 'up'};
     },
   });
-  const prober = new Prober({driverFor: () => driver, log: () => undefined, lingering: new Set()});
-  const seen = await prober.probe(serviceOf(resources));
+  const {runner} = makeRig({driverFor: () => driver});
+  const seen = await runner.probe(serviceOf(resources));
   expect(seen).toMatchObject({state: 'up', partial: false, verifiable: true});
   expect(seen.resources).toHaveLength(count);
-  await prober.close();
+  await runner.close();
 });

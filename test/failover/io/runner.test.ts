@@ -377,12 +377,12 @@ describe('probes', () => {
     const first = rig.runner.probe(web);
     const second = rig.runner.probe(web);
     const third = rig.runner.probe(web);
-    expect(third).toBe(second);
     waiting[0]!({state: 'down', verifiable: true, detail: 'old'});
     expect((await first).state).toBe('down');
     await until('the next is asked', () => waiting.length === 2);
     waiting[1]!({state: 'up', verifiable: true, detail: 'new'});
     expect((await second).state).toBe('up');
+    expect(await third).toBe(await second);
     expect(count).toBe(2);
   });
 

@@ -59,7 +59,7 @@ export const orders: readonly Defect[] = [
   },
   {
     name: 'the end of an order counts as recorded while nothing can be written',
-    file: 'daemon/loop/executor.ts',
+    file: 'engine/executor.ts',
     find: "if (effect.type === 'reply' && this.#failure !== null) {",
     replace: "if (effect.type === 'reply' && this.#closed) {",
     by: {test: 'test/daemon/loop/executor.test.ts', title: 'while nothing can be written'},

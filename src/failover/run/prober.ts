@@ -4,17 +4,18 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {settled} from '../../drivers/host/faults.ts';
 import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {Places} from '../../kernel/places.ts';
+import {all, caught, Task, type Runtime, type Work} from '../../kernel/work.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';
 import {ProbesAtRest} from '../probes-at-rest.ts';
-import type {Driver, ProbeOutcome, ResourceProbe, ServiceProbe} from '../types.ts';
-import {look, type Lingering} from './act.ts';
+import type {ProbeOutcome, ResourceProbe, ServiceProbe} from '../types.ts';
+import {look, type Lingering, type WorkDriver} from './act.ts';
 
 export interface ProberOptions {
-  readonly driverFor: (resource: ResourceConfig) => Driver;
+  readonly runtime: Runtime;
+  readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly log: (service: ServiceName, rid: ResourceId, line: string) => void;
   /** The resources with a process that could not be ended. Their keys come from `lingeringKey`. */
   readonly lingering: Lingering;
@@ -32,12 +33,12 @@ const probesParallelMax = 16;
 const probesCrowdedMax = 4;
 
 interface Asked {
-  readonly running: Promise<ServiceProbe>;
+  readonly running: Task<ServiceProbe>;
   /**
    * A second probe that begins when `running` has ended. All requests that arrive in the meantime
    * get the result of this one probe.
    */
-  next: Promise<ServiceProbe> | null;
+  next: Task<ServiceProbe> | null;
 }
 
 function unseen(detail: string): ProbeOutcome {
@@ -62,11 +63,11 @@ export class Prober {
    * probe begins after it has ended. Right after the service has started, the results that
    * confirmed its resources as up are reused (see `keep`).
    */
-  probe(service: ServiceConfig): Promise<ServiceProbe> {
+  *probe(service: ServiceConfig): Work<ServiceProbe> {
     const asked = this.#asked.get(service.name);
-    if (asked === undefined) return this.#begin(service);
-    asked.next ??= asked.running.then(() => this.#begin(service));
-    return asked.next;
+    if (asked === undefined) return yield* this.#begin(service).result();
+    asked.next ??= new Task(this.#options.runtime, this.#after(asked.running, service));
+    return yield* asked.next.result();
   }
 
   /**
@@ -74,7 +75,7 @@ export class Prober {
    * Otherwise returns null.
    */
   downAtRest(service: ServiceConfig, rid: ResourceId): ProbeOutcome | null {
-    return this.#atRest.down(service, rid, performance.now());
+    return this.#atRest.down(service, rid, this.#options.runtime.nowMs());
   }
 
   /** Discards the stored probes of the service. Call this when a start or stop has ended. */
@@ -106,45 +107,50 @@ export class Prober {
   }
 
   /**
-   * Cancels the running probes. Later requests return `unknown`. Resolves when all probe processes
+   * Cancels the running probes. Later requests return `unknown`. Ends when all probe processes
    * have exited.
    */
-  async close(): Promise<void> {
+  *close(): Work<void> {
     this.#controller.abort();
-    while (this.#asked.size > 0) {
-      await Promise.all([...this.#asked.values()].map((asked) => asked.next ?? asked.running));
-    }
+    for (const {running, next} of this.#asked.values()) yield* (next ?? running).result();
   }
 
-  #begin(service: ServiceConfig): Promise<ServiceProbe> {
-    const keep = this.#atRest.begin(service, performance.now());
-    const running = this.#askAll(service).then((probe) => {
-      keep(probe);
-      if (this.#asked.get(service.name) === asked) this.#asked.delete(service.name);
-      return probe;
-    });
+  *#after(running: Task<ServiceProbe>, service: ServiceConfig): Work<ServiceProbe> {
+    yield* running.result();
+    return yield* this.#begin(service).result();
+  }
+
+  #begin(service: ServiceConfig): Task<ServiceProbe> {
+    const running = new Task(this.#options.runtime, this.#askAll(service));
     const asked: Asked = {running, next: null};
     this.#asked.set(service.name, asked);
+    running.onEnd(() => {
+      if (this.#asked.get(service.name) === asked) this.#asked.delete(service.name);
+    });
     return running;
   }
 
-  async #askAll(service: ServiceConfig): Promise<ServiceProbe> {
+  *#askAll(service: ServiceConfig): Work<ServiceProbe> {
+    const {runtime} = this.#options;
+    const keep = this.#atRest.begin(service, runtime.nowMs());
     const enabled = service.resources.filter(({disabled}) => !disabled);
-    const known = this.#afterStart.take(service, performance.now());
-    const probes = await Promise.all(
-      enabled.map((resource) => this.#ask(service, resource, known.get(resource.rid))),
-    );
-    return mergeProbes(probes, enabled);
+    const known = this.#afterStart.take(service, runtime.nowMs());
+    const works = enabled.map((resource) => this.#ask(service, resource, known.get(resource.rid)));
+    const probe = mergeProbes(yield* all(runtime, works), enabled);
+    keep(probe);
+    return probe;
   }
 
-  async #ask(
+  *#ask(
     service: ServiceConfig,
     resource: ResourceConfig,
     known: ProbeOutcome | undefined,
-  ): Promise<ResourceProbe> {
+  ): Work<ResourceProbe> {
     const {signal} = this.#controller;
-    const lookNow = async (): Promise<ProbeOutcome> => {
+    const {runtime} = this.#options;
+    const lookNow = (): Work<ProbeOutcome> => {
       const actor = {
+        runtime,
         driver: this.#options.driverFor(resource),
         resource,
         service,
@@ -152,10 +158,10 @@ export class Prober {
         lingering: this.#options.lingering,
         log: (line: string) => this.#options.log(service.name, resource.rid, line),
       };
-      return this.#places.within(() => look(actor, resource.probeMs, signal));
+      return this.#places.during(look(actor, resource.probeMs, signal));
     };
     const what = `the probe of ${resource.rid} of ${service.name}`;
-    const seen = known ?? (await settled(what, lookNow, unseen));
+    const seen = known ?? (yield* caught(runtime, what, lookNow, unseen));
     const neutral = resource.neutral ? ({neutral: true} as const) : {};
     return {rid: resource.rid, ...seen, ...neutral};
   }

@@ -8,6 +8,7 @@
  * stopped.
  */
 
+import type {Work} from '../../kernel/work.ts';
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
 import {look, stopOnce, type Actor} from './act.ts';
 
@@ -19,17 +20,18 @@ interface Found {
   readonly signal: AbortSignal;
 }
 
-export async function leaveDown(actor: Actor, found: Found): Promise<StepOutcome> {
+export function* leaveDown(actor: Actor, found: Found): Work<StepOutcome> {
   const {plan, step, before, signal} = found;
   if (!owes(plan, before)) {
     actor.log(`${actor.driver.label(actor.resource)} is already down`);
     return {kind: 'done', detail: `already down, stop skipped (${before.detail})`, durationMs: 0};
   }
-  const outcome = await stopOnce(actor, step, signal);
+  const outcome = yield* stopOnce(actor, step, signal);
   // `stopOnce` succeeds if the resource is down afterwards. That proves nothing here: the resource
   // was already down, and the stop was only run to prepare its replica. So probe again, and check
   // that the replica is now prepared.
-  const isSettled = outcome.kind !== 'done' || !owes(plan, await look(actor, step.probeMs, signal));
+  const isSettled =
+    outcome.kind !== 'done' || !owes(plan, yield* look(actor, step.probeMs, signal));
   return isSettled ? outcome : {...outcome, kind: 'failed'};
 }
 

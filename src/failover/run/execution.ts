@@ -2,11 +2,11 @@
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
+import type {Runtime, Work} from '../../kernel/work.ts';
 import {groundsOf} from '../grounds.ts';
 import type {StartGate} from '../start-gate.ts';
 import type {
   ActionPlan,
-  Driver,
   PlanOutcome,
   PlanProgress,
   PlanStep,
@@ -14,12 +14,13 @@ import type {
   StepOutcome,
   TriggerCall,
 } from '../types.ts';
-import type {Actor, Lingering} from './act.ts';
+import type {Actor, Lingering, WorkDriver} from './act.ts';
 
 export interface Execution {
+  readonly runtime: Runtime;
   readonly plan: ActionPlan;
   readonly service: ServiceConfig;
-  readonly driverFor: (resource: ResourceConfig) => Driver;
+  readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly onProgress: (progress: PlanProgress) => void;
   /** `rid` is null for a line about the service as a whole. Default level: info. */
   readonly log: (line: {
@@ -40,23 +41,22 @@ export interface Execution {
    */
   readonly lingering: Lingering & {add(key: string): unknown};
   /**
-   * Await this before the probe that confirms the start of the service's last resource. No further
-   * step waits for that probe, so queued starts of other services go first. Resolves when the probe
-   * may run.
+   * Wait for this before the probe that confirms the start of the service's last resource. No
+   * further step waits for that probe, so queued starts of other services go first.
    */
-  readonly lastLook: () => Promise<void>;
+  readonly lastLook: () => Work<void>;
   /**
    * Runs the service's triggers: configured commands such as `pre_start` or `post_stop`. If a
    * command fails, and that failure must also fail the start or stop, returns the command's result.
    * Otherwise returns null. If this function is absent, no triggers are run.
    */
-  readonly runTriggers?: (call: TriggerCall) => Promise<StepOutcome | null>;
+  readonly runTriggers?: (call: TriggerCall) => Work<StepOutcome | null>;
   /**
    * To save time, the first resource of a start can be probed while the decision is still being
    * written to disk (early-probes.ts). Returns the result of that probe, or null if the resource
    * must be probed now.
    */
-  readonly seenAhead: () => Promise<ProbeOutcome | null> | null;
+  readonly seenAhead: () => Work<ProbeOutcome | null> | null;
   /** Called when a resource was started, and a probe has confirmed this. */
   readonly onSeenUp: (rid: ResourceId, seen: ProbeOutcome) => void;
   /**
@@ -71,10 +71,11 @@ export interface Execution {
  * the service.
  */
 export function actorOf(execution: Execution, step: Pick<PlanStep, 'rid'>): Actor | null {
-  const {service, plan, log, driverFor, lingering} = execution;
+  const {runtime, service, plan, log, driverFor, lingering} = execution;
   const resource = service.resources.find((one) => one.rid === step.rid);
   if (resource === undefined) return null;
   return {
+    runtime,
     driver: driverFor(resource),
     resource,
     service,

@@ -4,11 +4,11 @@
  * the next steps are still run.
  */
 
-import {settled} from '../../drivers/host/faults.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
 import {plural} from '../../kernel/plural.ts';
+import {all, caught, type Work} from '../../kernel/work.ts';
 import {unmetText} from '../conditions.ts';
-import {withRefusal} from '../refused-start.ts';
+import {withRefusal, type StepEnd} from '../refused-start.ts';
 import {byStage, type Placed} from '../stages.ts';
 import type {PlanOutcome, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
 import {look, startOnce, stopTwice, type StopLimits} from './act.ts';
@@ -19,12 +19,12 @@ import {Undo, type Touch} from './undo.ts';
 import {actorOf, type Ended, type Execution} from './execution.ts';
 import {leaveDown} from './passive-copy.ts';
 
-/** Carries out a start or stop. Never rejects, even if a driver throws. */
-export async function executePlan(execution: Execution): Promise<PlanOutcome> {
-  const begunMs = performance.now();
+/** Carries out a start or stop. Never throws, even if a driver throws. */
+export function* executePlan(execution: Execution): Work<PlanOutcome> {
+  const begunMs = execution.runtime.nowMs();
   const run = new PlanRun(execution);
-  const outcome = execution.plan.kind === 'start' ? await run.start() : await run.stop();
-  return {...outcome, durationMs: performance.now() - begunMs};
+  const outcome = execution.plan.kind === 'start' ? yield* run.start() : yield* run.stop();
+  return {...outcome, durationMs: execution.runtime.nowMs() - begunMs};
 }
 
 /**
@@ -65,41 +65,37 @@ class PlanRun {
     this.#reports = new StepReports(execution);
   }
 
-  async start(): Promise<Ended> {
-    const refused = await this.#around('pre');
-    if (refused !== null) return this.#undo(refused);
+  *start(): Work<Ended> {
+    const refused = yield* this.#around('pre');
+    if (refused !== null) return yield* this.#undo(refused);
     for (const stage of byStage(this.#execution.plan.steps)) {
       // Start all steps of this stage in parallel, and wait for all of them, even if one fails.
       // Otherwise a slow step could start its resource after the rollback.
-      const ends = await Promise.all(
-        stage.map(async (one) => ({step: one.step, outcome: await this.#whole(one, 'start')})),
-      );
+      const ends = yield* this.#stage(stage, 'start');
       const failed = ends.flatMap(({step, outcome}) => this.#faultOf(step, outcome) ?? []);
       const [details, briefs] = [failed.map((one) => one.detail), failed.map((one) => one.brief)];
       if (failed.length === 0) continue;
-      return withRefusal(await this.#undo(details.join('; '), briefs.join('; ')), ends);
+      return withRefusal(yield* this.#undo(details.join('; '), briefs.join('; ')), ends);
     }
-    const fault = await this.#around('post');
-    if (fault !== null) return this.#undo(fault);
+    const fault = yield* this.#around('post');
+    if (fault !== null) return yield* this.#undo(fault);
     // A cancelled start is undone, even if all its resources are up.
-    if (this.#execution.signal.aborted) return this.#undo('the start was cancelled');
+    if (this.#execution.signal.aborted) return yield* this.#undo('the start was cancelled');
     const count = plural(this.#execution.plan.steps.length, 'resource');
     return {kind: 'done', clean: true, detail: [`${count} started`, ...this.#notes].join('; ')};
   }
 
-  async stop(): Promise<Ended> {
+  *stop(): Work<Ended> {
     const failures: string[] = [];
     const standing = new Standing(this.#execution);
     const {steps} = this.#execution.plan;
     // Run the `pre_stop` commands. If one of them can not be killed, the stop counts as failed,
     // because that command may still be using the resources.
-    const before = await this.#around('pre');
+    const before = yield* this.#around('pre');
     if (before !== null) failures.push(before);
     for (const stage of byStage(steps)) {
       this.#stillRuns = this.#stuck !== null || standing.lines.length > 0;
-      const ends = await Promise.all(
-        stage.map(async (one) => ({step: one.step, outcome: await this.#whole(one, 'stop')})),
-      );
+      const ends = yield* this.#stage(stage, 'stop');
       for (const {step, outcome} of ends) {
         if (outcome?.kind === 'done') standing.dropInside(step.rid);
         else if (outcome !== null) standing.add(step.rid, outcome.detail);
@@ -109,7 +105,7 @@ class PlanRun {
       failures.push(`${left.join(', ')} and all remaining resources (the stop was cancelled)`);
       break;
     }
-    const after = await this.#around('post');
+    const after = yield* this.#around('post');
     failures.push(...standing.lines, ...(after === null ? [] : [after]));
     if (failures.length > 0) {
       const detail = `not stopped: ${failures.join('; ')}`;
@@ -129,7 +125,7 @@ class PlanRun {
    * - `pre` gets half of the first step's timeout.
    * - `post` gets what the last step has left of its timeout, but at least `afterStopMsMin`.
    */
-  async #around(side: 'pre' | 'post'): Promise<string | null> {
+  *#around(side: 'pre' | 'post'): Work<string | null> {
     const {plan, service, runTriggers, signal, log} = this.#execution;
     const beside = side === 'pre' ? plan.steps[0] : plan.steps.at(-1);
     const hasNone = (service.triggers ?? []).every(({action}) => action !== plan.kind);
@@ -138,11 +134,15 @@ class PlanRun {
     const deadlineMs = plan.kind === 'stop' ? this.#shareMs(side, beside) : beside.deadlineMs;
     const ofService = (line: string): void => log({rid: null, line});
     const context = {service, epoch: plan.epoch, deadlineMs, signal, log: ofService};
-    const begunMs = performance.now();
-    const outcome = await runTriggers({action: plan.kind, side, context});
-    if (side === 'pre') this.#beforeMs = performance.now() - begunMs;
+    const begunMs = this.#nowMs();
+    const outcome = yield* runTriggers({action: plan.kind, side, context});
+    if (side === 'pre') this.#beforeMs = this.#nowMs() - begunMs;
     if (outcome?.lingering === true) this.#stuck = outcome.detail;
     return outcome?.detail ?? null;
+  }
+
+  #nowMs(): number {
+    return this.#execution.runtime.nowMs();
   }
 
   #shareMs(side: 'pre' | 'post', beside: PlanStep): number {
@@ -167,30 +167,35 @@ class PlanRun {
   }
 
   /**
-   * Carries out one step. An unexpected error counts as a failed step: a stop continues, and a
-   * start is undone.
+   * Carries out the steps of one stage in parallel. An unexpected error counts as a failed step: a
+   * stop continues, and a start is undone.
    */
-  #whole({step, index}: Placed, action: 'start' | 'stop'): Promise<StepOutcome | null> {
-    const work = action === 'start' ? this.#startStep(step, index) : this.#stopStep(step, index);
-    return settled<StepOutcome | null>(
-      `the ${action} of ${step.rid}`,
-      () => work,
-      (detail) => ({kind: 'unknown', detail, durationMs: 0}),
+  *#stage(stage: readonly Placed[], action: 'start' | 'stop'): Work<readonly StepEnd[]> {
+    const {runtime} = this.#execution;
+    const works = stage.map(({step, index}) =>
+      caught<StepOutcome | null>(
+        runtime,
+        `the ${action} of ${step.rid}`,
+        () => (action === 'start' ? this.#startStep(step, index) : this.#stopStep(step, index)),
+        (detail) => ({kind: 'unknown', detail, durationMs: 0}),
+      ),
     );
+    const outcomes = yield* all(runtime, works);
+    return outcomes.map((outcome, at) => ({step: stage[at]!.step, outcome}));
   }
 
   /**
    * Starts one resource. Returns null if the start of the service was cancelled before this step
    * began.
    */
-  async #startStep(step: PlanStep, index: number): Promise<StepOutcome | null> {
+  *#startStep(step: PlanStep, index: number): Work<StepOutcome | null> {
     const {signal} = this.#execution;
     if (signal.aborted) return null;
     const actor = this.#reports.actorOf(step, index, 'start');
     if (actor === null) return this.#reports.missing(step, index);
     this.#reports.begin(step, index, 'start');
-    const begunMs = performance.now();
-    const before = await this.#lookBefore(actor, step, index);
+    const begunMs = this.#nowMs();
+    const before = yield* this.#lookBefore(actor, step, index);
     if (before.state === 'up' && !actor.resource.neutral) {
       // The resource was already up, but a rollback of the whole service's start must stop it too.
       // So add it to `#touched`, the resources that a rollback stops. If only some resources are
@@ -202,21 +207,20 @@ class PlanRun {
       const detail = `already up, start skipped (${before.detail})`;
       return this.#reports.close(step, index, {
         action: 'start',
-        outcome: {kind: 'done', detail, durationMs: performance.now() - begunMs},
+        outcome: {kind: 'done', detail, durationMs: this.#nowMs() - begunMs},
       });
     }
-    const unmet = step.requires.length === 0 ? null : await this.#unmet(step);
+    const unmet = step.requires.length === 0 ? null : yield* this.#unmet(step);
     if (unmet !== null) {
-      const durationMs = performance.now() - begunMs;
+      const durationMs = this.#nowMs() - begunMs;
       const outcome = {kind: 'failed', detail: unmet, durationMs, untouched: true} as const;
       return this.#reports.close(step, index, {action: 'start', outcome});
     }
     // Starts are blocked for a while after a stall of the daemon. Wait until they are allowed.
-    // Check in a loop, because a new stall may block them again before this code resumes.
-    while (this.#execution.gate.isShut) await this.#execution.gate.opened();
+    yield* this.#execution.gate.pass();
     if (signal.aborted) {
       const detail = 'cancelled before it began';
-      const durationMs = performance.now() - begunMs;
+      const durationMs = this.#nowMs() - begunMs;
       return this.#reports.close(step, index, {
         action: 'start',
         outcome: {kind: 'failed', detail, durationMs, untouched: true},
@@ -227,8 +231,8 @@ class PlanRun {
     this.#touched.set(step.rid, {step, certain: false, lingering: false});
     const hasFailed = before.broken === true || (step.owesStop && isDown(before));
     const outcome =
-      (hasFailed ? await this.#clearBroken(actor, step) : null) ??
-      (await startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));
+      (hasFailed ? yield* this.#clearBroken(actor, step) : null) ??
+      (yield* startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));
     if (outcome.seen?.state === 'up') this.#execution.onSeenUp(step.rid, outcome.seen);
     if (outcome.untouched === true) this.#touched.delete(step.rid);
     else {
@@ -239,25 +243,25 @@ class PlanRun {
   }
 
   /**
-   * After a resource is started, a probe confirms that it is up. This resolves when the probe for
+   * After a resource is started, a probe confirms that it is up. This ends when the probe for
    * step `index` is allowed to run. Normally that is at once, because the next step waits for the
    * result. The exception is the last step, if it is alone in its stage: no step waits for its
    * probe, so the queued starts of other services go first.
    */
-  #turnToLook(index: number): Promise<void> {
+  *#turnToLook(index: number): Work<void> {
     const {plan, lastLook} = this.#execution;
     const isAlone = plan.steps.at(-2)?.stage !== plan.steps.at(-1)?.stage;
-    return isAlone && index === plan.steps.length - 1 ? lastLook() : Promise.resolve();
+    if (isAlone && index === plan.steps.length - 1) yield* lastLook();
   }
 
   /**
    * Stops a failed resource before it is started, because leftover processes could prevent the
    * start. Returns null if the start may continue.
    */
-  async #clearBroken(actor: Actor, step: PlanStep): Promise<StepOutcome | null> {
+  *#clearBroken(actor: Actor, step: PlanStep): Work<StepOutcome | null> {
     actor.log('the probe reports this resource as failed; stopping it first');
     const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs};
-    const outcome = await stopTwice(actor, limits, this.#execution.signal);
+    const outcome = yield* stopTwice(actor, limits, this.#execution.signal);
     if (outcome.kind !== 'done') {
       return {
         ...outcome,
@@ -269,27 +273,27 @@ class PlanRun {
     // The daemon may have stalled during the stop. After a stall, `gate` blocks all starts for a
     // while, so wait until it opens again.
     const {gate, signal} = this.#execution;
-    while (gate.isShut) await gate.opened();
+    yield* gate.pass();
     const detail =
       'the start was cancelled after ha stopped the failed resource; the resource stays stopped';
     return signal.aborted ? {...outcome, kind: 'failed', detail} : null;
   }
 
-  async #stopStep(step: PlanStep, index: number): Promise<StepOutcome | null> {
+  *#stopStep(step: PlanStep, index: number): Work<StepOutcome | null> {
     const {signal, plan} = this.#execution;
     if (signal.aborted) return null;
     const found = this.#reports.actorOf(step, index, 'stop');
     if (found === null) return this.#reports.missing(step, index);
     const actor = {...found, stillRuns: plan.within || this.#stillRuns};
     this.#reports.begin(step, index, 'stop');
-    const begunMs = performance.now();
-    const before = await look(actor, step.probeMs, signal);
+    const begunMs = this.#nowMs();
+    const before = yield* look(actor, step.probeMs, signal);
     const isGone = isDown(before) && !step.owesStop;
     const ended = isGone
-      ? await leaveDown(actor, {plan, step, before, signal})
-      : await stopTwice(actor, this.#limitsOf(step), signal);
-    const outcome = isGone ? {...ended, durationMs: performance.now() - begunMs} : ended;
-    this.#lastMs = performance.now() - begunMs + this.#spentMs(step);
+      ? yield* leaveDown(actor, {plan, step, before, signal})
+      : yield* stopTwice(actor, this.#limitsOf(step), signal);
+    const outcome = isGone ? {...ended, durationMs: this.#nowMs() - begunMs} : ended;
+    this.#lastMs = this.#nowMs() - begunMs + this.#spentMs(step);
     return this.#reports.close(step, index, {action: 'stop', outcome});
   }
 
@@ -307,7 +311,7 @@ class PlanRun {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;
   }
 
-  #undo(reason: string, brief = reason): Promise<Ended> {
+  #undo(reason: string, brief = reason): Work<Ended> {
     const [execution, reports, touched] = [this.#execution, this.#reports, this.#touched];
     const start = {execution, reports, touched, notes: this.#notes, stuck: this.#stuck};
     return new Undo(start).run(reason, brief);
@@ -321,15 +325,13 @@ class PlanRun {
    * - There was no early probe, the last regular probe reported "down", and starting the resource
    *   twice would be harmless.
    */
-  #lookBefore(actor: Actor, step: PlanStep, index: number): Promise<ProbeOutcome> {
+  *#lookBefore(actor: Actor, step: PlanStep, index: number): Work<ProbeOutcome> {
     const {seenAhead, downAtRest, signal} = this.#execution;
-    const lookNow = (): Promise<ProbeOutcome> => look(actor, step.probeMs, signal);
     const ahead = index === 0 ? seenAhead() : null;
-    if (ahead !== null) {
-      return ahead.then((seen) => (seen !== null && seen.state !== 'up' ? seen : lookNow()));
-    }
-    const known = actor.driver.startsAgain === true ? downAtRest(step.rid) : null;
-    return known === null ? lookNow() : Promise.resolve(known);
+    const atRest = actor.driver.startsAgain === true ? downAtRest(step.rid) : null;
+    const known = ahead === null ? atRest : yield* ahead;
+    if (known !== null && known.state !== 'up') return known;
+    return yield* look(actor, step.probeMs, signal);
   }
 
   /**
@@ -337,10 +339,10 @@ class PlanRun {
    * for the first one in a wrong state, or null if there is none. The state `unknown` always counts
    * as wrong, and so prevents the start.
    */
-  async #unmet(step: PlanStep): Promise<string | null> {
+  *#unmet(step: PlanStep): Work<string | null> {
     for (const {rid, states, probeMs} of step.requires) {
       const actor = actorOf(this.#execution, {rid});
-      const seen = actor === null ? null : await look(actor, probeMs, this.#execution.signal);
+      const seen = actor === null ? null : yield* look(actor, probeMs, this.#execution.signal);
       const state = seen === null ? 'missing' : seen.verifiable ? seen.state : 'unknown';
       const fault = unmetText({rid, states}, state);
       if (fault !== null) return seen === null ? fault : `${fault} (${seen.detail})`;

@@ -4,17 +4,33 @@
  * only counts if the resource can not be probed.
  */
 
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {actionMsMax} from '../../kernel/ending.ts';
+import {sleep, Task, whyOf, type Runtime, type Work} from '../../kernel/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
-import type {Driver, DriverContext, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
+import type {
+  Driver,
+  DriverContext,
+  ObstacleContext,
+  PlanStep,
+  ProbeOutcome,
+  StepOutcome,
+} from '../types.ts';
+
+/** What the runner needs of a `Driver`, with work in place of promises. */
+export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prepare'> {
+  probe(resource: ResourceConfig, context: DriverContext): Work<ProbeOutcome>;
+  start(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
+  stop(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
+  obstacle(resource: ResourceConfig, context: ObstacleContext): Work<string | null>;
+}
 
 /** Everything that an action on one resource needs. */
 export interface Actor extends Grounds {
-  readonly driver: Driver;
+  readonly runtime: Runtime;
+  readonly driver: WorkDriver;
   readonly resource: ResourceConfig;
   readonly service: ServiceConfig;
   readonly epoch: number;
@@ -57,23 +73,23 @@ const driverLateMs = 1_000;
  * probe reports up. If the resource can not be probed, a successful start is enough. `myTurn` is
  * awaited before the probe, so that queued starts of other services can run first.
  */
-export async function startOnce(
+export function* startOnce(
   actor: Actor,
   limits: PlanStep,
-  run: {readonly signal: AbortSignal; readonly myTurn: () => Promise<void>},
-): Promise<StepOutcome> {
+  run: {readonly signal: AbortSignal; readonly myTurn: () => Work<void>},
+): Work<StepOutcome> {
   const {signal} = run;
-  const begunMs = performance.now();
-  const acted = await callDriver(actor, 'start', {deadlineMs: limits.deadlineMs, signal});
+  const begunMs = actor.runtime.nowMs();
+  const acted = yield* callDriver(actor, 'start', {deadlineMs: limits.deadlineMs, signal});
   if (acted.untouched === true || acted.lingering === true) return acted;
-  await run.myTurn();
-  const seen = await lookUntil(actor, {
+  yield* run.myTurn();
+  const seen = yield* lookUntil(actor, {
     wanted: acted.kind === 'done' ? 'up' : null,
     dueMs: begunMs + limits.deadlineMs,
     probeMs: limits.probeMs,
     signal,
   });
-  const durationMs = performance.now() - begunMs;
+  const durationMs = actor.runtime.nowMs() - begunMs;
   const detail = `${acted.detail}; ${lookText(seen)}`;
   if (acted.kind !== 'done') return {...acted, detail, durationMs};
   if (!tells(actor, seen) || seen.state === 'up') return {kind: 'done', detail, durationMs, seen};
@@ -86,20 +102,20 @@ export async function startOnce(
  * exit code is. For example, `killall` fails if there is nothing to kill. If the resource can not
  * be probed, the exit code counts.
  */
-export async function stopOnce(
+export function* stopOnce(
   actor: Actor,
   limits: StopLimits,
   signal: AbortSignal,
-): Promise<StepOutcome> {
-  const begunMs = performance.now();
-  const acted = await callDriver(actor, 'stop', {deadlineMs: limits.deadlineMs, signal});
-  const seen = await lookUntil(actor, {
+): Work<StepOutcome> {
+  const begunMs = actor.runtime.nowMs();
+  const acted = yield* callDriver(actor, 'stop', {deadlineMs: limits.deadlineMs, signal});
+  const seen = yield* lookUntil(actor, {
     wanted: acted.kind === 'done' ? 'down' : null,
     dueMs: begunMs + limits.deadlineMs,
     probeMs: limits.probeMs,
     signal,
   });
-  const durationMs = performance.now() - begunMs;
+  const durationMs = actor.runtime.nowMs() - begunMs;
   const detail = `${acted.detail}; ${lookText(seen)}`;
   if (acted.lingering === true) return {...acted, detail, durationMs};
   if (!tells(actor, seen)) return {...acted, detail, durationMs, seen};
@@ -112,17 +128,17 @@ export async function stopOnce(
  * Stops the resource. If the stop does not succeed, it is tried once more, unless a process could
  * not be ended or the stop was cancelled.
  */
-export async function stopTwice(
+export function* stopTwice(
   actor: Actor,
   limits: StopLimits,
   signal: AbortSignal,
-): Promise<StepOutcome> {
-  let outcome = await stopOnce(actor, limits, signal);
+): Work<StepOutcome> {
+  let outcome = yield* stopOnce(actor, limits, signal);
   for (let tries = 1; tries < stopTriesMax; tries += 1) {
     const isFinal = outcome.kind === 'done' || outcome.lingering === true || signal.aborted;
     if (isFinal) return outcome;
     actor.log(`retrying the stop: ${outcome.detail}`);
-    const second = await stopOnce(actor, limits, signal);
+    const second = yield* stopOnce(actor, limits, signal);
     const durationMs = outcome.durationMs + second.durationMs;
     outcome = {...second, durationMs, detail: `tried twice: ${second.detail}`};
   }
@@ -130,20 +146,15 @@ export async function stopTwice(
 }
 
 /** Probes once. If the driver throws an error or does not answer, the state is `unknown`. */
-export async function look(
-  actor: Actor,
-  probeMs: number,
-  signal: AbortSignal,
-): Promise<ProbeOutcome> {
+export function* look(actor: Actor, probeMs: number, signal: AbortSignal): Work<ProbeOutcome> {
   const failed = (detail: string): ProbeOutcome => ({state: 'unknown', verifiable: true, detail});
-  const work = async (): Promise<ProbeOutcome> => {
-    if (isLingering(actor)) {
-      return failed('one of its processes hangs in the kernel and can not be killed');
-    }
-    const budget = {deadlineMs: probeMs, signal};
-    return inBudget(budget, (own) => actor.driver.probe(actor.resource, contextOf(actor, own)));
-  };
-  return guarded(work, probeMs, failed);
+  const {runtime, driver, resource} = actor;
+  if (isLingering(actor)) {
+    return failed('one of its processes hangs in the kernel and can not be killed');
+  }
+  const probe = (own: AbortSignal): Work<ProbeOutcome> =>
+    driver.probe(resource, contextOf(actor, {deadlineMs: probeMs, signal: own}));
+  return yield* guarded(runtime, {deadlineMs: probeMs, signal}, probe, failed);
 }
 
 /**
@@ -183,32 +194,24 @@ interface LookOptions {
  * Probes until the resource has the wanted state, or until the time limit. Many commands report
  * success before the resource is really up or down.
  */
-async function lookUntil(actor: Actor, options: LookOptions): Promise<ProbeOutcome> {
+function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
   const {settleMs} = actor.resource;
-  const dueMs = Math.min(options.dueMs, performance.now() + settleMs);
+  const dueMs = Math.min(options.dueMs, actor.runtime.nowMs() + settleMs);
   let pauseMs = lookMsMin;
   let told = '';
   for (;;) {
-    const seen = await look(actor, options.probeMs, options.signal);
+    const seen = yield* look(actor, options.probeMs, options.signal);
     const isFinal = options.wanted === null || !tells(actor, seen) || isLingering(actor);
     const isOver = isFinal || seen.state === options.wanted;
-    const leftMs = dueMs - performance.now();
+    const leftMs = dueMs - actor.runtime.nowMs();
     if (isOver || leftMs <= 0 || options.signal.aborted) return seen;
     if (pauseMs === lookMsMax && told !== seen.state) {
       told = seen.state;
       const until = `probing again for at most ${formatDuration(settleMs)}`;
       actor.onSettling?.(`${saidAndSeen(actor, seen)}; ${until}`);
     }
-    await pause(Math.min(pauseMs, leftMs), options.signal);
+    yield* sleep(actor.runtime, Math.min(pauseMs, leftMs), options.signal);
     pauseMs = Math.min(lookMsMax, pauseMs * 2);
-  }
-}
-
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  try {
-    await sleep(ms, undefined, {signal});
-  } catch {
-    // The action was cancelled during the pause. The caller finds that out from `signal`.
   }
 }
 
@@ -217,33 +220,15 @@ interface Budget {
   readonly signal: AbortSignal;
 }
 
-function callDriver(actor: Actor, action: 'start' | 'stop', budget: Budget): Promise<StepOutcome> {
-  const begunMs = performance.now();
-  const failed = (detail: string): StepOutcome => ({
-    kind: 'unknown',
-    detail,
-    durationMs: performance.now() - begunMs,
-  });
-  const work = (): Promise<StepOutcome> =>
-    inBudget(budget, (own) => actor.driver[action](actor.resource, contextOf(actor, own)));
-  return guarded(work, budget.deadlineMs, failed);
-}
-
-/**
- * Runs a driver call with one timeout for everything that it does. Shortly after the timeout,
- * whatever is still running is cancelled.
- */
-async function inBudget<Value>(
-  {deadlineMs, signal}: Budget,
-  call: (own: Budget) => Promise<Value>,
-): Promise<Value> {
-  const over = new AbortController();
-  const timer = setTimeout(() => over.abort(), deadlineMs + overdueMs);
-  try {
-    return await call({deadlineMs, signal: AbortSignal.any([signal, over.signal])});
-  } finally {
-    clearTimeout(timer);
-  }
+function callDriver(actor: Actor, action: 'start' | 'stop', budget: Budget): Work<StepOutcome> {
+  const {runtime, driver, resource} = actor;
+  const begunMs = runtime.nowMs();
+  return guarded(
+    runtime,
+    budget,
+    (signal) => driver[action](resource, contextOf(actor, {...budget, signal})),
+    (detail) => ({kind: 'unknown', detail, durationMs: runtime.nowMs() - begunMs}),
+  );
 }
 
 function contextOf(actor: Actor, budget: Budget): DriverContext {
@@ -253,24 +238,29 @@ function contextOf(actor: Actor, budget: Budget): DriverContext {
 }
 
 /**
- * Calls a driver. A driver must never throw an error, and must always return. This function
- * protects the service and the daemon from a driver that breaks this rule.
+ * Calls a driver, with one timeout for everything that it does. Shortly after the timeout, whatever
+ * is still running is cancelled. A driver must never throw an error, and must always return. If it
+ * breaks this rule, `failed` gives the result.
  */
-export async function guarded<Value>(
-  work: () => Promise<Value>,
-  deadlineMs: number,
+export function* guarded<Value>(
+  runtime: Runtime,
+  {deadlineMs, signal}: {readonly deadlineMs: number; readonly signal?: AbortSignal},
+  call: (signal: AbortSignal) => Work<Value>,
   failed: (detail: string) => Value,
-): Promise<Value> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<Value>((resolve) => {
-    const giveUp = (): void => resolve(failed('the resource driver timed out'));
-    timer = setTimeout(giveUp, actionMsMax(deadlineMs) + driverLateMs);
-  });
+): Work<Value> {
+  const own = new AbortController();
+  const abort = (): void => own.abort();
+  if (signal?.aborted === true) abort();
+  signal?.addEventListener('abort', abort);
+  const cancel = runtime.later(deadlineMs + overdueMs, abort);
   try {
-    return await Promise.race([work(), late]);
+    const task = new Task(runtime, call(own.signal));
+    const late = (): Value => failed('the resource driver timed out');
+    return yield* task.within(actionMsMax(deadlineMs) + driverLateMs, late);
   } catch (error) {
-    return failed(`the driver failed: ${error instanceof Error ? error.message : String(error)}`);
+    return failed(whyOf('the driver', error));
   } finally {
-    clearTimeout(timer);
+    cancel();
+    signal?.removeEventListener('abort', abort);
   }
 }

@@ -4,6 +4,7 @@
  * not "up". Otherwise the resource is probed again.
  */
 
+import {Task, type Timers, type Work} from '../../kernel/work.ts';
 import type {PlanId, ProbeOutcome} from '../types.ts';
 
 /** The maximum age of a usable result, ms. The age counts from the beginning of the probe. */
@@ -14,40 +15,44 @@ const freshMs = 500;
  */
 const aheadMax = 4;
 
-type LookNow = (signal: AbortSignal) => Promise<ProbeOutcome>;
-
 interface Ahead {
-  readonly seen: Promise<ProbeOutcome>;
+  readonly seen: Task<ProbeOutcome>;
   readonly begunMs: number;
 }
 
 export class EarlyProbes {
+  readonly #timers: Timers;
   readonly #ahead = new Map<PlanId, Ahead>();
-  readonly #running = new Set<Promise<ProbeOutcome>>();
+  readonly #running = new Set<Task<ProbeOutcome>>();
   readonly #controller = new AbortController();
 
-  /** Begins an early probe, unless too many are already running. `look` never rejects. */
-  begin(plan: PlanId, look: LookNow): void {
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /** Begins an early probe, unless too many are already running. `look` never throws. */
+  begin(plan: PlanId, look: (signal: AbortSignal) => Work<ProbeOutcome>): void {
     const {signal} = this.#controller;
     if (this.#running.size >= aheadMax || signal.aborted || this.#ahead.has(plan)) return;
     // Removes old results that were never used, for example because the start could not be recorded
     // and did not run.
-    for (const [id, one] of this.#ahead) if (restMs(one) <= 0) this.#ahead.delete(id);
+    for (const [id, one] of this.#ahead) if (this.#restMs(one) <= 0) this.#ahead.delete(id);
     if (this.#ahead.size >= aheadMax) return;
-    const seen = look(signal).finally(() => this.#running.delete(seen));
+    const seen = new Task(this.#timers, look(signal));
     this.#running.add(seen);
-    this.#ahead.set(plan, {seen, begunMs: performance.now()});
+    seen.onEnd(() => this.#running.delete(seen));
+    this.#ahead.set(plan, {seen, begunMs: this.#timers.nowMs()});
   }
 
   /**
    * Returns the result of the early probe, but only once. Null if there was no early probe, or if
    * it took too long.
    */
-  take(plan: PlanId): Promise<ProbeOutcome | null> | null {
+  take(plan: PlanId): Work<ProbeOutcome | null> | null {
     const one = this.#ahead.get(plan);
     this.#ahead.delete(plan);
-    if (one === undefined || restMs(one) <= 0) return null;
-    return withinRest(one);
+    if (one === undefined || this.#restMs(one) <= 0) return null;
+    return one.seen.within(this.#restMs(one), () => null);
   }
 
   /** Call this when the start is cancelled. */
@@ -55,24 +60,14 @@ export class EarlyProbes {
     this.#ahead.delete(plan);
   }
 
-  /** Ends the running probes. Resolves when all their processes have ended. */
-  async close(): Promise<void> {
+  /** Ends the running probes, and waits until all their processes have ended. */
+  *close(): Work<void> {
     this.#controller.abort();
     this.#ahead.clear();
-    await Promise.all(this.#running);
+    for (const seen of this.#running) yield* seen.result();
   }
-}
 
-async function withinRest(one: Ahead): Promise<ProbeOutcome | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), restMs(one));
-  });
-  const seen = await Promise.race([one.seen, late]);
-  clearTimeout(timer);
-  return seen;
-}
-
-function restMs(one: Ahead): number {
-  return freshMs - (performance.now() - one.begunMs);
+  #restMs(one: Ahead): number {
+    return freshMs - (this.#timers.nowMs() - one.begunMs);
+  }
 }

@@ -8,8 +8,9 @@ import type {Trigger} from '../../config/resources/base.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {familyOf} from '../../kernel/families.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
-import type {Driver} from '../types.ts';
+import {all, type Work} from '../../kernel/work.ts';
 import {guarded} from './act.ts';
+import type {Execution} from './execution.ts';
 
 export interface ObstacleQuestion {
   readonly service: ServiceConfig;
@@ -21,16 +22,19 @@ export interface ObstacleQuestion {
   readonly isElsewhere: boolean;
 }
 
-/** Describes the obstacle. Null if none is found. Never rejects. */
-export async function findObstacle(
-  driverFor: (resource: ResourceConfig) => Driver,
-  question: ObstacleQuestion,
-): Promise<string | null> {
+type Ports = Pick<Execution, 'runtime' | 'driverFor'>;
+
+/** Describes the obstacle. Null if none is found. */
+export function* findObstacle(ports: Ports, question: ObstacleQuestion): Work<string | null> {
+  const {runtime} = ports;
   const {service, refusedBy} = question;
   const asked = service.resources.filter(
     (one) => refusedBy.includes(one.rid) && !one.disabled && !mayStandOnOthers(service, one),
   );
-  const found = await Promise.all(asked.map((one) => askOne(driverFor(one), one, question)));
+  const found = yield* all(
+    runtime,
+    asked.map((one) => askOne(ports, one, question)),
+  );
   return found.find((one) => one !== null) ?? null;
 }
 
@@ -50,19 +54,17 @@ function mayStandOnOthers(
   return before.some(({type, disabled}) => !disabled && familyOf(type) !== 'ip');
 }
 
-function askOne(
-  driver: Driver,
+function* askOne(
+  {runtime, driverFor}: Ports,
   resource: ResourceConfig,
   {service, isElsewhere}: ObstacleQuestion,
-): Promise<string | null> {
+): Work<string | null> {
   const {rid, probeMs: deadlineMs} = resource;
-  const signal = AbortSignal.timeout(deadlineMs);
-  const context = {service, epoch: 0, deadlineMs, signal, log: () => undefined, isElsewhere};
-  const work = async (): Promise<string | null> => {
-    const obstacle = (await driver.obstacle?.(resource, context)) ?? null;
-    return obstacle === null ? null : `${rid}: ${obstacle}`;
-  };
+  const context = {service, epoch: 0, deadlineMs, log: () => undefined, isElsewhere};
+  const ask = (signal: AbortSignal): Work<string | null> =>
+    driverFor(resource).obstacle(resource, {...context, signal});
   // If the check throws or takes too long, report no obstacle (null). Only an attempt to start the
   // service can then show whether there is one.
-  return guarded(work, deadlineMs, () => null);
+  const obstacle = yield* guarded(runtime, {deadlineMs}, ask, () => null);
+  return obstacle === null ? null : `${rid}: ${obstacle}`;
 }

@@ -1,6 +1,7 @@
 /** Undoes a start that has failed, was cancelled, or has ended without a clear result. */
 
 import type {ResourceId} from '../../kernel/ids.ts';
+import {all, type Work} from '../../kernel/work.ts';
 import {byStage, type Placed} from '../stages.ts';
 import type {PlanStep} from '../types.ts';
 import {look, lookText, stopTwice, type Actor} from './act.ts';
@@ -50,21 +51,21 @@ export class Undo {
    * - Resources that were already up stay up.
    * - If it was cancelled, nothing is stopped, because an action on the whole service follows.
    */
-  async run(reason: string, brief: string): Promise<Ended> {
+  *run(reason: string, brief: string): Work<Ended> {
     const {notes, stuck} = this.#start;
+    const {runtime} = this.#start.execution;
     this.#logFailure(brief);
     const {steps, others, within} = this.#start.execution.plan;
     const isLeft = within && this.#start.execution.signal.aborted;
-    const all = [...steps, ...others].toSorted((one, other) => one.stage - other.stage);
+    const every = [...steps, ...others].toSorted((one, other) => one.stage - other.stage);
     const standing = new Standing(this.#start.execution);
     const undone: string[] = [];
-    for (const stage of isLeft ? [] : byStage(all).toReversed()) {
+    for (const stage of isLeft ? [] : byStage(every).toReversed()) {
       const mine = stage.filter(({step}) => !step.standby).toReversed();
       const stillRuns = within || stuck !== null || standing.lines.length > 0;
-      const ends = await Promise.all(
-        mine.map(async (one) => ({step: one.step, fault: await this.#undoStep(one, stillRuns)})),
-      );
-      for (const {step, fault} of ends) {
+      const stops = mine.map((one) => this.#undoStep(one, stillRuns));
+      for (const [at, fault] of (yield* all(runtime, stops)).entries()) {
+        const {step} = mine[at]!;
         if (fault === '') undone.push(step.rid);
         else if (fault !== null) standing.add(step.rid, fault);
         if (fault === '') standing.dropInside(step.rid);
@@ -101,7 +102,7 @@ export class Undo {
    * - an empty string if the resource has been stopped,
    * - otherwise the reason why the resource may still be running.
    */
-  async #undoStep({step, index}: Placed, stillRuns: boolean): Promise<string | null> {
+  *#undoStep({step, index}: Placed, stillRuns: boolean): Work<string | null> {
     const found = this.#start.reports.actorOf(step, index, 'undo');
     if (found === null) return null;
     const actor = {...found, stillRuns};
@@ -110,27 +111,27 @@ export class Undo {
     const touch = this.#start.touched.get(step.rid);
     if (touch === undefined && this.#start.execution.plan.within) return null;
     if (touch === undefined) {
-      const seen = await look(actor, step.probeMs, signal);
+      const seen = yield* look(actor, step.probeMs, signal);
       const isQuiet = seen.state === 'down' || seen.state === 'n/a' || actor.resource.neutral;
       if (!seen.verifiable || isQuiet) return null;
     }
     this.#start.reports.begin(step, index, 'undo');
     const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs};
-    const outcome = await stopTwice(actor, limits, signal);
+    const outcome = yield* stopTwice(actor, limits, signal);
     this.#start.reports.close(step, index, {action: 'undo', outcome});
     if (touch?.lingering === true) return 'its start left a process that can not be killed';
     if (outcome.kind !== 'done') return outcome.detail;
     if (touch === undefined || touch.certain) return '';
-    return this.#certainlyDown(actor, step, signal);
+    return yield* this.#certainlyDown(actor, step, signal);
   }
 
   /**
    * Checks a resource whose start had an unknown result. Returns an empty text if a probe reports
    * it down, otherwise why it may still be running.
    */
-  async #certainlyDown(actor: Actor, step: PlanStep, signal: AbortSignal): Promise<string> {
+  *#certainlyDown(actor: Actor, step: PlanStep, signal: AbortSignal): Work<string> {
     if (actor.resource.neutral) return '';
-    const seen = await look(actor, step.probeMs, signal);
+    const seen = yield* look(actor, step.probeMs, signal);
     if (seen.verifiable && seen.state === 'down') return '';
     return (
       'the result of its start is unknown. After the rollback, no probe confirmed that the ' +

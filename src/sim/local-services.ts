@@ -1,0 +1,92 @@
+/** The real runner in a simulated daemon. The engine gets its progress and its results. */
+
+import type {ServiceConfig} from '../config/types.ts';
+import type {Input} from '../engine/state/types.ts';
+import type {ObstacleQuestion} from '../failover/run/obstacles.ts';
+import {PlanRunner} from '../failover/run/runner.ts';
+import type {ActionPlan, PlanId} from '../failover/types.ts';
+import type {ServiceName} from '../kernel/ids.ts';
+import {drive} from '../kernel/work.ts';
+import type {DaemonPorts} from './daemon-ports.ts';
+import type {SimLeftovers} from './leftovers.ts';
+import type {Life} from './life.ts';
+import type {Roughness} from './rough.ts';
+import {SimScripts} from './scripts.ts';
+
+type Process = Life & {give(input: Input): void};
+
+export class LocalServices {
+  readonly #process: Process;
+  readonly #runner: PlanRunner;
+  /** The plans that have no result yet, and for each service the one that runs. */
+  readonly #open = new Map<PlanId, ActionPlan>();
+  readonly #running = new Map<ServiceName, ActionPlan>();
+
+  constructor(
+    process: Process,
+    {machine, observer, clock, parallelMax}: DaemonPorts,
+    {rough, leftovers}: {readonly rough: Roughness; readonly leftovers: SimLeftovers},
+  ) {
+    this.#process = process;
+    const scripts = new SimScripts({
+      life: process,
+      resource: (service, rid) => machine.resource(service, rid),
+      onScript: (service, action, rid) => {
+        const plan = this.#running.get(service)!;
+        observer.onScript({node: machine.node, plan, action, rid, atMs: clock.nowMs()});
+      },
+      failsTrigger: () => rough.failsTrigger(),
+    });
+    this.#runner = new PlanRunner({
+      runtime: process,
+      driverFor: () => scripts,
+      runTriggers: (call) => scripts.runTriggers(call),
+      leftovers,
+      parallelMax,
+      onProgress: (progress) => {
+        this.#running.set(progress.service, this.#open.get(progress.plan)!);
+        process.give({type: 'plan-progress', progress});
+      },
+      onResult: ({id, service}, outcome) => {
+        this.#open.delete(id);
+        process.give({type: 'plan-result', plan: id, service, outcome});
+      },
+      onLog: () => undefined,
+    });
+  }
+
+  /** The number of running and waiting starts and stops. */
+  get planCount(): number {
+    const {running, waiting} = this.#runner.counts();
+    return running + waiting;
+  }
+
+  run(plan: ActionPlan, service: ServiceConfig): void {
+    this.#open.set(plan.id, plan);
+    this.#runner.run(plan, service);
+  }
+
+  lookAhead(plan: ActionPlan, service: ServiceConfig): void {
+    this.#runner.lookAhead(plan, service);
+  }
+
+  abort(plan: PlanId): void {
+    this.#runner.abort(plan);
+  }
+
+  hold(): () => void {
+    return this.#runner.hold();
+  }
+
+  probe(service: ServiceConfig): void {
+    drive(this.#process, this.#runner.probe(service), (probe) =>
+      this.#process.give({type: 'probe-result', service: service.name, probe}),
+    );
+  }
+
+  lookForObstacle(question: ObstacleQuestion): void {
+    drive(this.#process, this.#runner.obstacle(question), (detail) =>
+      this.#process.give({type: 'obstacle', service: question.service.name, detail}),
+    );
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * The driver of a simulated daemon: it calls the scripts of simulated resources, and the triggers
+ * of services. Pausing the daemon does not pause the scripts that are already running.
+ */
+
+import type {ResourceConfig} from '../config/types.ts';
+import type {WorkDriver} from '../failover/run/act.ts';
+import type {DriverContext, ProbeOutcome, StepOutcome, TriggerCall} from '../failover/types.ts';
+import type {ResourceId, ServiceName} from '../kernel/ids.ts';
+import {sleep, wait, type Work} from '../kernel/work.ts';
+import type {Life} from './life.ts';
+import type {Resource} from './resource.ts';
+import {callScript, outcomeOf, refusal, type Ending} from './script-call.ts';
+
+export interface ScriptPorts {
+  readonly life: Life;
+  resource(service: ServiceName, rid: ResourceId): Resource;
+  /** Called before a start or stop script runs. */
+  onScript(service: ServiceName, action: 'start' | 'stop', rid: ResourceId): void;
+  failsTrigger(): boolean;
+}
+
+/** The duration of one call of a status script, and of one trigger, ms. */
+const lookTakesMs = 15;
+const triggerTakesMs = 40;
+
+export class SimScripts implements WorkDriver {
+  readonly startsAgain = true;
+  readonly #ports: ScriptPorts;
+
+  constructor(ports: ScriptPorts) {
+    this.#ports = ports;
+  }
+
+  label({rid}: ResourceConfig): string {
+    return rid;
+  }
+
+  *probe(config: ResourceConfig, {service, deadlineMs}: DriverContext): Work<ProbeOutcome> {
+    if (config.type === 'script' && config.probe === 'none') {
+      return {state: 'unknown', verifiable: false, detail: 'it has no status command'};
+    }
+    const resource = this.#ports.resource(service.name, config.rid);
+    const mode = resource.behaviour.probe;
+    yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
+    const state = resource.up ? 'up' : 'down';
+    if (mode === 'lost' && resource.up) {
+      return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};
+    }
+    if (mode === 'unknown' || mode === 'hang') {
+      return {state: 'unknown', verifiable: true, detail: 'no clear answer'};
+    }
+    return {state, verifiable: true, detail: `status says ${state}`};
+  }
+
+  start({rid}: ResourceConfig, context: DriverContext): Work<StepOutcome> {
+    return this.#call('start', rid, context);
+  }
+
+  stop({rid}: ResourceConfig, context: DriverContext): Work<StepOutcome> {
+    return this.#call('stop', rid, context);
+  }
+
+  *obstacle({rid}: ResourceConfig, {service}: DriverContext): Work<string | null> {
+    yield* sleep(this.#ports.life, lookTakesMs);
+    return this.#ports.resource(service.name, rid).refusesStart ? refusal : null;
+  }
+
+  /** Runs the service's triggers. They are all blocking, which only a start heeds. */
+  *runTriggers({action, context}: TriggerCall): Work<StepOutcome | null> {
+    yield* sleep(this.#ports.life, triggerTakesMs, context.signal);
+    if (action === 'stop' || !this.#ports.failsTrigger()) return null;
+    return outcomeOf('trigger', 'failed', triggerTakesMs);
+  }
+
+  *#call(action: 'start' | 'stop', rid: ResourceId, context: DriverContext): Work<StepOutcome> {
+    const {life} = this.#ports;
+    const {service, deadlineMs, signal} = context;
+    const begunMs = life.nowMs();
+    this.#ports.onScript(service.name, action, rid);
+    const resource = this.#ports.resource(service.name, rid);
+    const ended = yield* wait<Ending>((resume) => {
+      callScript({life, resource, action, deadlineMs, signal}, resume);
+    });
+    return outcomeOf(action, ended, life.nowMs() - begunMs);
+  }
+}
