@@ -1,4 +1,4 @@
-/** Searches the model with spin: generated, compiled and run in a directory of its own. */
+/** Searches a model with spin: generated, compiled and run in a directory of its own. */
 
 import {spawnSync} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
@@ -12,9 +12,13 @@ export interface Search {
   readonly states: number;
   /** The assertion that does not hold, or null. */
   readonly violated: string | null;
+  /** Lines of the model with a step that no state allowed. */
+  readonly untaken: readonly number[];
 }
 
-export const modelPath = join(projectRoot, 'model/takeover.pml');
+type Model = 'takeover' | 'ownership';
+
+const pathOf = (model: Model): string => join(projectRoot, 'model', `${model}.pml`);
 /** Megabytes that a search may take: it fails rather than take more. */
 const memoryMb = 600;
 const searchMs = 100_000;
@@ -34,15 +38,15 @@ export function spinObstacle(): string | null {
 }
 
 /** The names that a comment of the model calls planted. */
-export function plantedNames(): readonly string[] {
-  const text = readFileSync(modelPath, 'utf8');
+export function plantedNames(model: Model): readonly string[] {
+  const text = readFileSync(pathOf(model), 'utf8');
   return [...text.matchAll(/(?:#ifdef (\w+)|defined\((\w+)\)) *\/\* planted: /g)].map(
     (match) => match[1] ?? match[2]!,
   );
 }
 
 /** `-O0` compiles in a second, which is all that a search with few states takes; `-O1` searches. */
-export function search(defines: readonly string[], level: '-O0' | '-O1'): Search {
+export function search(model: Model, defines: readonly string[], level: '-O0' | '-O1'): Search {
   const directory = mkdtempSync(join(tmpdir(), 'ha-model-'));
   const run = (program: string, ...args: readonly string[]): string => {
     const child = spawnSync(program, args, {cwd: directory, encoding: 'utf8', timeout: searchMs});
@@ -52,7 +56,7 @@ export function search(defines: readonly string[], level: '-O0' | '-O1'): Search
   };
   try {
     const flags = defines.map((name) => `-D${name}`);
-    run('spin', ...flags, '-a', modelPath);
+    run('spin', ...flags, '-a', pathOf(model));
     run('gcc', level, '-DSAFETY', '-DCOLLAPSE', `-DMEMLIM=${memoryMb}`, '-o', 'pan', 'pan.c');
     return read(run('./pan', `-m${depthMax}`, '-w22'));
   } finally {
@@ -64,5 +68,8 @@ function read(said: string): Search {
   const violated = /assertion violated (.*) \(at depth/.exec(said)?.[1] ?? null;
   const states = Number(/(\d+) states, stored/.exec(said)?.[1] ?? 0);
   const cutOff = /Search not completed|max search depth too small|out of memory/.test(said);
-  return {complete: !cutOff && violated === null && states > 0, states, violated};
+  // No process of a model ever ends.
+  const steps = [...said.matchAll(/\.pml:(\d+), state \d+, "(?!-end-)/g)];
+  const untaken = [...new Set(steps.map(([, line]) => Number(line)))];
+  return {complete: !cutOff && violated === null && states > 0, states, violated, untaken};
 }

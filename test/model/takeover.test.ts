@@ -38,20 +38,20 @@ describe('the model of a takeover', () => {
   });
 
   test.each(sound)('%s: never two, and one in time', {timeout}, (_title, defines) => {
-    const found = search(defines, '-O1');
+    const found = search('takeover', defines, '-O1');
     expect(found).toMatchObject({violated: null, complete: true});
     expect(found.states).toBeGreaterThan(100_000);
   });
 
   test.each(planted)('notices %s', {timeout}, (name, defines, violated) => {
-    expect(search([...defines, name], '-O0').violated).toMatch(violated);
+    expect(search('takeover', [...defines, name], '-O0').violated).toMatch(violated);
   });
 
   test('nodes that hang need a watchdog', {timeout}, () => {
-    expect(search(['FAULTS=2', 'HANGS'], '-O0').violated).toMatch(bothRun);
+    expect(search('takeover', ['FAULTS=2', 'HANGS'], '-O0').violated).toMatch(bothRun);
   });
 
   test('every planted change of the model is tried', () => {
-    expect(plantedNames().toSorted()).toEqual(planted.map(([name]) => name).toSorted());
+    expect(plantedNames('takeover').toSorted()).toEqual(planted.map(([name]) => name).toSorted());
   });
 });
