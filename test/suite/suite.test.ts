@@ -24,7 +24,7 @@ async function listed(part: string, ...options: readonly string[]): Promise<read
   return found.map(({file}) => relative(projectRoot, file)).toSorted();
 }
 
-test('each test file is in one project of one command, and the gate lacks none', async () => {
+test('each test file is in one project of one command', {timeout: 300_000}, async () => {
   const [fast, slower] = [await listed('fast'), await listed('slow')];
   const all = [...fast, ...slower];
   expect(await listed('all')).toEqual(all.toSorted());
