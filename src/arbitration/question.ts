@@ -17,8 +17,8 @@ import type {
 } from './types.ts';
 
 /**
- * Increase this number whenever a field of the question is added or removed, or changes its
- * meaning.
+ * Increase this number whenever a field of the question is removed, or changes its meaning. A new
+ * field must be optional, so that the decisions of earlier releases can still be replayed.
  */
 export const questionVersion = 3;
 
@@ -52,6 +52,11 @@ const orNull =
   (check: Check): Check =>
   (value) =>
     value === null ? null : check(value);
+
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined ? null : check(value);
 
 function fields<Value>(shape: Shape<Value>): Check {
   return (value) => {
@@ -106,7 +111,14 @@ const peer = fields<PeerEvidence>({
   disks: listOf(disk),
   left: flag,
   keepingMs: orNull(number),
-  confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text})),
+  confirmedDead: orNull(
+    fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text, saved: optional(flag)}),
+  ),
+  outdated: optional(flag),
+  twinMs: optional(number),
+  hearsay: optional(
+    fields<NonNullable<PeerEvidence['hearsay']>>({node: text, ageMs: number, restMs: number}),
+  ),
   fence: orNull(oneOf(['none', 'pending', 'confirmed', 'failed', 'damped'])),
   arbiter: orNull(
     fields<Arbiter>({
@@ -114,6 +126,7 @@ const peer = fields<PeerEvidence>({
       fault: orNull(text),
       member: orNull(fields<NonNullable<Arbiter['member']>>({keeping: flag})),
       present: flag,
+      lease: optional(oneOf(['held', 'renewed'])),
       markedMs: orNull(number),
       stopMs: number,
       resetMs: number,

@@ -98,6 +98,11 @@ export interface ArbiterEvidence {
   /** True if the peer held its lease at the last read. */
   readonly present: boolean;
   /**
+   * Set if a recent read showed a lease of the peer. `held`: the lease may be left over from before
+   * the peer's end. `renewed`: it has lasted too long for that.
+   */
+  readonly lease?: 'held' | 'renewed';
+  /**
    * How long ago this node wrote its takeover mark to the arbiter, ms. (The mark keeps the peer
    * from getting a new lease before the peer has stopped its services.) Null if there is no mark,
    * or if the peer has shown a sign of life since the mark was written.
@@ -151,9 +156,21 @@ export interface PeerEvidence {
   readonly keepingMs: number | null;
   /**
    * The operator who confirmed that the peer is dead. Null if nobody did, or if the peer has shown
-   * a sign of life since then.
+   * a sign of life since then. `saved`: an earlier daemon received the confirmation.
    */
-  readonly confirmedDead: {readonly by: string} | null;
+  readonly confirmedDead: {readonly by: string; readonly saved?: true} | null;
+  /**
+   * Set if the peer's goodbye, fencing or confirmation may be outdated: the peer could have been
+   * started again, and have taken a lease that this node can not see.
+   */
+  readonly outdated?: true;
+  /** Set if a second machine may be using the peer's name: for how many more ms that is assumed. */
+  readonly twinMs?: number;
+  /**
+   * Set if a third node has heard the peer later than this node has. `restMs`: for how long that
+   * still counts as a sign of life.
+   */
+  readonly hearsay?: {readonly node: NodeName; readonly ageMs: number; readonly restMs: number};
   /**
    * The state of fencing the peer, or null if fencing is not configured. `damped` means that
    * automatic fencing is paused, because the peer was fenced recently.

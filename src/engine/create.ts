@@ -25,6 +25,8 @@ import {createWatchdog} from './proof/watchdog.ts';
 import {factsOf} from './state/facts.ts';
 import type {PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
+import {savedEnding} from '../ownership/endings.ts';
+import {savedSlots} from '../ownership/slot-trust.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -175,12 +177,14 @@ export function addPeer(engine: Engine, name: NodeName): void {
   const peer: PeerRuntime = {
     name,
     hash: hashName(name),
-    state: 'joining',
     stateSinceMs: engine.nowMs,
     incarnation: 0,
+    ...savedEnding(engine, name),
     left: false,
     keepingUntilMs: keptUntilMs(engine, name, 0),
-    confirmedDead: null,
+    spared: null,
+    leaseSeenMs: null,
+    slots: savedSlots(engine, name),
     fence: createFence(
       engine.facts.fences.find(({node}) => node === name),
       engine.nowMs,

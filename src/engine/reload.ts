@@ -22,6 +22,7 @@ import {activeStates} from './state/types.ts';
 import {trustUnheard} from '../ownership/unheard-nodes.ts';
 import {isAlive, isOff, type PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
+import {saveConfirmations} from '../ownership/endings.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error
@@ -118,6 +119,7 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
     if (config.nodes.includes(peer.name)) continue;
     engine.peers.delete(peer.name);
     engine.peersByHash.delete(peer.hash);
+    if (peer.confirmedDead !== null) saveConfirmations(engine);
     for (const id of peer.fence.asked) {
       reply(
         engine,

@@ -42,6 +42,7 @@ import type {Engine} from './state/state.ts';
 import type {Effect, Input} from './state/types.ts';
 import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from './state/service.ts';
+import {noteSlotsRead} from '../ownership/slot-trust.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
@@ -260,7 +261,10 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
     if (input.action === 'write') medium.writeMs = Math.max(medium.writeMs ?? 0, input.issuedMs);
     else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
     if (input.action === 'write') medium.sentMs = input.issuedMs;
-    if (input.action === 'read') wakeWhoWaitsForDisk(engine);
+    else {
+      noteSlotsRead(engine, input.disk, input.issuedMs);
+      wakeWhoWaitsForDisk(engine);
+    }
   }
   medium.faults[input.action] = input.fault;
   // A disk that can be read but not written is faulty, whichever result came last.
@@ -281,7 +285,8 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
 function wakeWhoWaitsForDisk(engine: Engine): void {
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
-    if (reason === 'disk-wait' || reason === 'fencing') markDirty(engine, service);
+    const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
+    if (waits) markDirty(engine, service);
   }
 }
 

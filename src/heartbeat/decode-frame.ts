@@ -321,6 +321,7 @@ function readFlags(bits: number): FrameFlags {
     drained: (bits & flagBit.drained) !== 0,
     wantAll: (bits & flagBit.wantAll) !== 0,
     unfit: (bits & flagBit.unfit) !== 0,
+    diskless: (bits & flagBit.diskless) !== 0,
   };
 }
 

@@ -296,7 +296,8 @@ function flagsToBits(flags: FrameFlags): number {
     (flags.frozen ? flagBit.frozen : 0) |
     (flags.drained ? flagBit.drained : 0) |
     (flags.wantAll ? flagBit.wantAll : 0) |
-    (flags.unfit ? flagBit.unfit : 0)
+    (flags.unfit ? flagBit.unfit : 0) |
+    (flags.diskless ? flagBit.diskless : 0)
   );
 }
 

@@ -120,6 +120,7 @@ export const flagBit = {
   drained: 0x0008,
   wantAll: 0x0010,
   unfit: 0x0020,
+  diskless: 0x0040,
 } as const;
 
 /** One row of the table of fields. */
@@ -140,7 +141,7 @@ export const headerFields: readonly FieldDoc[] = [
   {
     name: 'flags',
     bytes: 2,
-    meaning: 'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32',
+    meaning: 'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, diskless=64',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

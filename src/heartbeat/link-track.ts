@@ -211,6 +211,11 @@ export class LinkTrack {
     if (options.valid && this.#watchedSinceMs === never) this.#watchedSinceMs = nowMs;
   }
 
+  /** When the last sign of life came. */
+  get lastMs(): number {
+    return this.#lastMs;
+  }
+
   get isWatched(): boolean {
     return this.#watchedSinceMs !== never;
   }

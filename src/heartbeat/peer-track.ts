@@ -121,6 +121,7 @@ export class PeerTrack {
    */
   beginLife(life: {incarnation: number; nonce: number}, nowMs: number): void {
     const restMs = this.tracks.map((track) => track.freshUntilMs(beatsToFallSilent) - nowMs);
+    restMs.push(this.#diskOnlyMs(nowMs));
     // Decide when to begin acknowledging the new daemon. If the previous daemon has announced its
     // exit, begin at once. Otherwise it may still run on another machine, so wait until it has
     // missed `beatsToFallSilent` heartbeats on every link.
@@ -140,6 +141,19 @@ export class PeerTrack {
       entry.incarnation = life.incarnation;
       entry.sequence = 0;
     }
+  }
+
+  /**
+   * If the peer is only heard on a disk, returns the dead time of that disk: it takes that long to
+   * see whether its daemon still writes there. Otherwise 0.
+   */
+  #diskOnlyMs(nowMs: number): number {
+    const fresh = this.tracks.filter((track) => track.isFresh(nowMs));
+    const disks = fresh.filter(({medium}) => medium.kind === 'disk');
+    const outlived = disks.filter(({lastMs}) =>
+      this.tracks.every((link) => link.medium.kind === 'disk' || !link.isFresh(lastMs)),
+    );
+    return Math.max(0, ...outlived.map(({medium}) => medium.deadMs));
   }
 
   /**

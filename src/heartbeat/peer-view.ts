@@ -201,6 +201,18 @@ export class PeerView {
     return nowMs - this.#peerOf(node).strangerMs < this.#options.holdDownMsMax;
   }
 
+  /** True if a second machine has used the name `node` since its current daemon was first heard. */
+  hadStranger(node: NodeName): boolean {
+    const {strangerMs, lifeSinceMs} = this.#peerOf(node);
+    return strangerMs !== never && strangerMs >= lifeSinceMs;
+  }
+
+  /** For how many more ms a second machine with the name `node` can not be ruled out. */
+  twinMs(node: NodeName, nowMs: number): number {
+    const endMs = this.#peerOf(node).strangerMs + this.#options.holdDownMsMax;
+    return Math.max(endMs - nowMs, this.youngMs(node, nowMs));
+  }
+
   /**
    * Returns how many ms remain until the previous daemon of `node` can be assumed to have exited,
    * or 0 if there is nothing to wait for. Hearing a new daemon with the same node name does not

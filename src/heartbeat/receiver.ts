@@ -256,16 +256,23 @@ export class Receiver {
       if (sameLife) track.noteUnreadable(nowMs);
       return this.#drop(sameLife ? frame : 'older-life', peer.node);
     }
-    // Decide whether the sender is still running, because this heartbeat could be a late one from a
-    // daemon that has since ended. The sender counts as alive only if it acknowledges a recent
-    // heartbeat of ours, which we sent after the peer's current daemon appeared.
-    const echoedMs = this.#readEchoes(frame, null);
-    const alive = echoedMs > peer.lifeSinceMs && nowMs - echoedMs < track.medium.deadMs;
-    if (alive || sameLife) {
+    if (sameLife || this.#isStillRunning(seat, frame)) {
       peer.noteStranger(header.nonce, nowMs);
       track.noteUnreadable(nowMs);
     }
     return this.#drop('older-life', peer.node);
+  }
+
+  /**
+   * True if the sender of this heartbeat runs beside the peer's current daemon. The heartbeat could
+   * be a late one from a daemon that has since ended. So it must acknowledge a recent heartbeat of
+   * ours, which we sent after the peer's current daemon appeared.
+   */
+  #isStillRunning({peer, mediumIndex, nowMs}: Seat, frame: Frame): boolean {
+    const echoedMs = this.#readEchoes(frame, null);
+    return (
+      echoedMs > peer.lifeSinceMs && nowMs - echoedMs < peer.tracks[mediumIndex]!.medium.deadMs
+    );
   }
 
   /**
@@ -286,7 +293,12 @@ export class Receiver {
       peer.garbled[mediumIndex] = header.sequence;
       return verified;
     }
-    if (peer.isStranger(header)) return 'older-life';
+    if (peer.isStranger(header)) {
+      const frame = readFrame(header);
+      const isTwin = typeof frame !== 'string' && this.#isStillRunning(seat, frame);
+      if (isTwin) peer.noteStranger(header.nonce, nowMs);
+      return 'older-life';
+    }
     const {floor} = peer;
     if (header.incarnation < floor.incarnation) return 'older-life';
     if (header.incarnation === floor.incarnation && header.sequence < floor.sequence) {

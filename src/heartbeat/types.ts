@@ -31,6 +31,11 @@ export interface FrameFlags {
    * storage.
    */
   readonly unfit: boolean;
+  /**
+   * The sender's writes to the shared disks fail, so its slots are expected to stand still. Release
+   * 0.2 never sets this.
+   */
+  readonly diskless: boolean;
 }
 
 /**

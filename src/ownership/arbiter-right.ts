@@ -66,7 +66,7 @@ export function isHeldThere(engine: Engine, peer: string, service: ServiceName):
  * The lease of a dead node can take up to this many TTLs to expire, because etcd restarts the TTL
  * of every lease when it elects a new leader.
  */
-const leaseLives = 2;
+export const leaseLives = 2;
 
 /**
  * True if a silent peer is evidently alive, because it still renews its lease in the arbiter. We
@@ -77,4 +77,15 @@ export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): b
   if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
   const lifeMs = arbiter.lifeMs.get(peer) ?? arbiter.bornMs;
   return nowMs - lifeMs > leaseLives * config.arbiter.ttlMs;
+}
+
+/** Returns the peer's lease as a sign of life, or null if no recent response has shown one. */
+export function leaseOf(engine: Engine, peer: PeerRuntime): 'held' | 'renewed' | null {
+  const {arbiter, config, nowMs} = engine;
+  const present = arbiter.rows.get(peer.name)?.present ?? null;
+  const isRecent = nowMs - (arbiter.answeredMs ?? -Infinity) < (config.arbiter?.ttlMs ?? 0);
+  if (present === null || !isRecent || arbiter.fault !== null) return null;
+  // A daemon releases its lease before its goodbye. Our last read may be older than that.
+  if (peer.left && present.life === peer.incarnation) return null;
+  return renewsLease(engine, peer.name) ? 'renewed' : 'held';
 }

@@ -16,15 +16,17 @@ import type {
 import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/inequalities.ts';
 import type {OwnersNumbers} from '../config/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import type {ServiceName, DiskId} from '../kernel/ids.ts';
 import type {Judged, PeerRuntime} from '../engine/state/peer.ts';
-import {isHeld, markOf} from './arbiter-right.ts';
-import {hasQuorum, quorumEvidence} from './quorum.ts';
+import {isHeld, markOf, leaseOf} from './arbiter-right.ts';
+import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {Rights} from './rights.ts';
 import type {Engine, MediumRuntime} from '../engine/state/state.ts';
 import {fencesOf, isSpent} from '../engine/state/fences.ts';
 import {pingReachable} from '../engine/state/ping.ts';
 import {judgedBurst} from '../kernel/limits.ts';
+import {isOutdated} from './endings.ts';
+import {slotDoubt} from './slot-trust.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's rights to
@@ -60,11 +62,12 @@ export class Reading {
     this.#judged ??= new Map();
     const known = this.#judged.get(key);
     if (known !== undefined) return known;
+    const outdated = isOutdated(this.#engine, peer, serviceClass) ? {outdated: true as const} : {};
     const question: JudgeQuestion = {
       service,
       serviceClass,
       takeover,
-      peer: peerEvidence(this.#engine, peer),
+      peer: {...peerEvidence(this.#engine, peer), ...outdated},
       own: {...this.own, configSkew: peer.isSkewed},
     };
     const judged = {question, verdict: judge(question)};
@@ -105,18 +108,28 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     if (medium.kind === 'link') links.push(linkEvidence(engine, peer, medium));
     else disks.push(diskEvidence(engine, peer, medium));
   }
+  const twinMs = engine.peerView.twinMs(peer.name, engine.nowMs);
+  const hearsay = hearsayOf(engine, peer);
   return {
     node: peer.name,
     links,
     disks,
     left: peer.left,
     keepingMs: peer.keepingUntilMs === null ? null : peer.keepingUntilMs - engine.nowMs,
-    confirmedDead: peer.confirmedDead,
+    confirmedDead: confirmationEvidence(peer),
+    ...(twinMs > 0 ? {twinMs} : {}),
+    ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
     arbiter: arbiterEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.heardThisLife,
   };
+}
+
+function confirmationEvidence({confirmedDead}: PeerRuntime): PeerEvidence['confirmedDead'] {
+  if (confirmedDead === null) return null;
+  const {by, saved} = confirmedDead;
+  return saved === true ? {by, saved} : {by};
 }
 
 /**
@@ -146,6 +159,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   // heartbeat from the peer, the record in the arbiter is enough.
   const isAttested =
     (member?.watchdogMs ?? 0) > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
+  const lease = leaseOf(engine, peer);
   return {
     medium: config.arbiter.id,
     // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
@@ -153,6 +167,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
     fault: mark === null ? arbiterFault(engine) : null,
     member: member === null ? null : {keeping: member.keeping},
     present: (row?.present ?? null) !== null,
+    ...(lease === null ? {} : {lease}),
     markedMs: mark === null ? null : nowMs - mark.atMs,
     stopMs: ownerEndsMs(owner, config.arbiter.ttlMs),
     resetMs: isAttested ? watchedWaitMs(0, watchdogMs, clockErrorRatio) : 0,
@@ -175,7 +190,7 @@ function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     deadMs: health.deadMs,
     proven: health.proven,
     localFault: medium.fault,
-    authFailing: health.authFailing || engine.peerView.hasStranger(peer.name, engine.nowMs),
+    authFailing: health.authFailing,
   };
 }
 
@@ -194,7 +209,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     waitMs: contenderWaitMs(owner, disk?.waitMs ?? 0),
     deadMs: health.deadMs,
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
-    fault: health.fault,
+    fault: health.fault ?? slotDoubt(peer, medium.id as DiskId),
     watchdogMs: peer.watchdogMs,
   };
 }

@@ -1,15 +1,14 @@
 /**
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
- * function of the evidence, and implements rules D1-D23 of docs/safety.md. It asks these questions
+ * function of the evidence, and implements rules D1-D24 of docs/safety.md. It asks these questions
  * in turn, and the first one that applies decides:
  * - Does this node have a fault itself?
- * - Does the peer show a sign of life?
- * - Did the peer announce maintenance, or did an operator confirm that it is dead?
+ * - Does the peer show a sign of life? Any sign vetoes every proof.
+ * - Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?
  * - Is the silence still too short?
  * - Is there enough proof that the peer has stopped?
  */
 
-import {formatAge} from '../kernel/duration.ts';
 import {proofMeanings} from '../kernel/proof.ts';
 import type {ReasonCode} from '../kernel/reasons.ts';
 import {judgeArbiter, judgeLeases} from './judge-arbiter.ts';
@@ -26,6 +25,8 @@ import type {
   ProofClass,
   Verdict,
 } from '../arbitration/types.ts';
+import {isFresh, restOfDisk, signOfLife} from './signs-of-life.ts';
+import {refusal, take} from './part.ts';
 
 /**
  * The verdict on one peer for one service, with its reason, the rules that decided, and the
@@ -43,10 +44,10 @@ export function judge(question: JudgeQuestion): Verdict {
   });
   return build(
     judgeSelf(question) ??
-      judgeLife(question.peer) ??
-      judgeWords(question) ??
+      signOfLife(question.peer) ??
+      judgeWords(question.peer) ??
       judgeSilence(question.peer) ??
-      judgeProof(question),
+      sayOutdated(question.peer, judgeProof(question)),
   );
 }
 
@@ -70,74 +71,38 @@ function judgeSelf({own}: JudgeQuestion): Part | null {
 }
 
 /**
- * Permits the takeover if the peer announced a clean shutdown. Otherwise refuses it if any link or
- * disk shows that the peer is alive (rules D1, D5, D15).
+ * Permits the takeover if the peer shut down cleanly, or if an operator confirmed that it is dead.
+ * Otherwise waits if the peer announced maintenance (rules D15, D23, D16).
  */
-function judgeLife(peer: PeerEvidence): Part | null {
-  if (peer.left) {
-    return {
-      decision: 'take',
-      proof: 'P4',
-      reason: 'clean-leave',
-      detail: `${peer.node} stopped its services and shut down cleanly`,
-      clauses: ['D15'],
-    };
+function judgeWords(peer: PeerEvidence): Part | null {
+  if (peer.left && peer.outdated !== true) {
+    const detail = `${peer.node} stopped its services and shut down cleanly`;
+    return take('P4', 'clean-leave', detail, 'D15');
   }
-  const fresh = peer.links.filter(isFresh);
-  const proven = fresh.find((link) => link.proven);
-  if (proven !== undefined) {
-    const detail = `${peer.node} was heard ${age(proven.ageMs)} ago on ${proven.medium}`;
-    return refusal('refuse', 'peer-alive', detail, 'D1');
-  }
-  if (fresh[0] !== undefined) {
-    const detail =
-      `this node hears ${peer.node} on ${fresh[0].medium}, ` +
-      `but ${peer.node} does not hear this node`;
-    return refusal('refuse', 'one-way', detail, 'D1');
-  }
-  const living = peer.disks.find(
-    (disk) => disk.changeAgeMs !== null && disk.changeAgeMs < disk.deadMs,
-  );
-  if (living === undefined) return judgeHearsay(peer);
-  const ago = `${age(living.changeAgeMs)} ago`;
-  const detail = `the disk heartbeat of ${peer.node} on ${living.medium} changed ${ago}`;
-  return {...refusal('refuse', 'peer-disk-alive', detail, 'D5'), waitMs: restOfDisk(living)};
-}
-
-/**
- * Refuses the takeover if another node still hears the peer, because the peer is then alive (rule
- * D22).
- */
-function judgeHearsay({node, quorum}: PeerEvidence): Part | null {
-  if (quorum === null) return null;
-  const [, ...others] = quorum.quietMs;
-  const heardMs = Math.max(0, Math.min(...others));
-  const restMs = 2 * quorum.stepMs - heardMs;
-  if (restMs <= 0) return null;
-  const detail = `another node heard ${node} ${age(heardMs)} ago`;
-  return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: restMs};
-}
-
-/**
- * Permits the takeover if an operator confirmed that the peer is dead. Otherwise waits if the peer
- * announced maintenance (rules D23, D16).
- */
-function judgeWords({peer}: JudgeQuestion): Part | null {
-  if (peer.confirmedDead !== null) {
-    const detail = `${peer.confirmedDead.by} confirmed that ${peer.node} is dead`;
-    return {
-      decision: 'take',
-      proof: 'P4',
-      reason: 'operator-confirmed-dead',
-      detail,
-      clauses: ['D23'],
-    };
-  }
+  const confirmed = confirmation(peer);
+  // The peer may have come back while no daemon ran here. So a saved confirmation only counts after
+  // this daemon has listened for a dead time: see `judgeProof`.
+  if (confirmed !== null) return peer.confirmedDead?.saved === true ? null : confirmed;
   if (peer.keepingMs !== null && peer.keepingMs > 0) {
     const detail = `${peer.node} announced maintenance and left its services running`;
     return {...refusal('wait', 'peer-maintenance', detail, 'D16'), waitMs: peer.keepingMs};
   }
   return null;
+}
+
+function confirmation({node, confirmedDead, outdated}: PeerEvidence): Part | null {
+  if (confirmedDead === null || outdated === true) return null;
+  const detail = `${confirmedDead.by} confirmed that ${node} is dead`;
+  return take('P4', 'operator-confirmed-dead', detail, 'D23');
+}
+
+/** Adds to a refusal why the peer's goodbye, fencing or confirmation did not count (rule D24). */
+function sayOutdated({node, outdated}: PeerEvidence, part: Part): Part {
+  if (outdated !== true || part.decision !== 'refuse') return part;
+  const detail =
+    `${part.detail}; ${node} was off, but may have been started again since. If it is still off, ` +
+    `type: ha confirm-dead ${node} --i-have-checked`;
+  return {...part, detail, clauses: [...part.clauses, 'D24']};
 }
 
 /**
@@ -169,7 +134,9 @@ function judgeSilence(peer: PeerEvidence): Part | null {
  */
 function judgeProof(question: JudgeQuestion): Part {
   const {peer} = question;
-  if (peer.fence === 'confirmed') {
+  const confirmed = confirmation(peer);
+  if (confirmed !== null) return confirmed;
+  if (peer.fence === 'confirmed' && peer.outdated !== true) {
     return enough(question, take('P4', 'fenced', `${peer.node} was fenced and is off`, 'D10'));
   }
   // This node computes from its own configuration how long the peer needs to stop its services. A
@@ -285,31 +252,9 @@ function weakProof({peer, own}: JudgeQuestion): Part {
   return take('P0', 'silence-accepted', `${peer.node} is silent${unseen}`, 'D4');
 }
 
-function take(proof: ProofClass, reason: ReasonCode, detail: string, clause: string): Part {
-  return {decision: 'take', proof, reason, detail, clauses: [clause]};
-}
-
-function refusal(
-  decision: 'hold' | 'refuse' | 'wait' | 'fence',
-  reason: ReasonCode,
-  ...rest: [string, string]
-): Part {
-  return {decision, reason, detail: rest[0], clauses: [rest[1]]};
-}
-
-function isFresh(link: LinkEvidence): boolean {
-  return link.ageMs !== null && link.ageMs < link.deadMs;
-}
-
 /** The remaining time until the link's dead time has passed, ms. */
 function restOfLink(link: LinkEvidence): number {
   return Math.max(0, link.deadMs - Math.min(link.ageMs ?? Infinity, link.watchedMs));
-}
-
-function restOfDisk(disk: PeerEvidence['disks'][number]): number {
-  // Do not wait for a disk on which this node has never seen a heartbeat of the peer.
-  if (disk.watchedMs === 0) return 0;
-  return Math.max(0, disk.deadMs - Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs));
 }
 
 function gather(peer: PeerEvidence): Evidence[] {
@@ -328,8 +273,4 @@ function gather(peer: PeerEvidence): Evidence[] {
   const says = arbiter.markedMs === null ? (arbiter.present ? 'alive' : 'no lease') : 'marked out';
   const third = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
   return [...links, ...disks, third];
-}
-
-function age(ageMs: number | null): string {
-  return ageMs === null ? 'never' : formatAge(ageMs);
 }

@@ -10,3 +10,15 @@ export interface Part {
   readonly proof?: ProofClass;
   readonly waitMs?: number;
 }
+
+export function take(proof: ProofClass, reason: ReasonCode, detail: string, clause: string): Part {
+  return {decision: 'take', proof, reason, detail, clauses: [clause]};
+}
+
+export function refusal(
+  decision: 'hold' | 'refuse' | 'wait' | 'fence',
+  reason: ReasonCode,
+  ...rest: [string, string]
+): Part {
+  return {decision, reason, detail: rest[0], clauses: [rest[1]]};
+}

@@ -6,33 +6,57 @@
  */
 
 import type {PeerEvidence} from '../arbitration/types.ts';
-import type {Heard} from '../heartbeat/types.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {Engine} from '../engine/state/state.ts';
+import type {NodeName} from '../kernel/ids.ts';
 
-/** Stores which nodes `peer` has heard, as its heartbeat reports. */
-export function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
-  if (engine.config.quorum === null) return;
-  for (const {peer: hash, incarnation, sequence} of heard) {
-    const of = engine.peersByHash.get(hash);
-    if (of === undefined) continue;
-    const known = peer.witness.get(of.name);
-    if (known === undefined) {
-      peer.witness.set(of.name, {incarnation, sequence, advancedMs: engine.nowMs});
-      continue;
-    }
-    const isNews =
-      incarnation > known.incarnation ||
-      (incarnation === known.incarnation && sequence > known.sequence);
-    if (isNews) Object.assign(known, {incarnation, sequence, advancedMs: engine.nowMs});
+/**
+ * True if the peer is left out of every count, because an operator has confirmed that it is dead.
+ * The confirmation must be from this boot: see `isOutdated` in endings.ts.
+ */
+export function isCountedOut({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
+  return confirmedDead?.bootId === bootId;
+}
+
+/** The number of nodes that count, including this one. */
+export function nodesCounted(engine: Engine): number {
+  let count = 1;
+  for (const peer of engine.peers.values()) if (!isCountedOut(engine, peer)) count += 1;
+  return count;
+}
+
+/** How many nodes form a majority. */
+export function majorityOf(engine: Engine): number {
+  return Math.floor(nodesCounted(engine) / 2) + 1;
+}
+
+/**
+ * Returns the third node that has heard the peer most recently, if that was within the dead time
+ * and later than this node has heard it. Otherwise null.
+ */
+export function hearsayOf(
+  {peers, config, nowMs}: Engine,
+  peer: PeerRuntime,
+): NonNullable<PeerEvidence['hearsay']> | null {
+  let latest: {node: NodeName; ageMs: number} | null = null;
+  for (const other of peers.values()) {
+    const {incarnation = 0, sequence = 0, heardMs = null} = other.witness.get(peer.name) ?? {};
+    const isLater =
+      incarnation > peer.incarnation ||
+      (incarnation === peer.incarnation && sequence > peer.appliedSequence);
+    if (heardMs === null || !isLater) continue;
+    const ageMs = nowMs - heardMs;
+    if (ageMs < (latest?.ageMs ?? config.timing.deadMs)) latest = {node: other.name, ageMs};
   }
+  return latest === null ? null : {...latest, restMs: config.timing.deadMs - latest.ageMs};
 }
 
 /** True if enough nodes answer, including this one. Null if no majority is configured. */
-export function hasQuorum({config, peers}: Engine): boolean | null {
+export function hasQuorum(engine: Engine): boolean | null {
+  const {config, peers} = engine;
   if (config.quorum === null) return null;
   const answering = [...peers.values()].filter((peer) => isAnswering(peer));
-  return answering.length + 1 >= config.quorum.needed;
+  return answering.length + 1 >= majorityOf(engine);
 }
 
 /**
@@ -40,18 +64,18 @@ export function hasQuorum({config, peers}: Engine): boolean | null {
  * majority. That time is one lease period after we sent the last heartbeat that a majority has
  * acknowledged. Returns -Infinity if no majority lease is configured.
  */
-export function quorumRightMs(
-  {config, peers, peerView, startedMs}: Engine,
-  basis: 'presumed' | 'proven' = 'presumed',
-): number {
+export function quorumRightMs(engine: Engine, basis: 'presumed' | 'proven' = 'presumed'): number {
+  const {config, peers, peerView, startedMs, nowMs} = engine;
   const {quorum} = config;
   if (quorum?.leaseMs == null) return -Infinity;
   const answeredMs = [...peers.keys()].map((peer) => peerView.echoSentMs(peer) ?? -Infinity);
   answeredMs.sort((left, right) => right - left);
-  const last = answeredMs[quorum.needed - 2] ?? -Infinity;
+  const last = [nowMs, ...answeredMs][majorityOf(engine) - 1] ?? -Infinity;
+  const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
   // A daemon that has just started has no majority yet. It gets one lease period to find one, and
   // its services keep running meanwhile.
-  return Math.max(last, basis === 'presumed' ? startedMs : -Infinity) + quorum.leaseMs;
+  const sinceMs = Math.max(last, basis === 'presumed' ? startedMs : -Infinity);
+  return Math.max(sinceMs + quorum.leaseMs, ...sparedMs);
 }
 
 export function quorumEvidence(
@@ -72,7 +96,8 @@ export function quorumEvidence(
     const newsMs = other.witness.get(peer.name)?.advancedMs ?? other.lifeSinceMs;
     quietMs.push(sentMs - newsMs);
   }
-  const {needed, waitMs, leaseMs} = quorum;
+  const {waitMs, leaseMs} = quorum;
+  const needed = majorityOf(engine);
   return {needed, quietMs, waitMs, stopMs: leaseMs / 2, stepMs: config.timing.beatMs};
 }
 

@@ -25,7 +25,7 @@ import type {NodeName} from '../kernel/ids.ts';
 import type {Leases, RightsLeft} from '../engine/state/own-rights.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import {arbiterRightMs} from './arbiter-right.ts';
-import {quorumRightMs} from './quorum.ts';
+import {quorumRightMs, isCountedOut} from './quorum.ts';
 import type {Engine} from '../engine/state/state.ts';
 
 /**
@@ -71,7 +71,7 @@ export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
  * (proof P3). A watchdog that is configured but not armed yet counts too, because the previous
  * daemon on this node may have announced it.
  */
-function mayAttestP3({config, node, watchdog}: Engine): boolean {
+export function mayAttestP3({config, node, watchdog}: Engine): boolean {
   return watchdog.proof !== 'P2' && (watchdog.proof !== null || config.watchdogs.has(node));
 }
 
@@ -226,15 +226,19 @@ function rightOnDiskMs(engine: Engine, disk: DiskConfig, basis: RightBasis = 'pr
  * A peer that acknowledges our heartbeat promises not to take over for one dead time. Returns when
  * this promise expires, for each peer. Even a peer that has shut down or was switched off is
  * listed. It could have restarted without our knowledge and, unable to hear this node, take over.
+ * Only an operator's confirmation replaces the promise.
  */
 function promisesOf(engine: Engine, basis: RightBasis = 'presumed'): ReadonlyMap<NodeName, number> {
   const deadMs = promiseMs(engine.config);
   const promises = new Map<NodeName, number>();
-  for (const {name} of engine.peers.values()) {
+  for (const peer of engine.peers.values()) {
+    const {name, spared} = peer;
     const echoMs = engine.peerView.echoSentMs(name);
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: RightsLeft): number | undefined => promisesMs.get(name);
-    promises.set(name, atMost(engine, untilMs, {renewedMs: echoMs, basis, left}));
+    const givenMs = atMost(engine, untilMs, {renewedMs: echoMs, basis, left});
+    const sparedMs = isCountedOut(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
+    promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
   }
   return promises;
 }

@@ -75,6 +75,7 @@ function makeFrame(count: number): Frame {
       drained: false,
       wantAll: false,
       unfit: false,
+      diskless: false,
     },
     decisionAgeMs: 0,
     configDigest: '9cda497d63bc8daf',

@@ -48,3 +48,10 @@ export function lost(change: Parameters<typeof clusterConfig>[0]['change'] = {})
   const fenced = {fences: bothFences, ...change};
   return met(clusterConfig({serviceClass: 'data', service, change: fenced}), 20_000);
 }
+
+/** Fences node2 by order. Unlike a confirmation, that leaves the desk bound to its lease. */
+export function fenceOff(desk: Desk): void {
+  desk.command({verb: 'fence', node: node2});
+  const report = {off: true, detail: 'as told', level: 1, durationMs: 1};
+  desk.give({type: 'fence-result', node: node2, attempt: 1, report});
+}

@@ -36,6 +36,7 @@ export const noFlags = {
   drained: false,
   wantAll: false,
   unfit: false,
+  diskless: false,
 };
 
 /** A frame of node2 on hb#1 in its life 7, with whatever the test says otherwise. */

@@ -43,6 +43,7 @@ const anyFrame: fc.Arbitrary<Frame> = fc
       drained: fc.boolean(),
       wantAll: fc.boolean(),
       unfit: fc.boolean(),
+      diskless: fc.boolean(),
     }),
     decisionAgeMs: uint(0xffff),
     configDigest: fc.stringMatching(/^[0-9a-f]{16}$/),

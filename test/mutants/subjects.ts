@@ -1,8 +1,9 @@
 /** The files whose tests must notice a slip, with the tests that are asked. */
 
-const judged = ['judge', 'rules', 'kept-question'].map(
-  (name) => `test/arbitration/${name}.test.ts`,
-);
+const judged = [
+  ...['judge', 'rules', 'kept-question'].map((name) => `test/arbitration/${name}.test.ts`),
+  'test/ownership/signs.test.ts',
+];
 
 const subjects: Readonly<Record<string, readonly string[]>> = {
   'fsm/service-machine.ts': ['test/fsm/service-machine.test.ts'],
@@ -12,6 +13,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   'ownership/judge-fence.ts': judged,
   'ownership/judge-quorum.ts': judged,
   'ownership/promise-rest.ts': judged,
+  'ownership/signs-of-life.ts': judged,
   'arbitration/question.ts': judged,
   'arbitration/etcd-answer.ts': ['test/arbitration/etcd-answer.test.ts'],
   'arbitration/etcd-wire.ts': ['test/arbitration/etcd-wire.test.ts'],

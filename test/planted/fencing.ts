@@ -71,8 +71,8 @@ export const fencing: readonly Defect[] = [
   {
     name: 'one of three that came back alone switches the others off',
     file: 'engine/proof/missing-node.ts',
-    find: '2 * (answering.length + 1) > config.nodes.length',
-    replace: '2 * (answering.length + 1) > 0',
+    find: 'answering.length + 1 >= majorityOf(engine)',
+    replace: 'answering.length + 1 >= 0',
     by: {scenario: 'fence-missing-alone'},
   },
   {

@@ -12,9 +12,10 @@ import type {
   PeerFacts,
   PeerLatch,
   ServiceFacts,
+  Confirmation,
 } from '../../engine/state/saved-state.ts';
 import {err, ok} from '../../kernel/result.ts';
-import {nodeName, resourceId, serviceName} from '../../kernel/ids.ts';
+import {nodeName, resourceId, serviceName, diskId} from '../../kernel/ids.ts';
 import {resourcesMax} from '../../config/limits.ts';
 import {nodesMax} from '../../kernel/limits.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
@@ -150,7 +151,7 @@ export function readNodeFacts(
   value: Readonly<Record<string, unknown>>,
   clocks: BothClocks,
 ): NodeFacts {
-  const {life} = value;
+  const {life, confirmed, stillSlots} = value;
   return {
     ...(isCount(life) ? {life} : {}),
     frozen: readFreeze(value['frozen'], clocks),
@@ -158,7 +159,24 @@ export function readNodeFacts(
     clusterFrozen: readFreeze(value['clusterFrozen'], clocks),
     fences: readFences(value['fences']),
     peers: readPeers(value['peers']),
+    ...(Array.isArray(confirmed) ? {confirmed: readConfirmed(confirmed)} : {}),
+    ...(Array.isArray(stillSlots) ? {stillSlots: readStillSlots(stillSlots)} : {}),
   };
+}
+
+/** Reads the confirmations of `ha confirm-dead`. An incomplete one proves nothing. */
+function readConfirmed(list: readonly unknown[]): readonly Confirmation[] {
+  return list.filter(isObject).flatMap(({node, by, incarnation, bootId}) => {
+    const isText = typeof node === 'string' && typeof by === 'string' && typeof bootId === 'string';
+    return isText && isCount(incarnation) ? [{node: nodeName(node), by, incarnation, bootId}] : [];
+  });
+}
+
+function readStillSlots(list: readonly unknown[]): NonNullable<NodeFacts['stillSlots']> {
+  return list.filter(isObject).flatMap(({node, disk}) => {
+    const isWhole = typeof node === 'string' && typeof disk === 'string';
+    return isWhole ? [{node: nodeName(node), disk: diskId(disk)}] : [];
+  });
 }
 
 /**

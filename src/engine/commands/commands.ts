@@ -16,7 +16,6 @@ import {beginLeave} from './leave.ts';
 import {moveAway} from '../service/companions.ts';
 import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
-import {isAlive} from '../state/peer.ts';
 import {forbidden} from '../service/may-start.ts';
 import {
   isOneTooMany,
@@ -30,7 +29,7 @@ import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, neededBy, unmetHere} from '../placement/relations.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
-import {dateOf, markAllDirty, markDirty} from '../state/state.ts';
+import {dateOf, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -38,6 +37,7 @@ import type {FreezeInfo} from '../state/saved-state.ts';
 import {activeStates, type Answer, type Command, type Asked} from '../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeTitle} from '../../ownership/title.ts';
+import {confirmDead} from './confirm-dead.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
@@ -416,31 +416,6 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
   persistChanged(engine, service);
   announceService(engine, service);
   reply(engine, asked.id, answer(exit, `${service.config.name} is ${service.state}`));
-}
-
-/**
- * Handles `ha confirm-dead`. An operator confirms that a node is off. This counts as the proof for
- * a takeover (rule D23 in docs/safety.md). The command is refused if the node has sent a heartbeat
- * recently.
- */
-function confirmDead(engine: Engine, node: NodeName, asked: Asked): void {
-  const peer = engine.peers.get(node);
-  if (peer === undefined) {
-    reply(engine, asked.id, answer(exitCodes.noSuch, `${node} is not one of the other nodes`));
-    return;
-  }
-  if (isAlive(peer)) {
-    const text =
-      `${node} has sent a heartbeat recently. ` +
-      'If it is off, wait until ha status shows it as silent, then repeat this command';
-    reply(engine, asked.id, answer(exitCodes.unsafe, text));
-    return;
-  }
-  peer.confirmedDead = {by: asked.actor, atMs: engine.nowMs};
-  peer.state = 'dead';
-  peer.stateSinceMs = engine.nowMs;
-  markAllDirty(engine);
-  reply(engine, asked.id, answer(exitCodes.done, `${node} counts as dead until it is heard again`));
 }
 
 /**

@@ -19,6 +19,7 @@ import type {ArbiterRuntime} from '../state/own-rights.ts';
 import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {mayRun} from './watchdog.ts';
+import {noteArbiterRows} from '../../ownership/endings.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -208,8 +209,10 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   if (strange !== null) return failed(engine, {ok: false, fault: 'foreign', detail: strange});
   arbiter.clusterId = outcome.clusterId;
   arbiter.revision = outcome.revision;
+  const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
   arbiter.answeredMs = issuedMs;
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
+  noteArbiterRows(engine, gapMs);
   noteMarkAgainstUs(engine);
   if (isDuplicate(engine)) {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;

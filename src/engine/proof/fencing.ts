@@ -36,6 +36,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     state: lied ? 'failed' : 'none',
     attempt: 0,
     incarnation: 0,
+    latestLife: 0,
     sinceMs: nowMs,
     detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
     lied,
@@ -113,6 +114,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.state = 'pending';
   fence.attempt += 1;
   fence.incarnation = peer.incarnation;
+  fence.latestLife = peer.latestLife;
   fence.sinceMs = engine.nowMs;
   fence.detail = why.detail;
   const {attempt} = fence;
@@ -135,7 +137,8 @@ export function onFenceResult(
   const {fence} = peer;
   if (fence.state !== 'pending' || fence.attempt !== result.attempt) return;
   const {off, detail, level, durationMs} = result.report;
-  const newLife = off && fence.incarnation !== peer.incarnation;
+  const newLife =
+    off && (fence.incarnation !== peer.incarnation || fence.latestLife < peer.latestLife);
   fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';
   fence.sinceMs = engine.nowMs;
   fence.failures = off ? 0 : fence.failures + 1;

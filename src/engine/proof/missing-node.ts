@@ -12,6 +12,7 @@
 
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
+import {majorityOf, nodesCounted} from '../../ownership/quorum.ts';
 
 /** How often to check whether a missing node has power, in ms. */
 export const bootLookMs = 15_000;
@@ -21,9 +22,9 @@ export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
   return isUnheard && engine.config.timing.startupFencingMs > 0 && hasMajority(engine);
 }
 
-function hasMajority({config, peers}: Engine): boolean {
-  const answering = [...peers.values()].filter((peer) => peer.proven && isAlive(peer));
-  return config.nodes.length > 2 && 2 * (answering.length + 1) > config.nodes.length;
+function hasMajority(engine: Engine): boolean {
+  const answering = [...engine.peers.values()].filter((peer) => peer.proven && isAlive(peer));
+  return nodesCounted(engine) > 2 && answering.length + 1 >= majorityOf(engine);
 }
 
 /**

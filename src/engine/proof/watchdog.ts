@@ -14,11 +14,12 @@ import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {hasHeard} from '../state/claims.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import type {WatchdogRuntime} from '../state/own-rights.ts';
-import {isAlive} from '../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {isCountedOut} from '../../ownership/quorum.ts';
 
 const retryAfterMs = 10_000;
 
@@ -52,8 +53,10 @@ export function attestedMs({watchdog, leaving}: Engine): number {
  * Returns when the watchdog code must run next: to feed the watchdog, to retry opening it, or to
  * check that a service has stopped in time.
  */
-export function watchdogDueMs({watchdog}: Engine): number {
-  const dueMs = Math.min(watchdog.nextFeedMs, watchdog.rightEndsMs);
+export function watchdogDueMs({watchdog, nowMs}: Engine): number {
+  // A feed that is overdue waits for the right to run services. Only an input can bring that back.
+  const feedMs = watchdog.nextFeedMs > nowMs ? watchdog.nextFeedMs : Infinity;
+  const dueMs = Math.min(feedMs, watchdog.rightEndsMs);
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
 }
 
@@ -95,7 +98,8 @@ export function tendWatchdog(
     if (config !== null && mayArm) arm(engine, config);
     else watchdog.state = 'off';
   }
-  if (beat || mayForfeit || nowMs >= watchdogDueMs(engine)) feedOrFence(engine, reading.rights);
+  const isDue = nowMs >= Math.min(watchdog.nextFeedMs, watchdogDueMs(engine));
+  if (beat || mayForfeit || isDue) feedOrFence(engine, reading.rights);
   if (isWanted) watchdog.withdrawnSequence = 0;
   else if (watchdog.state === 'armed' && watchdog.mayRelease && isWithdrawn(engine)) {
     watchdog.state = 'releasing';
@@ -355,7 +359,7 @@ export function keepRisk(engine: Engine): string | null {
   if (!mayRelease) return 'the watchdog can not be disarmed (nowayout)';
   if (!isNeeded(engine)) return null;
   const deaf = [...engine.peers.values()].filter(
-    (peer) => !peer.left && !(isAlive(peer) && peer.proven),
+    (peer) => !isExcused(engine, peer) && !(isAlive(peer) && peer.proven),
   );
   if (deaf.length === 0) return null;
   const names = deaf.map(({name}) => name).join(', ');
@@ -394,7 +398,7 @@ function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
 /** True if all other nodes of the service have received our heartbeat number `sequence`. */
 function isKnown(engine: Engine, service: ServiceRuntime, sequence: number): boolean {
   const others = [...engine.peers.values()].filter(({name}) => service.config.nodes.includes(name));
-  return others.every((peer) => hasHeard(engine, peer, sequence));
+  return others.every((peer) => hasHeard(engine, peer, sequence) || isCountedOut(engine, peer));
 }
 
 /**
@@ -405,6 +409,13 @@ export function isKeepKnown(engine: Engine): boolean {
   const sequence = engine.keepSequence;
   return (
     sequence > 0 &&
-    [...engine.peers.values()].every((peer) => peer.left || peer.ackSequence >= sequence)
+    [...engine.peers.values()].every(
+      (peer) => isExcused(engine, peer) || peer.ackSequence >= sequence,
+    )
   );
+}
+
+/** True if the peer need not hear that our services keep running without a daemon. */
+function isExcused(engine: Engine, peer: PeerRuntime): boolean {
+  return peer.left || isCountedOut(engine, peer);
 }

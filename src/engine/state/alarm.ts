@@ -12,6 +12,7 @@ export const alarmReasons = {
   CLIENTS_CUT_OFF: 'clients-cut-off',
   CONFIG_SKEW: 'config-skew',
   DEGRADED: 'links-degraded',
+  DISK_NOT_SHARED: 'disk-unreadable',
   DOWN: 'service-down',
   DUAL_ACTIVE: 'dual-active',
   DUP_NODE: 'duplicate-node',

@@ -2,10 +2,11 @@
 
 import type {JudgeQuestion, Verdict} from '../../arbitration/types.ts';
 import type {FenceConfig, ServiceClass} from '../../config/types.ts';
-import type {LinkId, NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {LinkId, NodeName, ServiceName, DiskId} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import type {NodeState} from './view.ts';
+import type {Confirmation} from './saved-state.ts';
 
 /** What another node reports about one service. */
 export interface PeerClaim {
@@ -32,10 +33,25 @@ export interface PeerRuntime {
    * The incarnation (start number) of the peer's current daemon. 0 until its first valid heartbeat.
    */
   incarnation: number;
+  /**
+   * The highest incarnation of the peer that any source has shown: its heartbeats, a third node, or
+   * the arbiter. A goodbye, a fencing and a confirmation only count until this number grows.
+   */
+  latestLife: number;
   /** True if the last daemon on the other node has announced its shutdown. */
   left: boolean;
   keepingUntilMs: number | null;
-  confirmedDead: {readonly by: string; readonly atMs: number} | null;
+  /** `saved`: an earlier daemon received the confirmation. */
+  confirmedDead: (Confirmation & {readonly saved?: true}) | null;
+  /**
+   * Set when a node that was confirmed dead comes back: until when its absence had allowed this
+   * node to run services. That leaves it time to acknowledge our heartbeats.
+   */
+  spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
+  /** Since when the arbiter has shown a lease of a node that is said to be off. */
+  leaseSeenMs: number | null;
+  /** What each shared disk was seen to carry of this node. */
+  readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;
   frozen: boolean;
   drained: boolean;
@@ -150,6 +166,24 @@ export interface Witness {
    * heartbeat from the third node.
    */
   advancedMs: number;
+  /**
+   * Like `advancedMs`, but without the first report about a daemon, which may be of any age. Null
+   * if there was no other report.
+   */
+  heardMs: number | null;
+}
+
+/** Whether a peer's slot follows its heartbeats (ownership/slot-trust.ts). */
+export interface SlotTrust {
+  /** True if the slot stood still while the peer was heard, and has not changed since. */
+  isStill: boolean;
+  /** True if the peer's current daemon was seen to write to this disk. */
+  isCarried: boolean;
+  /**
+   * Set if the peer was heard after the last change of the slot, and reported working disks: since
+   * when, and when that had lasted for the dead time of the disk.
+   */
+  owed: {readonly sinceMs: number; overdueMs: number | null} | null;
 }
 
 /** The state of this node's attempts to fence a peer. */
@@ -163,6 +197,8 @@ export interface FenceRuntime {
    * attempt, the result does not count.
    */
   incarnation: number;
+  /** The same for the incarnation that other sources have shown. */
+  latestLife: number;
   sinceMs: number;
   detail: string;
   /** True if the node was reported as off, but was heard after that. */

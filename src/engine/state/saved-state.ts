@@ -1,6 +1,6 @@
 /** The state of services and nodes that the engine saves to disk, and loads after a restart. */
 
-import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ResourceId, ServiceName, DiskId} from '../../kernel/ids.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {
@@ -104,6 +104,10 @@ export interface NodeFacts {
   readonly fences: readonly FenceFact[];
   /** Saved data about the other nodes, at most one entry for each. */
   readonly peers: readonly PeerFacts[];
+  /** The nodes that an operator has confirmed dead, and that are not back. May be absent. */
+  readonly confirmed?: readonly Confirmation[];
+  /** The slots that stood still while their node was heard. May be absent. */
+  readonly stillSlots?: readonly {readonly node: NodeName; readonly disk: DiskId}[];
   /**
    * The incarnation number that this daemon switched to while running, because the peers remembered
    * a higher number than the one it started with. Absent if that did not happen. The next daemon on
@@ -145,4 +149,14 @@ export interface PeerFacts {
    * then, the peer's services run without a daemon. Null if no maintenance was announced.
    */
   readonly keepingUntil: string | null;
+}
+
+/** An operator's statement that a node is off. */
+export interface Confirmation {
+  readonly node: NodeName;
+  readonly by: string;
+  /** The node's last known incarnation. The statement says nothing about a later one. */
+  readonly incarnation: number;
+  /** The boot id of this machine when it received the statement. */
+  readonly bootId: string;
 }

@@ -7,7 +7,7 @@ import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {downAlarm, whyDown} from './down-alarm.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms} from './health-alarms.ts';
-import {hasQuorum} from '../../ownership/quorum.ts';
+import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
 import {alarmReasons, type Alarm, type AlarmCode} from '../state/alarm.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
@@ -18,6 +18,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {AlarmView} from '../state/view.ts';
 import {pingReachable} from '../state/ping.ts';
+import {slotDoubt} from '../../ownership/slot-trust.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -112,7 +113,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
   ) {
     const text =
-      `this node has no majority: it reaches fewer than ${engine.config.quorum?.needed ?? 0} ` +
+      `this node has no majority: it reaches fewer than ${majorityOf(engine)} ` +
       'nodes, counting itself';
     standing.set('quorum', critical('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
   }
@@ -185,6 +186,11 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
     const text = `two machines use the name ${peer.name}; no service starts until this is fixed`;
     standing.set(`dup/${peer.name}`, duplicateAlarm(text));
+  }
+  for (const {id} of engine.config.disks) {
+    if (peer.slots.get(id)?.isStill !== true) continue;
+    const text = `${id} proves nothing: ${slotDoubt(peer, id) ?? ''}`;
+    standing.set(`still/${peer.name}/${id}`, critical('DISK_NOT_SHARED', text, ['ha hb']));
   }
   // The node has announced its maintenance, so its silence causes no alarm before the end of the
   // announced time.

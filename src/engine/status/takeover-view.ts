@@ -88,7 +88,8 @@ function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
  * True if no current fault on this node would prevent the takeover. This only matters for a
  * takeover that relies on an expired lease:
  * - If an arbiter is configured, this node must hold its own lease in the arbiter.
- * - If shared disks are configured, this node must be able to write to more than half of them.
+ * - If shared disks are configured, this node must be able to write to more than half of them,
+ *   and must see the slots of the other nodes change there.
  */
 function isInOrder(engine: Engine, takeover: Takeover): boolean {
   if (proofRank(takeover.proofNeeded) < proofRank('P2')) return true;
@@ -98,7 +99,10 @@ function isInOrder(engine: Engine, takeover: Takeover): boolean {
   const usable = engine.config.disks.filter((disk) => {
     const medium = engine.media.find((candidate) => candidate.id === disk.id);
     const writeMs = medium?.writeMs ?? null;
-    return medium?.fault === null && writeMs !== null && engine.nowMs - writeMs < disk.deadMs;
+    const isStill = [...engine.peers.values()].some(({slots}) => slots.get(disk.id)?.isStill);
+    return (
+      !isStill && medium?.fault === null && writeMs !== null && engine.nowMs - writeMs < disk.deadMs
+    );
   });
   return usable.length * 2 > engine.config.disks.length;
 }

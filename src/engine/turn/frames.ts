@@ -15,6 +15,7 @@ import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {isDiskless} from '../../ownership/slot-trust.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -164,6 +165,7 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
       drained: facts.drained !== null,
       wantAll: lacksClaims(engine) || isInGrace(engine),
       unfit: engine.leaving === 'stopping' || engine.draining || engine.storageFault !== null,
+      diskless: isDiskless(engine),
     },
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),
     configDigest: config.digest,

@@ -4,7 +4,7 @@
  * forgotten.
  */
 
-import type {Frame} from '../../heartbeat/types.ts';
+import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../kernel/ids.ts';
 import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {ServiceState} from '../../kernel/words.ts';
@@ -17,7 +17,6 @@ import {noteHolder} from '../service/former-nodes.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
-import {noteWitness} from '../../ownership/quorum.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
@@ -26,6 +25,8 @@ import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeState} from '../state/view.ts';
 import {cedeTitle} from '../../ownership/title.ts';
+import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
+import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 
 export function onPacket(
   engine: Engine,
@@ -46,7 +47,9 @@ export function onPacket(
   if (got.firstOfLife) beginLife(engine, peer, got.frame.incarnation);
   const {delayMs, stallMs} = engine.config.timing;
   if (got.fresh) noteLife(engine, peer, {frame: got.frame, pathMs: delayMs + stallMs});
-  applyFrame(engine, peer, {frame: got.frame, heard: heardOf(engine, got.frame)});
+  const word = {frame: got.frame, heard: heardOf(engine, got.frame)};
+  if (got.fresh && isNow(word)) expectSlots(engine, peer, got.frame.flags.diskless);
+  applyFrame(engine, peer, word);
   refreshPeer(engine, peer);
 }
 
@@ -67,6 +70,7 @@ export function onSlot(
   // A slot holds several records, but only the first one says which of our heartbeats the peer has
   // received. Use that value for all records of the slot.
   const heard = heardOf(engine, liveness);
+  if (got.fresh || heard > 0) noteCarried(engine, peer, slot.disk);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   refreshPeer(engine, peer);
 }
@@ -85,7 +89,8 @@ function noteLife(
   peer: PeerRuntime,
   sign: {readonly frame: Frame; readonly pathMs: number},
 ): void {
-  peer.confirmedDead = null;
+  peer.latestLife = peer.incarnation;
+  unconfirm(engine, peer);
   noteArbiterLife(engine, peer.name);
   doubtFence(engine, peer, sign.pathMs);
   noteHeard(engine, peer, sign.frame);
@@ -138,8 +143,9 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   // maintenance from our saved data. The heartbeat being handled is not enough: it can be a record
   // on a shared disk that was written before the announcement.
   peer.keepingUntilMs = keptUntilMs(engine, peer.name, incarnation);
-  peer.confirmedDead = null;
+  noteIncarnation(engine, peer, incarnation);
   forgetFence(peer);
+  forgetCarried(peer);
   peer.complete = false;
   peer.hearsQuestions = false;
   forgetClaims(peer);
@@ -161,6 +167,24 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
     ),
     data: {peer: peer.name, incarnation},
   });
+}
+
+/** Stores which third nodes `peer` has heard, as its heartbeat reports. */
+function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[]): void {
+  const {nowMs} = engine;
+  for (const {peer: hash, incarnation, sequence} of heard) {
+    const of = engine.peersByHash.get(hash);
+    if (of === undefined) continue;
+    const known = peer.witness.get(of.name);
+    const isFirst = known === undefined || incarnation > known.incarnation;
+    if (!isFirst && (incarnation < known.incarnation || sequence <= known.sequence)) continue;
+    // One heartbeat has an entry for each link and disk. All of them belong to the first report.
+    const isHeard = !isFirst && (known.heardMs !== null || known.advancedMs < nowMs);
+    const heardMs = isHeard ? nowMs : null;
+    peer.witness.set(of.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
+    noteIncarnation(engine, of, incarnation);
+    noteHeardByOther(engine, of);
+  }
 }
 
 /** Stores the sequence number of the last heartbeat that the peer has received from us. */
@@ -201,7 +225,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.watchdogMs = frame.watchdogMs;
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
-  if (flags.leaving && !peer.left && isNow(word)) {
+  if (flags.leaving && !peer.left && isNow(word) && isLastWord(engine, peer)) {
     peer.left = true;
     markAllDirty(engine);
   }
@@ -294,6 +318,7 @@ function isLatching(state: ServiceState): state is 'FROZEN_START' | 'STOP_FAILED
 export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // After a stall, do not update a peer's state until all queued packets have been read.
   if (engine.draining) return;
+  peer.left &&= isLastWord(engine, peer);
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;

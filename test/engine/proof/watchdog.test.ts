@@ -5,6 +5,7 @@ import type {WatchdogReport} from '../../../src/arbitration/watchdog.ts';
 import type {WatchdogConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import {attestedMs} from '../../../src/engine/proof/watchdog.ts';
+import {fenceOff, fences} from '../fenced-pair.ts';
 import {clusterConfig, Desk, disk, node1, node2, web} from '../rig.ts';
 
 const watchdog = (mode: WatchdogConfig['mode']): WatchdogConfig => ({
@@ -24,14 +25,16 @@ const armed: WatchdogReport = {
   mayRelease: true,
 };
 
-/** Its peer was confirmed dead: only the watchdog stands between it and the start. */
+/** Its peer was fenced: only the watchdog stands between it and the start. */
 function desk(mode: WatchdogConfig['mode']): Desk {
   const watchdogs = new Map([[node1, watchdog(mode)]]);
-  const made = new Desk(clusterConfig({serviceClass: 'data', disk: true, change: {watchdogs}}));
+  const made = new Desk(
+    clusterConfig({serviceClass: 'data', disk: true, change: {watchdogs, fences}}),
+  );
   made.probe('down');
   made.runUntil(30_000);
   made.give({type: 'disk-state', disk, action: 'write', issuedMs: made.nowMs, fault: null});
-  made.command({verb: 'confirm-dead', node: node2});
+  fenceOff(made);
   return made;
 }
 
@@ -129,6 +132,13 @@ describe('the watchdog', () => {
     made.take();
     made.runUntil(60_000);
     expect(new Set(did(made))).toEqual(new Set(['feed-watchdog']));
+  });
+
+  test('is released for maintenance at once if the other node is confirmed dead', () => {
+    const made = started();
+    made.command({verb: 'confirm-dead', node: node2});
+    made.command({verb: 'shutdown', keep: true, keepMs: 60_000});
+    expect(did(made)).toContain('release-watchdog');
   });
 
   test('is not released for maintenance before everybody has heard of it', () => {

@@ -5,6 +5,7 @@ import type {Input} from '../../../src/engine/index.ts';
 import {nextDueMs, view} from '../../../src/engine/index.ts';
 import {serviceName} from '../../../src/kernel/ids.ts';
 import {servicesPerTurnMax} from '../../../src/kernel/limits.ts';
+import {fenceOff, fences} from '../fenced-pair.ts';
 import {
   Desk,
   clusterConfig,
@@ -129,12 +130,12 @@ describe('after a stall that outlasted the lease', () => {
   });
 
   it('a start that ended meanwhile does not come to rest in a freeze', () => {
-    const config = clusterConfig({serviceClass: 'exclusive', disk: true});
+    const config = clusterConfig({serviceClass: 'exclusive', disk: true, change: {fences}});
     const desk = new Desk(config);
     desk.probe('down');
     desk.runUntil(6_000);
     write(desk);
-    desk.command({verb: 'confirm-dead', node: node2});
+    fenceOff(desk);
     desk.command({
       verb: 'freeze',
       scope: {kind: 'service', service: config.services[0]!.name},

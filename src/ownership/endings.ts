@@ -1,0 +1,149 @@
+/**
+ * A goodbye, a fencing and an operator's confirmation each say that a node has ended. Each is about
+ * one life of one machine: one incarnation of its daemon. This file keeps confirmations, cancels
+ * all three when a later life shows itself, and says when one could exist unseen.
+ */
+
+import type {Engine} from '../engine/state/state.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceClass} from '../config/types.ts';
+import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
+import {heardAgeMs, markAllDirty} from '../engine/state/state.ts';
+import {isBoundByLease, isLeasedByMajority, leasesOf, promiseMs} from '../config/inequalities.ts';
+import {isHeld, leaseLives} from './arbiter-right.ts';
+import {isOff} from '../engine/state/peer.ts';
+import {mayAttestP3} from './rights.ts';
+import {remember} from './title.ts';
+import {slotDoubt} from './slot-trust.ts';
+
+/** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */
+export function savedEnding(
+  {facts}: Engine,
+  node: NodeName,
+): Pick<PeerRuntime, 'state' | 'confirmedDead' | 'latestLife'> {
+  const saved = facts.confirmed?.find((one) => one.node === node);
+  if (saved === undefined) return {state: 'joining', confirmedDead: null, latestLife: 0};
+  return {state: 'dead', confirmedDead: {...saved, saved: true}, latestLife: saved.incarnation};
+}
+
+/** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
+export function confirm(engine: Engine, peer: PeerRuntime, by: string): void {
+  const {name: node, latestLife} = peer;
+  // If this daemon has never heard the peer, the previous one may have.
+  const known = engine.facts.peers.find((one) => one.node === node)?.incarnation ?? 0;
+  const incarnation = peer.heardThisLife ? latestLife : Math.max(latestLife, known);
+  peer.latestLife = incarnation;
+  peer.confirmedDead = {node, by, incarnation, bootId: engine.bootId};
+  peer.state = 'dead';
+  peer.stateSinceMs = engine.nowMs;
+  saveConfirmations(engine);
+  markAllDirty(engine);
+}
+
+/** Saves the confirmations of the nodes that belong to the cluster. */
+export function saveConfirmations(engine: Engine): void {
+  const confirmed = [...engine.peers.values()].flatMap(({confirmedDead}) => {
+    if (confirmedDead === null) return [];
+    const {node, by, incarnation, bootId} = confirmedDead;
+    return [{node, by, incarnation, bootId}];
+  });
+  if (confirmed.length + (engine.facts.confirmed?.length ?? 0) > 0) remember(engine, {confirmed});
+}
+
+/** Call this for each sign of life of the peer. It ends an operator's confirmation. */
+export function unconfirm(engine: Engine, peer: PeerRuntime): void {
+  if (peer.confirmedDead === null) return;
+  if (isCountedOut(engine, peer)) {
+    const quorumMs = quorumRightMs(engine, 'proven');
+    peer.spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
+  }
+  peer.confirmedDead = null;
+  saveConfirmations(engine);
+  markAllDirty(engine);
+}
+
+/**
+ * Call this with each incarnation of the peer that a source shows. A new one cancels what was known
+ * about the peer's end.
+ */
+export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
+  if (incarnation <= peer.latestLife) return;
+  peer.latestLife = incarnation;
+  cancelEnding(engine, peer);
+}
+
+function cancelEnding(engine: Engine, peer: PeerRuntime): void {
+  if (!peer.left && !isOff(peer)) return;
+  peer.left = false;
+  unconfirm(engine, peer);
+  if (peer.fence.state === 'confirmed') peer.fence.state = 'none';
+  engine.peerDueMs = engine.nowMs;
+  markAllDirty(engine);
+}
+
+/**
+ * Call this after each response of the arbiter. `gapMs`: the time since the previous one. A node
+ * that is said to be off is alive if it has a later incarnation there, or keeps renewing its lease.
+ */
+export function noteArbiterRows(engine: Engine, gapMs: number): void {
+  const {arbiter, config, nowMs} = engine;
+  const ttlMs = config.arbiter?.ttlMs ?? 0;
+  for (const peer of engine.peers.values()) {
+    const {present = null, member = null} = arbiter.rows.get(peer.name) ?? {};
+    noteIncarnation(engine, peer, Math.max(present?.life ?? 0, member?.life ?? 0));
+    // An etcd that was down gives each lease a new TTL, so count again after a gap.
+    if (present === null || !isOff(peer) || gapMs > ttlMs) peer.leaseSeenMs = null;
+    else if (nowMs - (peer.leaseSeenMs ??= nowMs) > leaseLives * ttlMs) cancelEnding(engine, peer);
+  }
+}
+
+/** Call this when a third node reports a new heartbeat of the peer. */
+export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
+  if (peer.confirmedDead !== null && hearsayOf(engine, peer) !== null) unconfirm(engine, peer);
+}
+
+/**
+ * True if the peer's goodbye is about the only machine with its name. That is not known if a second
+ * one was heard during the life of the daemon that said goodbye, or if a later life exists.
+ */
+export function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
+  return peer.incarnation >= peer.latestLife && !peerView.hadStranger(peer.name);
+}
+
+/**
+ * True if the peer's ending can not be relied on, because a later life could have taken the service
+ * over unseen. To do that by a lease, it must write to the shared disks and to the arbiter, or be
+ * heard by a majority. So an ending stays valid while this node sees one of these.
+ *
+ * A confirmation needs no lease, because its purpose is to do without one. That holds until this
+ * machine is rebooted: while it was off, the peer may have come back and taken over.
+ */
+export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): boolean {
+  const {config, nowMs} = engine;
+  const leaseCount = leasesOf(config).length;
+  if (leaseCount === 0 || (!peer.left && !isOff(peer))) return false;
+  if (isCountedOut(engine, peer) || seesLease(engine, peer)) return false;
+  const isFenced = peer.fence.state === 'confirmed';
+  if (!peer.left && !isFenced) return true;
+  // A later life takes nothing over before it has listened for a dead time.
+  const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
+  if (ageMs < promiseMs(config)) return false;
+  const leased = {
+    leaseCount,
+    mayAttest: mayAttestP3(engine),
+    byMajority: isLeasedByMajority(config),
+  };
+  return isBoundByLease({serviceClass, nodeCount: 2, ...leased});
+}
+
+function seesLease(engine: Engine, peer: PeerRuntime): boolean {
+  const {config, media, peerView, nowMs} = engine;
+  if (isLeasedByMajority(config)) return hasQuorum(engine) === true;
+  const seen = config.disks.filter(({id, deadMs}) => {
+    const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
+    const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(peer, id);
+    return nowMs - readMs < deadMs && fault === null;
+  });
+  return isHeld(engine) || seen.length * 2 > config.disks.length;
+}

@@ -1,0 +1,55 @@
+/** A goodbye, a fencing and a confirmation are about one life of one machine. */
+
+import {describe, expect, it} from 'vitest';
+import {running, stateOn} from './running.ts';
+import {Site} from './site.ts';
+
+describe('a later life of the node, seen only in etcd, cancels', () => {
+  const comesBack = ['etcd node2 ok', 'run 40s', 'etcd node1 hang', 'run 40s', 'etcd node1 ok'];
+
+  it.each([
+    ['a fencing', 'fence=reboot', ['cut * *>*', 'etcd node2 hang', 'run 40s']],
+    ['a goodbye', '', ['ha node2 shutdown', 'run 5s', 'cut * *>*', 'start-daemon node2']],
+    [
+      'a confirmation',
+      '',
+      ['crash node2', 'run 30s', 'ha node1 confirm-dead node2', 'cut * *>*', 'boot node2'],
+    ],
+  ])('%s', (_title, fence, ending) => {
+    const lines = [...ending, ...comesBack, 'run 60s'];
+    const stage = running(`disks=0 etcd=yes watchdog=5s ${fence}`, 'data', lines);
+    expect([stateOn(stage, 'node1'), stateOn(stage, 'node2')]).toEqual(['STOPPED', 'STARTED']);
+    expect(stage.broken).toEqual([]);
+  });
+});
+
+describe('the goodbye of a clone', () => {
+  const cloned = (isOriginalHeard: boolean) => {
+    const site = new Site('data');
+    if (!isOriginalHeard) site.original.isCut = true;
+    site.run(20_000);
+    const clone = site.boot('node1', {incarnation: 2, disk: new Map(site.original.disk)});
+    site.run(20_000);
+    clone.desk.command({verb: 'shutdown', keep: false, keepMs: 0});
+    site.run(1_000);
+    site.end(clone);
+    return site;
+  };
+
+  it.each([
+    ['is heard', true],
+    ['only writes its slot', false],
+  ])('says nothing about the original that %s', (_title, isHeard) => {
+    const site = cloned(isHeard);
+    site.run(120_000);
+    expect([site.original.desk.state(), site.other.desk.state()]).toEqual(['STARTED', 'STOPPED']);
+  });
+
+  it('does not count later either, when the original has become silent', () => {
+    const site = cloned(true);
+    site.original.isCut = true;
+    site.original.disk = new Map();
+    site.run(120_000);
+    expect(site.other.desk.state()).toBe('STOPPED');
+  });
+});

@@ -1,0 +1,75 @@
+/** Every sign of life against every proof. */
+
+import {describe, expect, it} from 'vitest';
+import {keepQuestion, parseQuestion} from '../../src/arbitration/question.ts';
+import type {PeerEvidence} from '../../src/arbitration/types.ts';
+import {nodeName} from '../../src/kernel/ids.ts';
+import {arbiter, ask, expiredDisk, questionOf, silentLink} from '../arbitration/question.ts';
+
+type Known = Partial<PeerEvidence>;
+
+const endings: Readonly<Record<string, Known>> = {
+  goodbye: {left: true},
+  fencing: {fence: 'confirmed'},
+  confirmation: {confirmedDead: {by: 'root'}},
+};
+const proofs: Readonly<Record<string, Known>> = {
+  ...endings,
+  'expired lease': {disks: [expiredDisk]},
+  'silence': {},
+};
+const held = {...arbiter, present: true, markedMs: null};
+const hearsay = {node: nodeName('node3'), ageMs: 300, restMs: 4_700};
+const signs: readonly (readonly [string, Known, string])[] = [
+  ['a second machine', {twinMs: 30_000}, 'refuse duplicate-node P0 D18'],
+  ['a lease that is renewed', {arbiter: {...held, lease: 'renewed'}}, 'wait arbiter-wait P0 D12'],
+];
+
+describe.each(Object.entries(proofs))('%s', (name, proof) => {
+  const verdict = (more: Known): string => ask({peer: {...proof, ...more}, class: 'address'});
+
+  it('is a proof while nothing contradicts it', () => {
+    expect(verdict({})).toMatch(/^take /);
+  });
+
+  it.each(signs)('is vetoed by %s', (_title, sign, says) => {
+    expect(verdict(sign)).toBe(says);
+  });
+
+  it('is vetoed by a third node, unless that heard the goodbye', () => {
+    const says = name === 'goodbye' ? 'take clean-leave P4 D15' : 'refuse peer-alive P0 D22';
+    expect(verdict({hearsay})).toBe(says);
+  });
+});
+
+describe.each(Object.entries(endings))('%s', (_name, ending) => {
+  it('waits for the end of a lease that is still held', () => {
+    const peer: Known = {...ending, arbiter: {...held, lease: 'held'}};
+    expect(ask({peer})).toBe('wait arbiter-wait P0 D12');
+  });
+
+  it('proves nothing if a later life may exist', () => {
+    const disks = [{...expiredDisk, readAgeMs: null}];
+    expect(ask({peer: {...ending, disks, outdated: true}})).toBe(
+      'refuse disk-unreadable P0 D9,D24',
+    );
+  });
+});
+
+describe('a saved confirmation', () => {
+  const confirmedDead = {by: 'root', saved: true} as const;
+
+  it('counts after a dead time of silence, also during maintenance', () => {
+    const links = [{...silentLink, watchedMs: 1_000}];
+    expect(ask({peer: {confirmedDead, links}})).toBe('wait peer-silent-briefly P0 D2');
+    const peer = {confirmedDead, keepingMs: 60_000};
+    expect(ask({peer})).toBe('take operator-confirmed-dead P4 D23');
+  });
+
+  it('is replayed from the journal with all signs of life', () => {
+    const peer: Known = {confirmedDead, hearsay, twinMs: 1, outdated: true};
+    const kept = keepQuestion(questionOf({peer: {...peer, arbiter: {...held, lease: 'held'}}}));
+    expect(parseQuestion(kept)).toEqual({ok: true, value: kept});
+    expect(parseQuestion({...kept, peer: {...kept.peer, twinMs: 'soon'}}).ok).toBe(false);
+  });
+});
