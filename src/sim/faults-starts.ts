@@ -1,7 +1,7 @@
 /**
- * Adds two things to random runs: periods in which a service's start fails or is refused on every
- * node, and short retry delays. This file uses a separate random generator, so that editing it does
- * not change other runs.
+ * Adds to random runs: periods in which a service's start fails or is refused on every node, starts
+ * that are rolled back, and short retry delays. This file uses separate random generators, so that
+ * editing it does not change other runs.
  */
 
 import {Chance} from '../kernel/chance.ts';
@@ -48,4 +48,28 @@ export function drawStartFaults(
       {atMs: endMs, action: {...script, mode: 'ok'}},
     ];
   }).flat();
+}
+
+/**
+ * Makes the start of services with several resources fail on one node, at the boot or in a switch
+ * to that node. The start is then rolled back, and another node takes the service.
+ */
+export function drawRollbacks(
+  seed: number,
+  shape: ClusterShape,
+  untilMs: number,
+): readonly TimedAction[] {
+  const chance = new Chance(seed ^ 0x0d0);
+  const several = shape.services.filter(({resources}) => resources > 1);
+  return several.flatMap(({name: service}): readonly TimedAction[] => {
+    if (!chance.percent(70)) return [];
+    const node = `node${chance.between(1, 2)}`;
+    const script = {verb: 'script', node, service, action: 'start'} as const;
+    const atMs = chance.percent(30) ? 0 : chance.between(20_000, untilMs);
+    return [
+      {atMs, action: {...script, mode: chance.pick(['fail', 'half', 'lie', 'hang'] as const)}},
+      {atMs: atMs + 1, action: {verb: 'ha', node, command: `switch ${service} --to ${node}`}},
+      {atMs: atMs + chance.between(10_000, 70_000), action: {...script, mode: 'ok'}},
+    ];
+  });
 }

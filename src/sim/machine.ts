@@ -20,7 +20,7 @@ export interface MachineOptions {
   readonly chance: Chance;
   /** The speed of the clock: 1.0005 is too fast by 500 ppm. */
   readonly rate: number;
-  readonly behaviour: (service: ServiceName) => Behaviour;
+  readonly behaviour: (service: ServiceName, index: number) => Behaviour;
   readonly onTruth: (service: ServiceName) => void;
   /** True if the watchdog stops when the machine is suspended. */
   readonly isVirtual: boolean;
@@ -72,8 +72,9 @@ export class Machine {
     this.storage = new StateDirectory(chance.fork(), clock, mine);
     const services = new Map<ServiceName, readonly Resource[]>();
     for (const {name, resources} of config.services) {
-      const own = resources.map(({rid}) => {
-        const resource = new Resource(clock, options.behaviour(name), () => options.onTruth(name));
+      const own = resources.map(({rid}, index) => {
+        const behaviour = options.behaviour(name, index);
+        const resource = new Resource(clock, behaviour, () => options.onTruth(name));
         this.#resources.set(`${name}/${rid}`, resource);
         return resource;
       });

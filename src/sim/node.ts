@@ -83,7 +83,7 @@ export class SimNode {
       rate: 1 + ppm / 1e6,
       isVirtual: shape.virtual === true,
       watchdogKind: shape.watchdogKind ?? 'magic-close',
-      behaviour: (service) => this.#behaviour(service),
+      behaviour: (service, index) => this.#behaviour(service, index),
       onTruth: (service) => ports.observer().onTruth(name, service, clock.nowMs()),
       onExpire: () => this.#reset(),
     });
@@ -256,10 +256,11 @@ export class SimNode {
     });
   }
 
-  #behaviour(service: ServiceName): Behaviour {
+  #behaviour(service: ServiceName, index: number): Behaviour {
     const shape = this.#ports.shape.services.find((one) => one.name === service) ?? defaultService;
-    const {startMs, stopMs} = shape;
-    return {start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs};
+    const {startMs, stopMs, weak} = shape;
+    const isSpared = weak?.includes(index + 1) === false;
+    return {start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
   }
 
   /** Simulates a watchdog reset or a self-fence: powers the node off, and then boots it again. */

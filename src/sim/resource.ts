@@ -38,6 +38,8 @@ export interface Behaviour {
   probe: ProbeMode;
   startMs: number;
   stopMs: number;
+  /** True if the faults of its service pass this resource by. */
+  readonly isSpared: boolean;
 }
 
 /** A running script. */

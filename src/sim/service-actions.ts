@@ -14,6 +14,7 @@ export type ServiceAction = Extract<
 
 export function applyToService(machine: Machine, action: ServiceAction): void {
   for (const resource of machine.resourcesOf(serviceName(action.service))) {
+    if (resource.behaviour.isSpared && action.verb !== 'appear') continue;
     if (action.verb === 'script') resource.behaviour[action.action] = action.mode;
     else if (action.verb === 'probe-answers') resource.setProbe(action.mode);
     else if (machine.powered) resource.set(action.verb === 'appear');

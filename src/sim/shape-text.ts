@@ -9,6 +9,7 @@ import {placementPolicies} from '../config/placement.ts';
 import {serviceClasses} from '../config/types.ts';
 import {defaultService, defaultShape} from './shape.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';
+import {resourceLists} from './shape-resources.ts';
 import {watchdogKinds} from './watchdog.ts';
 
 type Fields = Readonly<Record<string, string>>;
@@ -44,6 +45,11 @@ function formatService(service: ServiceShape): string {
     nodes: [service.nodes.join('+'), ''],
     drp: [service.drp?.join('+') ?? '', ''],
     resources: [service.resources, standard.resources],
+    optional: [service.optional?.join('+') ?? '', ''],
+    parallel: [service.parallel?.join('+') ?? '', ''],
+    requires: [service.requires?.join('+') ?? '', ''],
+    weak: [service.weak?.join('+') ?? '', ''],
+    triggers: [service.triggers === true ? 'yes' : 'no', 'no'],
     probe: [service.probe ? 'yes' : 'no', 'yes'],
     start: [formatDuration(service.startMs), formatDuration(standard.startMs)],
     stop: [formatDuration(service.stopMs), formatDuration(standard.stopMs)],
@@ -119,7 +125,8 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 }
 
 const serviceFields = (
-  'class orchestrate origin nodes drp resources probe start stop ' +
+  'class orchestrate origin nodes drp resources optional parallel requires weak triggers ' +
+  'probe start stop ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
 
@@ -146,7 +153,16 @@ export function parseService(text: string, faults: string[]): ServiceShape {
     failureMemoryMs: given['memory'] === undefined ? null : duration(given['memory'], 0),
     ...(given['retry'] === undefined ? {} : {retryDelayMaxMs: duration(given['retry'], 0)}),
     ...(given['track'] === undefined ? {} : {trackMs: duration(given['track'], 0)}),
+    ...arrangement(given),
     ...relations(given),
+  };
+}
+
+function arrangement(given: Fields): Partial<ServiceShape> {
+  const lists = resourceLists.filter((name) => given[name] !== undefined);
+  return {
+    ...Object.fromEntries(lists.map((name) => [name, numbers(given[name]!)])),
+    ...(given['triggers'] === 'yes' ? {triggers: true} : {}),
   };
 }
 

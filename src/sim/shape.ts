@@ -22,12 +22,13 @@ import type {
   Timing,
 } from '../config/types.ts';
 import {digestText} from '../kernel/hash.ts';
-import {diskId, linkId, nodeName, resourceId, serviceName} from '../kernel/ids.ts';
+import {diskId, linkId, nodeName, serviceName} from '../kernel/ids.ts';
 import type {NodeName} from '../kernel/ids.ts';
+import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
 
 /** A service: the real duration of its scripts, and its configured time limits. */
-export interface ServiceShape {
+export interface ServiceShape extends ResourcesShape {
   readonly name: string;
   readonly serviceClass: ServiceClass;
   readonly orchestrate: 'ha' | 'start' | 'no';
@@ -42,7 +43,6 @@ export interface ServiceShape {
    * if there are none.
    */
   readonly drp?: readonly number[];
-  readonly resources: number;
   /** False if the script of the service has no status command. */
   readonly probe: boolean;
   readonly startMs: number;
@@ -333,7 +333,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
   const resources = Array.from({length: shape.resources}, (_, index): ScriptResource => ({
     ...baseDefaults,
     type: 'script',
-    rid: resourceId(shape.resources === 1 ? 'script' : `script#${index + 1}`),
+    ...arrange(shape, index + 1, place),
     script: `/scripts/${name}`,
     checkScript: '',
     probe: shape.probe ? 'status' : 'none',
@@ -359,6 +359,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     origin,
     placement: placementOf(shape),
     ...trackOf(shape),
+    ...(shape.triggers === true ? {triggers: everyTrigger} : {}),
     drpnodes,
     filesCopy: null,
     digest: digestText(JSON.stringify(shape)),

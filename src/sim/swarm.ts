@@ -9,10 +9,11 @@ import {serviceClasses} from '../config/types.ts';
 import {Chance} from '../kernel/chance.ts';
 import {drawClientFaults, withClientNetworks} from './faults-clients.ts';
 import {drawRare} from './faults-rare.ts';
-import {drawStartFaults, withShortPauses} from './faults-starts.ts';
+import {drawRollbacks, drawStartFaults, withShortPauses} from './faults-starts.ts';
 import {etcdFaultKinds, faultKinds, fenceFaultKinds} from './faults.ts';
 import type {Draw, FaultKind} from './faults.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
+import {drawResources} from './shape-resources.ts';
 import {defaultService, defaultShape} from './shape.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';
 
@@ -47,13 +48,23 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
   const nodes = options.nodes ?? (drawn.nodes > 2 ? drawn.nodes + more : drawn.nodes);
   const disks = drawDisks(seed, drawn.disks);
   const rough = new Chance(seed ^ 0xb099).percent(20) ? {rough: true as const} : {};
-  const whole = {...drawn, ...extras, nodes, disks, ...drawWatchdog(seed, drawn), ...rough};
+  const services = drawResources(seed, drawn.services);
+  const whole = {
+    ...drawn,
+    ...extras,
+    services,
+    nodes,
+    disks,
+    ...drawWatchdog(seed, drawn),
+    ...rough,
+  };
   const shape = withDisasterSites(seed, withShortPauses(seed, withClientNetworks(seed, whole)));
   const actions = drawBoot(chance.fork(), shape);
   for (let layer = 0; layer < (options.density ?? 1); layer += 1) {
     actions.push(...drawFaults(chance.fork(), shape));
   }
   actions.push(...drawRareFaults(seed, shape));
+  actions.push(...drawRollbacks(seed, shape, quietFromMs - momentMs));
   actions.push(...drawClientFaults(seed, shape, quietFromMs - momentMs));
   actions.push(...drawStartFaults(seed, shape, quietFromMs - momentMs));
   const calm: TimedAction[] = [

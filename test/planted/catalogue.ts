@@ -5,6 +5,7 @@ import type {Defect} from './defect.ts';
 import {fencing} from './fencing.ts';
 import {memory} from './memory.ts';
 import {rights} from './rights.ts';
+import {rollback} from './rollback.ts';
 import {files} from './shell/files.ts';
 import {growth} from './shell/growth.ts';
 import {healthSlips} from './shell/health.ts';
@@ -26,6 +27,7 @@ export const catalogue: readonly Defect[] = [
   ...rights,
   ...words,
   ...fencing,
+  ...rollback,
   ...files,
   ...growth,
   ...healthSlips,

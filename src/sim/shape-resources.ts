@@ -1,0 +1,81 @@
+/** The resources of a simulated service: which are optional, parallel, or require others. */
+
+import {baseDefaults, type Trigger} from '../config/resources/base.ts';
+import type {Place} from '../config/place.ts';
+import type {ScriptResource} from '../config/resources/script.ts';
+import {Chance} from '../kernel/chance.ts';
+import {resourceId} from '../kernel/ids.ts';
+
+/** Resources are named by their numbers, counted from 1. A list is absent if it would be empty. */
+export interface ResourcesShape {
+  readonly resources: number;
+  readonly optional?: readonly number[];
+  /** The resources of one subset with `parallel = yes`. */
+  readonly parallel?: readonly number[];
+  /** The resources that must be up before the last one starts. */
+  readonly requires?: readonly number[];
+  /** The resources that the faults of the service hit. If absent, they hit all. */
+  readonly weak?: readonly number[];
+  /** True if the service has blocking triggers before and after its start and its stop. */
+  readonly triggers?: true;
+}
+
+/** The fields of `ResourcesShape` that are lists. */
+export const resourceLists = ['optional', 'parallel', 'requires', 'weak'] as const;
+
+export const everyTrigger: readonly Trigger[] = (['start', 'stop'] as const).flatMap((action) =>
+  (['blocking_pre', 'blocking_post'] as const).map((moment) => ({
+    action,
+    moment,
+    command: ['/scripts/trigger'],
+  })),
+);
+
+type Arranged = Pick<ScriptResource, 'rid' | 'optional' | 'parallel' | 'subset' | 'requires'>;
+
+/** The part of a resource's configuration that follows from its number. */
+export function arrange(shape: ResourcesShape, number: number, place: Place): Arranged {
+  const parallel = shape.parallel?.includes(number) === true;
+  const required = number === shape.resources ? (shape.requires ?? []) : [];
+  return {
+    rid: resourceId(shape.resources === 1 ? 'script' : `script#${number}`),
+    optional: shape.optional?.includes(number) === true,
+    parallel,
+    subset: parallel ? 'together' : baseDefaults.subset,
+    requires: required.map((other) => ({rid: `script#${other}`, states: ['up'], place})),
+  };
+}
+
+/**
+ * Arranges the resources of some services at random. This has its own random generator, so that the
+ * other properties of a seed do not depend on it.
+ */
+export function drawResources<Shape extends ResourcesShape & {readonly probe: boolean}>(
+  seed: number,
+  services: readonly Shape[],
+): readonly Shape[] {
+  const chance = new Chance(seed ^ 0x57a9e);
+  return services.map((service) => {
+    const triggers = chance.percent(20) ? {triggers: true} : {};
+    const {resources} = service;
+    if (resources === 1) return {...service, ...triggers};
+    const one = (last: number): readonly number[] => [chance.between(1, last)];
+    const neighbours =
+      resources === 2
+        ? [1, 2]
+        : chance.pick([
+            [1, 2],
+            [2, 3],
+            [1, 2, 3],
+          ]);
+    return {
+      ...service,
+      ...triggers,
+      ...(chance.percent(40) ? {optional: one(resources)} : {}),
+      ...(chance.percent(50) ? {parallel: neighbours} : {}),
+      // What can not be probed fulfils no requirement, so the service would never start.
+      ...(chance.percent(25) && service.probe ? {requires: one(resources - 1)} : {}),
+      ...(chance.percent(60) ? {weak: one(resources)} : {}),
+    };
+  });
+}

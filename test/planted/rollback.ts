@@ -1,0 +1,21 @@
+/** Slips in the rollback of a failed start, which the simulator runs as the daemon does. */
+
+import type {Defect} from './defect.ts';
+
+export const rollback: readonly Defect[] = [
+  {
+    name: 'a rollback leaves optional resources up',
+    file: 'failover/run/undo.ts',
+    find: 'stage.filter(({step}) => !step.standby)',
+    replace: 'stage.filter(({step}) => !step.standby && !step.optional)',
+    by: {seeds: 200, from: 14},
+    fast: true,
+  },
+  {
+    name: 'a rollback stops only one of the resources that started side by side',
+    file: 'failover/run/undo.ts',
+    find: '!step.standby).toReversed()',
+    replace: '!step.standby).slice(-1)',
+    by: {seeds: 200},
+  },
+];
