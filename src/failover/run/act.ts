@@ -149,11 +149,12 @@ export function* stopTwice(
 export function* look(actor: Actor, probeMs: number, signal: AbortSignal): Work<ProbeOutcome> {
   const failed = (detail: string): ProbeOutcome => ({state: 'unknown', verifiable: true, detail});
   const {runtime, driver, resource} = actor;
-  if (isLingering(actor)) {
-    return failed('one of its processes hangs in the kernel and can not be killed');
+  function* probe(own: AbortSignal): Work<ProbeOutcome> {
+    if (isLingering(actor)) {
+      return failed('one of its processes hangs in the kernel and can not be killed');
+    }
+    return yield* driver.probe(resource, contextOf(actor, {deadlineMs: probeMs, signal: own}));
   }
-  const probe = (own: AbortSignal): Work<ProbeOutcome> =>
-    driver.probe(resource, contextOf(actor, {deadlineMs: probeMs, signal: own}));
   return yield* guarded(runtime, {deadlineMs: probeMs, signal}, probe, failed);
 }
 
