@@ -98,7 +98,7 @@ async function processesOf(order: Order): ReturnType<typeof ownProcesses> {
 async function probe(order: Order): Promise<ProbeOutcome> {
   const sinceMs = performance.now();
   const found = await processesOf(order);
-  if (!found.ok) return answer('unknown', found.error);
+  if (!found.ok) return answer('unknown', found.error, 'unreadable');
   const [first] = firstOf(found.value);
   if (first === undefined) return answer('down', `${order.resource.start[0]}: not running`);
   const {check} = order.resource;
@@ -154,7 +154,7 @@ async function begin(order: Order): Promise<StepOutcome> {
     const detail =
       `${program} exited right after it was started (${ended}). ha does not keep its output: ` +
       "see the program's own log";
-    return done({kind: 'failed', detail});
+    return done({kind: 'failed', code: 'exited', detail});
   }
   return done({kind: 'done', detail: `process ${started.value.pid}`});
 }
@@ -240,14 +240,19 @@ async function endAll(order: Order, sinceMs: number): Promise<StepOutcome> {
   for (;;) {
     const found = await processesOf(order);
     const durationMs = performance.now() - sinceMs;
-    if (!found.ok) return {kind: 'unknown', detail: found.error, durationMs};
+    if (!found.ok) return {kind: 'unknown', code: 'unreadable', detail: found.error, durationMs};
     if (found.value.length === 0) {
       return {kind: 'done', detail: textOf(told, isKilling), durationMs};
     }
     if (durationMs >= context.deadlineMs || context.signal.aborted) {
       const left = found.value.map(({pid}) => pid).join(', ');
       const within = formatDuration(context.deadlineMs);
-      return {kind: 'failed', detail: `process ${left} did not end within ${within}`, durationMs};
+      return {
+        kind: 'failed',
+        code: 'timed-out',
+        detail: `process ${left} did not end within ${within}`,
+        durationMs,
+      };
     }
     isKilling = durationMs >= context.deadlineMs * killShare;
     const targets = isKilling || resource.kill === 'tree' ? found.value : firstOf(found.value);

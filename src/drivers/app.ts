@@ -82,7 +82,12 @@ async function act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome>
   const command = order.resource[action];
   if (command !== null) return callOnce(order, action, command);
   if (order.resource.launchers !== null) return callLaunchers(order, action);
-  return {kind: 'done', detail: `no ${action} command: nothing to do`, durationMs: 0};
+  return {
+    kind: 'done',
+    code: 'nothing-to-do',
+    detail: `no ${action} command: nothing to do`,
+    durationMs: 0,
+  };
 }
 
 async function callOnce(
@@ -125,7 +130,8 @@ async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<St
     ...outcome,
     durationMs: performance.now() - sinceMs,
   });
-  if (!read.ok) return finished({kind: 'failed', detail: read.fault, untouched: true});
+  if (!read.ok)
+    return finished({kind: 'failed', code: 'unreadable', detail: read.fault, untouched: true});
   for (const finding of read.launchers.findings) order.context.log(`${folder}: ${finding}`);
   const names = read.launchers[action];
   for (const [index, name] of names.entries()) {
@@ -136,11 +142,12 @@ async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<St
     return finished(index === 0 && untouched === true ? outcome : begun);
   }
   const letter = action === 'start' ? 'S' : 'K';
-  const detail =
-    names.length === 0
-      ? `${folder} has no ${action} script (${letter}*): nothing to do`
-      : `${names.join(', ')}: exit code 0 after ${formatDuration(performance.now() - sinceMs)}`;
-  return finished({kind: 'done', detail});
+  if (names.length === 0) {
+    const detail = `${folder} has no ${action} script (${letter}*): nothing to do`;
+    return finished({kind: 'done', code: 'nothing-to-do', detail});
+  }
+  const took = formatDuration(performance.now() - sinceMs);
+  return finished({kind: 'done', detail: `${names.join(', ')}: exit code 0 after ${took}`});
 }
 
 async function probe(order: Order): Promise<ProbeOutcome> {
@@ -151,7 +158,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (seen.state !== 'unknown' || !seen.verifiable || path === null || encap) return seen;
   const point = await missingMount(path, order.context);
   if (point === null) return seen;
-  return answer('down', `${path} is on ${point}, which is not mounted here`);
+  return answer('down', `${path} is on ${point}, which is not mounted here`, 'absent');
 }
 
 async function ask(order: Order): Promise<ProbeOutcome> {
@@ -210,7 +217,7 @@ function ownPart(
 async function probeLaunchers(order: Order, folder: string): Promise<ProbeOutcome> {
   const sinceMs = performance.now();
   const read = await readWithin(order);
-  if (!read.ok) return answer('unknown', read.fault);
+  if (!read.ok) return answer('unknown', read.fault, 'unreadable');
   const {check, findings} = read.launchers;
   if (check.length === 0) {
     // The wording `no checkup scripts` is the same as in OpenSVC's status.

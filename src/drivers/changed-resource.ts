@@ -100,6 +100,7 @@ export class ChangedResources {
       'unknown',
       `${what}. It is still ${seen.state} with the old settings. To apply the change, type: ` +
         `ha restart ${context.service.name}`,
+      'mismatch',
     );
   }
 

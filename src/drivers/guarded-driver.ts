@@ -17,7 +17,12 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       return settled<StepOutcome>(
         what(action),
         async () => driver[action](resource, context),
-        (detail) => ({kind: 'unknown', detail, durationMs: performance.now() - sinceMs}),
+        (detail) => ({
+          kind: 'unknown',
+          code: 'defect',
+          detail,
+          durationMs: performance.now() - sinceMs,
+        }),
       );
     };
   return {
@@ -38,7 +43,7 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       settled(
         what('probe'),
         async () => driver.probe(resource, context),
-        (detail) => ({state: 'unknown', verifiable: true, detail}),
+        (detail) => ({state: 'unknown', code: 'defect', verifiable: true, detail}),
       ),
     start: act('start'),
     stop: act('stop'),

@@ -8,7 +8,7 @@ import type {ProbeOutcome} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
 import {printable} from './host/output.ts';
 import type {RunResult} from './host/run.ts';
-import {sentence} from './outcome.ts';
+import {codeOf, sentence} from './outcome.ts';
 import {answer} from './verdict.ts';
 
 interface OcfCode {
@@ -83,7 +83,7 @@ export function ocfVerdict(asked: {
 }): ProbeOutcome {
   const text = ocfSentence(asked);
   const {kind, code} = asked.result;
-  if (kind !== 'exited' || code === null) return answer('unknown', text);
+  if (kind !== 'exited' || code === null) return answer('unknown', text, codeOf(asked.result));
   if (code === ocfNotInstalled && !asked.wasUp) return answer('down', text);
   const known = ocfCodes[code];
   if (known === undefined) return answer('unknown', text);

@@ -105,7 +105,7 @@ class OcfAgents {
     const detail =
       `${this.pathOf(order.resource)}: this agent is promotable (master/slave), but ha can not ` +
       'promote resources. If the resource works without a promotion, set unpromoted = yes';
-    return {kind: 'failed', detail, durationMs: 0, untouched: true};
+    return {kind: 'failed', code: 'unsupported', detail, durationMs: 0, untouched: true};
   }
 
   /**

@@ -49,10 +49,17 @@ export function outcomeOf(call: {
 }): StepOutcome {
   const {result} = call;
   const base = {detail: sentence(call), durationMs: result.durationMs};
-  if (!result.began) return {...base, kind: 'failed', untouched: true};
-  if (!result.ended) return {...base, kind: 'unknown', lingering: true};
-  if (result.kind === 'exited') return {...base, kind: result.code === 0 ? 'done' : 'failed'};
-  return {...base, kind: 'unknown'};
+  const code = codeOf(result);
+  if (!result.began) return {...base, kind: 'failed', code, untouched: true};
+  if (!result.ended) return {...base, kind: 'unknown', code, lingering: true};
+  if (result.kind !== 'exited') return {...base, kind: 'unknown', code};
+  return result.code === 0 ? {...base, kind: 'done'} : {...base, kind: 'failed', code};
+}
+
+/** How a program ended. */
+export function codeOf({kind}: RunResult): OutcomeCode {
+  if (kind === 'spawn-failed') return 'not-run';
+  return kind === 'aborted' ? 'cancelled' : kind;
 }
 
 /**

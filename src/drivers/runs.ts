@@ -28,6 +28,7 @@ export class Runs {
     if (this.#runs.has(key)) {
       return {
         kind: 'failed',
+        code: 'busy',
         detail: 'the previous run has not finished yet',
         durationMs: 0,
         untouched: true,
@@ -66,6 +67,11 @@ export class Runs {
         (ended?.detail ?? 'it hangs in the kernel');
       return {kind: 'unknown', detail, durationMs, lingering: true};
     }
-    return {kind: 'done', detail: `the current run was ended: ${ended.detail}`, durationMs};
+    return {
+      kind: 'done',
+      code: 'cancelled',
+      detail: `the current run was ended: ${ended.detail}`,
+      durationMs,
+    };
   }
 }

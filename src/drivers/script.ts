@@ -55,7 +55,8 @@ async function guard(host: DriverHost, order: Order): Promise<StepOutcome | null
   const outcome = outcomeOf({program: resource.checkScript, result, deadlineMs});
   if (outcome.kind === 'done') return null;
   const detail = `the check script refused the start: ${outcome.detail}`;
-  return {...outcome, detail, ...(outcome.kind === 'failed' ? {untouched: true} : {})};
+  if (outcome.kind !== 'failed') return {...outcome, detail};
+  return {...outcome, detail, untouched: true, ...(outcome.code === 'exited' && {code: 'vetoed'})};
 }
 
 async function act(host: DriverHost, order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {

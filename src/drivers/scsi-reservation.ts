@@ -12,7 +12,7 @@ import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover
 import {derivedKey, keyOf} from '../kernel/reservation-key.ts';
 import {plural} from '../kernel/plural.ts';
 import type {DriverHost} from './call.ts';
-import {timed, type Untimed} from './outcome.ts';
+import {refused, timed, type Untimed} from './outcome.ts';
 import {findDisks, nameOf} from './scsi-disks.ts';
 import {findLun, hostTree, type HostTree} from './scsi-paths.ts';
 import {acquireLun, Broken, keysOfUs, registerLun} from './scsi-reservation-act.ts';
@@ -160,10 +160,9 @@ async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
     const read = await readLun(lun, budget);
     const why = read.ok ? obstacle(read.seen, self) : read.says;
     if (why === null) continue;
-    const hint =
-      !read.ok && read.unsupported ? ': it does not support persistent reservations' : '';
-    const detail = `${lun.device}${hint}: ${why}`;
-    throw new Broken({kind: 'failed', detail, untouched: true});
+    if (read.ok || !read.unsupported) throw new Broken(refused(`${lun.device}: ${why}`));
+    const detail = `${lun.device}: it does not support persistent reservations: ${why}`;
+    throw new Broken(refused(detail, 'unsupported'));
   }
   const notes: string[] = [];
   for (const lun of luns) notes.push(...(await registerLun(lun, self, budget)));

@@ -144,7 +144,7 @@ function restingVerdict(unit: Unit, text: string): ProbeOutcome {
   const fault = loadFault(unit);
   if (unit.controlGroup !== '') {
     const left = `${text}, but some of its processes still run in ${unit.controlGroup}`;
-    const outcome = answer('unknown', left);
+    const outcome = answer('unknown', left, 'busy');
     return unit.active === 'failed' ? {...outcome, broken: true} : outcome;
   }
   return answer('down', fault === null ? text : `${text}; ${fault}`);

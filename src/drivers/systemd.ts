@@ -6,11 +6,12 @@
  */
 
 import type {SystemdResource} from '../config/resources/systemd.ts';
+import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
 import {call, withRest, type DriverHost} from './call.ts';
 import {holdUnit, letGoOfUnit} from './systemd-order.ts';
 import type {RunResult} from './host/run.ts';
-import {outcomeOf, sentence} from './outcome.ts';
+import {codeOf, outcomeOf, sentence} from './outcome.ts';
 import {
   loadFault,
   readUnit,
@@ -46,7 +47,7 @@ export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
 
 async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const shown = await show(order);
-  if (shown.unit === null) return answer('unknown', shown.fault);
+  if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
 }
@@ -161,7 +162,8 @@ function reloadUnits(order: Order, action: 'start' | 'stop'): Promise<RunResult>
   return call({...order, action, argv, environment});
 }
 
-type Shown = {readonly unit: Unit} | {readonly unit: null; readonly fault: string};
+type Shown =
+  {readonly unit: Unit} | {readonly unit: null; readonly code: OutcomeCode; readonly fault: string};
 
 async function show(order: Order): Promise<Shown> {
   const {resource, context} = order;
@@ -173,7 +175,9 @@ async function show(order: Order): Promise<Shown> {
   const unit = isGood ? readUnit(resource.unit, result.stdout) : null;
   if (unit !== null) return {unit};
   const said = sentence({program: `systemctl show ${resource.unit}`, result, deadlineMs});
-  return {unit: null, fault: isGood ? `${said}: the output can not be parsed` : said};
+  return isGood
+    ? {unit: null, code: 'unreadable', fault: `${said}: the output can not be parsed`}
+    : {unit: null, code: codeOf(result), fault: said};
 }
 
 function program({host}: Order): string {

@@ -6,7 +6,7 @@
 
 import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../failover/types.ts';
-import {sentence} from './outcome.ts';
+import {codeOf, sentence} from './outcome.ts';
 import type {RunResult} from './host/run.ts';
 
 /**
@@ -45,14 +45,14 @@ export function verdictOf(asked: {
   if (asked.result.kind !== 'exited' || code === null) return unanswered(asked.result, text);
   if (code === 0) return answer('up', text);
   if (code === 126 || code === 127) {
-    return answer('unknown', `${text} (the command was not found or not executable)`);
+    return answer('unknown', `${text} (the command was not found or not executable)`, 'not-run');
   }
   if (usagePattern.test(`${asked.result.stdout}\n${asked.result.stderr}`)) {
-    return answer('unknown', `${text}: the script does not support status`);
+    return answer('unknown', `${text}: the script does not support status`, 'unsupported');
   }
   if (asked.table === 'launcher' || code === 1 || code === 3) return answer('down', text);
   const means = lsbTexts[code] ?? `exit code ${code} means neither up nor down`;
-  const unclear = answer('unknown', `${text}: ${means}`);
+  const unclear = answer('unknown', `${text}: ${means}`, 'exited');
   return code === deadCode ? {...unclear, broken: true} : unclear;
 }
 
@@ -71,12 +71,13 @@ export function verdictByCodes(asked: {
   if (kind !== 'exited' || code === null) return unanswered(asked.result, text);
   const state = code === 126 || code === 127 ? undefined : asked.codes.get(code);
   return state === undefined
-    ? answer('unknown', `${text}: exit code ${code} is not listed in the key "retcodes"`)
+    ? answer('unknown', `${text}: exit code ${code} is not listed in the key "retcodes"`, 'exited')
     : answer(state, text);
 }
 
-function unanswered({missing}: RunResult, text: string): ProbeOutcome {
-  return missing === true ? {...answer('unknown', text), missing} : answer('unknown', text);
+function unanswered(result: RunResult, text: string): ProbeOutcome {
+  const outcome = answer('unknown', text, codeOf(result));
+  return result.missing === true ? {...outcome, missing: true} : outcome;
 }
 
 export function answer(

@@ -8,6 +8,7 @@ import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app-simple.ts';
 import {ownProcesses} from '../../src/drivers/host/own-processes.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
 
 let folder: Folder;
@@ -93,9 +94,7 @@ describe('a program that hides its environment', () => {
     const one = resource([script]);
     const outcome = await driver().start(one, contextFor(one));
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toMatch(
-      /its pid can not be recorded: .*state\/apps.*: (?:EEXIST|ENOTDIR)/,
-    );
+    expect(outcome.detail).toEqual(naming('state/apps', /EEXIST|ENOTDIR/));
     expect(await folder.read('ran')).toBe('');
   });
 
@@ -132,9 +131,7 @@ describe('a program that hides its environment', () => {
     await folder.file(`run/apps/${serviceOf([one]).name}.app.1`, '{"pid": 1');
     const seen = await look(one);
     expect(seen.state).toBe('unknown');
-    expect(seen.detail).toMatch(
-      /app\.1 is damaged\. It records the process id .* started\. Make sure that the program/,
-    );
+    expect(seen).toMatchObject({code: 'unreadable', detail: naming('app.1')});
     await rm(places().HA_RUN, {recursive: true});
   });
 });
@@ -169,8 +166,7 @@ describe('a program in the foreground', () => {
   test('that ends at once has not started', async () => {
     const one = resource([await folder.script('bad', 'exit 7')]);
     const outcome = await driver().start(one, contextFor(one));
-    expect(outcome).toMatchObject({kind: 'failed'});
-    expect(outcome.detail).toContain('exited right after it was started (exit code 7)');
+    expect(outcome).toMatchObject({kind: 'failed', code: 'exited', detail: naming('exit code 7')});
   });
 
   test('that is not there is not begun', async () => {
@@ -241,7 +237,7 @@ describe('a program in the foreground', () => {
     const context = contextFor(one);
     const later = {...one, runAs: {...asDaemon, ...missing}};
     expect(await driver().stop(later, context)).toMatchObject({kind: 'done'});
-    expect(context.lines.join('\n')).toContain(`ha sends SIGTERM instead: ${why}`);
+    expect(context.lines.join('\n')).toEqual(naming('SIGTERM', why));
     expect((await look(one)).state).toBe('down');
     expect(await readdir(folder.path)).not.toContain('told');
   });

@@ -16,6 +16,7 @@ import {
   serviceOf,
   type Folder,
 } from './scripts.ts';
+import {naming} from '../naming.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});
 let folder: Folder;
@@ -55,10 +56,7 @@ describe('commands', () => {
 
   test('that are not given do nothing, and without a check nothing can be asked', async () => {
     const resource = appResource({start: ['/bin/true']});
-    expect(await act(resource, 'stop')).toMatchObject({
-      kind: 'done',
-      detail: 'no stop command: nothing to do',
-    });
+    expect(await act(resource, 'stop')).toMatchObject({kind: 'done', code: 'nothing-to-do'});
     expect(driverFor(resource).describe(resource, 'stop')).toEqual([]);
     expect(await probe(resource)).toMatchObject({state: 'unknown', verifiable: false});
   });
@@ -151,14 +149,7 @@ describe('launchers', () => {
     expect((await act(resource, 'start')).kind).toBe('done');
     const {state, detail} = await probe(resource);
     expect(state).toBe('up');
-    expect(detail.split('; ').slice(1).join('\n')).toMatchInlineSnapshot(`
-      ""S2b" is not executable, so it is skipped
-      "S3c~" looks like a backup from an editor or package manager, so it is skipped
-      "S4d.rpmsave" looks like a backup from an editor or package manager, so it is skipped
-      "S5 e" is not a valid name for a launcher, so it is skipped
-      "S6f" is not a regular file, so it is skipped
-      "S7g" is a broken link or can not be read, so it is skipped"
-    `);
+    expect(detail.split('; ').slice(1).join('\n')).toMatchSnapshot();
     expect(await diary()).toEqual(['S1a start', 'C1a status']);
   });
 
@@ -184,13 +175,17 @@ describe('launchers', () => {
   test('in a folder that is missing or overfull fail, with nothing touched', async () => {
     const resource = appResource({launchers: join(folder.path, 'none.d')});
     const outcome = await act(resource, 'start');
-    expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toMatch(/none\.d: the launchers can not be read: no such folder$/);
+    expect(outcome).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'unreadable',
+      detail: naming('none.d', 'no such folder'),
+    });
     expect(await probe(resource)).toMatchObject({state: 'unknown', verifiable: true});
     const many = Array.from({length: 257}, (_, index) => folder.file(`web.d/f${index}`, ''));
     await Promise.all(many);
     const full = await act(appResource({launchers}), 'stop');
-    expect(full.detail).toMatch(/the folder has 257 entries, but at most 256 are allowed$/);
+    expect(full).toMatchObject({code: 'unreadable', detail: naming(257, 256)});
   });
 
   test('on a file system of the service are down where that is not mounted', async () => {
@@ -202,8 +197,9 @@ describe('launchers', () => {
     const context = {...contextFor(resource), service: serviceOf([fs, resource])};
     expect(await driverFor(resource).probe(resource, context)).toEqual({
       state: 'down',
+      code: 'absent',
       verifiable: true,
-      detail: `${link} is on ${mountPoint}, which is not mounted here`,
+      detail: naming(link, mountPoint),
     });
     const check = appResource({check: [join(mountPoint, 'ctl'), 'status']});
     const away = await driverFor(check).probe(check, context);
@@ -246,7 +242,8 @@ describe('launchers', () => {
     const outcome = await act(appResource({launchers}), 'start');
     expect(outcome).toMatchObject({
       kind: 'done',
-      detail: `${launchers} has no start script (S*): nothing to do`,
+      code: 'nothing-to-do',
+      detail: naming(launchers, 'S*'),
     });
   });
 

@@ -8,6 +8,7 @@ import type {ServiceConfig} from '../../src/config/types.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {makeRig, type Rig} from '../failover/io/rig.ts';
+import {naming} from '../naming.ts';
 import {makeFolder, serviceOf, type Folder} from './scripts.ts';
 
 let folder: Folder;
@@ -48,9 +49,10 @@ test('what was started is not down, nor started beside, and is stopped as it was
   await rig.run(flags('old'));
   const seen = await rig.runner.probe(flags('new'));
   expect(seen).toMatchObject({state: 'unknown', partial: false});
-  expect(seen.resources[0]?.detail).toMatch(
-    /old was started before .* is still up.*: ha restart web$/,
-  );
+  expect(seen.resources[0]).toMatchObject({
+    code: 'mismatch',
+    detail: naming('old', 'up', 'ha restart web'),
+  });
   expect(await rig.run(flags('new'), 'stop')).toMatchObject({kind: 'done', clean: true});
   expect(await isThere('old')).toBe(false);
   expect(await rig.run(flags('new'))).toMatchObject({kind: 'done'});

@@ -1,6 +1,7 @@
 /** Containers of images, by Debian's podman with storage of their own. */
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
+import {naming} from '../naming.ts';
 import {EmulatedHost} from './emulated-host.ts';
 import {busybox} from './lxc-container.ts';
 import {canRunImages, runOptions, makePodmanStore, type PodmanStore} from './podman-store.ts';
@@ -37,18 +38,19 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
       'done',
       'up',
     ]);
-    expect(answers[0]?.detail).toBe('there is no container web.container.0');
+    expect(answers[0]).toMatchObject({code: 'absent', detail: naming('web.container.0')});
     expect(answers[5]?.lines.join('\n')).toContain('podman start web.container.0');
     const format = '{{.HostConfig.NetworkMode}} {{.Config.Env}}';
     const made = await ask('container', 'inspect', '--format', format, 'web.container.0');
     expect(made).toMatch(/^none .*A=b c/);
     const other = section(0, 'command = sleep 2000\n');
     const [changed] = await host.drive(other, {}, ...steps(0, 'probe'));
-    expect(changed).toMatchObject({state: 'up', impaired: true});
-    expect(changed?.detail).toContain(
-      'was created with options that differ from the configuration: ' +
-        'to apply the new options, stop the container and type "podman rm',
-    );
+    expect(changed).toMatchObject({
+      state: 'up',
+      impaired: true,
+      code: 'mismatch',
+      detail: naming('podman rm'),
+    });
   });
 
   it('shares the namespace of another one, and is removed where it says so', async () => {
@@ -159,7 +161,7 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     );
     expect(unknown).toMatchObject({state: 'unknown'});
     expect(unknown?.detail).toContain('Cannot connect to the Docker daemon');
-    expect(made).toMatchObject({state: 'down', detail: 'made-by-podman is created with code 0'});
+    expect(made).toMatchObject({state: 'down', detail: naming('made-by-podman', 'created', 0)});
     // Here docker was stopped, and runs no container.
     const [absent] = await crashed('runtime-runc/moby').drive(both, {}, ...story);
     expect(absent).toMatchObject({state: 'down'});

@@ -4,6 +4,7 @@ import {execFileSync} from 'node:child_process';
 import {existsSync, readFileSync} from 'node:fs';
 import {mkdir, readFile, rename, symlink, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
+import {naming} from '../naming.ts';
 import {canEmulate, EmulatedHost} from './emulated-host.ts';
 import {canContain, endLxcContainer, makeLxcContainer, type LxcOptions} from './lxc-container.ts';
 import {makeFolder, type Folder} from './scripts.ts';
@@ -56,7 +57,7 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
       'probe container#0',
       'start container#0',
     );
-    expect(missing).toMatchObject({state: 'down', detail: 'c1 does not exist here'});
+    expect(missing).toMatchObject({state: 'down', code: 'absent', detail: naming('c1')});
     expect(refused).toMatchObject({kind: 'failed'});
     await make();
     await host.drive(container, {}, 'start container#0');
@@ -81,8 +82,11 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
     // Everybody's address: the kernel refuses the question, and nothing leaves this machine.
     const silent = `${container}ping = 255.255.255.255\n`;
     const [late] = await host.drive(silent, {deadlineMs: 3_000}, 'start container#0');
-    expect(late).toMatchObject({kind: 'failed'});
-    expect(late?.detail).toMatch(/^255\.255\.255\.255 does not answer ping; gave up after \d/);
+    expect(late).toMatchObject({
+      kind: 'failed',
+      code: 'unreachable',
+      detail: naming('255.255.255.255', 'ping'),
+    });
   });
 });
 
@@ -123,15 +127,15 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     const steps = ['probe ip#1', 'start ip#1', 'probe ip#1', 'stop ip#1', 'probe ip#1'];
     const answers = await host.drive(both, {}, 'start container#0', ...steps);
     const [, down, start, up, ...end] = answers;
-    expect(down?.detail).toBe('10.98.76.54 is not configured on any interface of the container');
+    expect(down?.detail).toMatchSnapshot();
     const detail = expect.stringMatching(/^10\.98\.76\.54\/32 is up on lo(?:, |$)/) as string;
     expect(start).toMatchObject({kind: 'done', detail});
     expect(start?.lines.join('\n')).toContain('output: ip addr add 10.98.76.54/32 dev lo');
-    expect(up).toMatchObject({state: 'up', detail: '10.98.76.54 is in the container'});
+    expect(up).toMatchObject({state: 'up', detail: naming('10.98.76.54')});
     expect(end.map(({kind, state}) => kind ?? state)).toEqual(['done', 'down']);
     const [refused] = await host.drive(both.replace('= lo', '= eth7'), {}, 'start ip#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused?.detail).toBe('interface eth7 not found. Cannot stack over it.');
+    expect(refused?.detail).toMatchSnapshot();
   });
 
   it('is unknown where it can not be asked, and not begun where it is not there', async () => {
@@ -197,7 +201,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
       expect(await host.driven(all, ...up)).toEqual(['done', 'down', 'done', 'up', 'done']);
       expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(device);
       const [refused] = await host.driven(all, 'start fs#2');
-      expect(refused).toBe('failed: /dev/other: no such block device in the container');
+      expect(refused).toMatchSnapshot();
       const down = ['stop fs#1', 'probe fs#1', 'start fs#1', 'stop container#0', 'probe fs#1'];
       expect(await host.driven(all, ...down)).toEqual(['done', 'down', 'done', 'done', 'down']);
     } finally {
@@ -220,7 +224,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
       const steps = ['start container#0', 'start fs#1', 'probe fs#1', 'start app#1', 'probe fs#1'];
       const answers = await host.driven(all, ...steps);
       expect(answers.slice(0, 4)).toEqual(['done', 'done', 'up', 'done']);
-      expect(answers[4]).toMatch(/^unknown: .* still in use, perhaps after a lazy unmount/);
+      expect(answers[4]).toEqual(naming(/^unknown busy: /, 'lazy'));
     } finally {
       await endLxcContainer(folder.path, 'c1');
       execFileSync('losetup', ['--detach', device]);

@@ -4,6 +4,7 @@ import {mkdir, stat} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {quickNode} from '../quick-node.ts';
+import {naming} from '../naming.ts';
 import {canEmulate, EmulatedHost} from './emulated-host.ts';
 import {makeFolder, type Folder} from './scripts.ts';
 
@@ -53,19 +54,26 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
     const node1 = hostOf('node1');
     await set({tags: [], volumes: ['app-log'], volumeTags: {'app-log': ['other']}});
     const [strange] = await node1.drive(conf, {}, 'start lv#1');
-    expect(strange).toMatchObject({kind: 'failed', untouched: true});
-    expect(strange?.detail).toContain(
-      'vg-1/app-log is tagged other, which is not a node of this service',
-    );
+    expect(strange).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'held-elsewhere',
+      detail: naming('vg-1/app-log', 'other'),
+    });
     await set({tags: ['node2'], volumes: ['app-log']});
     const [group] = await node1.drive(conf, {}, 'start lv#1');
-    expect(group).toMatchObject({kind: 'failed', untouched: true});
-    expect(group?.detail).toContain(
-      'another host has reserved the whole volume group of vg-1/app-log with the LVM tag node2',
-    );
+    expect(group).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'held-elsewhere',
+      detail: naming('vg-1/app-log', 'node2', 'vg'),
+    });
     await set({tags: [], volumes: ['other']});
     const [missing] = await node1.drive(conf, {}, 'start lv#1');
-    expect(missing?.detail).toMatch(/^lv vg-1\/app-log not found: .*Failed to find logical volume/);
+    expect(missing).toMatchObject({
+      code: 'absent',
+      detail: naming('vg-1/app-log', 'Failed to find logical volume'),
+    });
     await set({tags: [], volumes: ['app-log'], busyOn: {node1: ['app-log']}});
     const [, busy, still] = await node1.drive(conf, {}, 'start lv#1', 'stop lv#1', 'probe lv#1');
     expect([busy?.kind, still?.state]).toEqual(['failed', 'up']);
@@ -77,10 +85,7 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
     const group = '[vg#1]\nname = vg-1\n';
     await set({tags: ['node1'], volumes: []});
     const [ours] = await node1.drive(group, {}, 'probe vg#1');
-    expect([ours?.state, ours?.detail]).toEqual([
-      'up',
-      expect.stringMatching(/has this node's LVM tag$/),
-    ]);
+    expect([ours?.state, ours?.detail]).toEqual(['up', naming('vg-1', 'tag')]);
     await set({tags: [], volumes: []});
     const [none] = await node1.drive(group, {}, 'probe vg#1');
     expect([none?.state, none?.detail]).toEqual(['down', expect.stringMatching(/does not have/)]);
@@ -112,7 +117,10 @@ describe.skipIf(!canEmulate)('an encrypted device', {timeout: 60_000}, () => {
 
     await folder.file('key', 'wrong', 0o600);
     const [wrong] = await host.drive(conf, {}, 'start disk#1');
-    expect(wrong?.detail).toMatch(/No key available.*: the key is wrong for this device$/);
+    expect(wrong).toMatchObject({
+      code: 'exited',
+      detail: naming('exit code 2', 'No key available', 'wrong'),
+    });
     await folder.file('key', 'secret', 0o644);
     await folder.file('disk', 'ext4');
     const refusals = await Promise.all(
@@ -122,9 +130,9 @@ describe.skipIf(!canEmulate)('an encrypted device', {timeout: 60_000}, () => {
     );
     expect(refusals.map((one) => one?.untouched)).toEqual([true, true, true]);
     expect(refusals.map((one) => one?.detail)).toEqual([
-      `${key}: others can read it. To correct this, type: chmod 600 ${key}`,
-      `${folder.path}/none: the key can not be read: ENOENT`,
-      `${folder.path}/none: no such device or file`,
+      naming(`chmod 600 ${key}`),
+      naming(`${folder.path}/none`, 'ENOENT'),
+      naming(`${folder.path}/none`, 'device'),
     ]);
   });
 });
@@ -213,26 +221,24 @@ describe.skipIf(!canEmulate)('an array', {timeout: 60_000}, () => {
     });
     const [start, seen] = await two.drive(named(one, other), {}, 'start md#1', 'probe md#1');
     expect(start).toMatchObject({kind: 'failed', untouched: true});
-    expect(start?.detail).toContain('belong to different arrays: set the key "uuid"');
+    expect(start?.detail).toEqual(naming(one!, other!, '"uuid"'));
     expect(seen?.state).toBe('unknown');
     const none = await hostWith({});
     expect(await none.driven(named(one), 'probe md#1')).toEqual(['down']);
     expect(await none.driven(named('/dev/md/web.disk.9'), 'probe md#1')).toEqual(['down']);
     const lost = await none.driven(named('/dev/mapper/lost'), 'probe md#1', 'stop md#1');
-    expect(lost).toEqual([
-      'unknown: /dev/mapper/lost: no such device',
-      'failed: /dev/mapper/lost: no such device',
-    ]);
+    expect(lost).toMatchSnapshot();
   });
 
   it('with a member less starts only where that was written, and says so', async () => {
     const host = await hostWith({[uuid]: {members: 2, there: 1}});
     const [start, down] = await host.drive(conf, {}, 'start md#1', 'probe md#1');
-    expect(start).toMatchObject({kind: 'failed', untouched: true});
-    expect(start?.detail).toBe(
-      `array ${uuid} is missing 1 of its disks: reconnect the missing disks, ` +
-        'or set degraded = yes to start without them',
-    );
+    expect(start).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'degraded',
+      detail: naming(uuid, 1, 'degraded = yes'),
+    });
     expect(down?.state).toBe('down');
     const insisting = `${conf}degraded = yes\n`;
     const [, seen] = await host.drive(insisting, {}, 'start md#1', 'probe md#1');
@@ -249,9 +255,7 @@ describe.skipIf(!canEmulate)('an array', {timeout: 60_000}, () => {
     await folder.file('node1/proc/mdstat', 'md127 : inactive sdb1[1](S)\n');
     const [half, again, stop] = await host.drive(conf, {}, 'probe md#1', 'start md#1', 'stop md#1');
     expect(half?.state).toBe('unknown');
-    expect(again?.detail).toBe(
-      'md127 is assembled but inactive. To stop it, type: mdadm --stop /dev/md127',
-    );
+    expect(again).toMatchObject({code: 'mismatch', detail: naming('mdadm --stop /dev/md127')});
     expect(stop?.kind).toBe('done');
   });
 

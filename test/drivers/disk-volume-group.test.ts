@@ -86,9 +86,6 @@ describe('the tags of a group', () => {
 
   it('of a host that is no node of the service keep it from being taken', () => {
     const orders = changesFor(judgeTags(['node3'], who), 'start', 'node1');
-    expect(orders).toBe(
-      'is tagged node3, which is not a node of this service. ' +
-        'Another host might be using the storage',
-    );
+    expect(orders).toMatchSnapshot();
   });
 });

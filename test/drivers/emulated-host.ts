@@ -10,6 +10,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import type {Answer} from '../cluster/kit/drive.ts';
 import {quickNode} from '../quick-node.ts';
+import {inShort} from './in-short.ts';
 import type {Folder} from './scripts.ts';
 
 const call = promisify(execFile);
@@ -72,9 +73,9 @@ export class EmulatedHost {
   /** Kinds and states, with what was said where it did not go well. */
   async driven(conf: string, ...steps: readonly string[]): Promise<readonly string[]> {
     const answers = await this.drive(conf, {}, ...steps);
-    return answers.map(({kind, state, detail}) => {
-      const word = kind ?? state ?? '';
-      return ['done', 'up', 'down'].includes(word) ? word : `${word}: ${detail}`;
+    return answers.map((answer) => {
+      const word = answer.kind ?? answer.state ?? '';
+      return ['done', 'up', 'down'].includes(word) ? word : inShort(answer);
     });
   }
 

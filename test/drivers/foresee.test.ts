@@ -48,8 +48,6 @@ describe('a dry run names', () => {
     const section = (device: string): string => `[ip#1]\nipname = 127.0.0.77\nipdev = ${device}\n`;
     const lines = await foreseen(section('lo'), 'start');
     expect(lines).toContain('ip addr add 127.0.0.77/8 brd + dev lo');
-    expect(await foreseen(section('nothere0'), 'start')).toEqual([
-      '# interface nothere0 not found. Cannot stack over it.',
-    ]);
+    expect(await foreseen(section('nothere0'), 'start')).toMatchSnapshot();
   });
 });

@@ -6,6 +6,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {OcfResource} from '../../src/config/resources/ocf.ts';
 import {createOcfDriver} from '../../src/drivers/ocf.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {contextFor, makeFolder, serviceOf, type Folder} from './scripts.ts';
 
 let folder: Folder;
@@ -73,7 +74,7 @@ describe('a monitor', () => {
     const none = resource('none');
     const seen = await driver().probe(none, contextFor(none));
     expect(seen.state).toBe('unknown');
-    expect(seen.detail).toMatch(/own\/none: no such file/);
+    expect(seen).toMatchObject({code: 'not-run', detail: naming('own/none')});
   });
 
   test('quotes the reason that the agent gave', async () => {
@@ -81,9 +82,7 @@ describe('a monitor', () => {
       'monitor) echo "ocf-exit-reason:no answer on port 80" >&2; echo later >&2; exit 1;;',
     );
     const seen = await driver().probe(one, contextFor(one));
-    expect(seen.detail).toMatch(
-      /one monitor: exit code 1 after .* \(it failed\): no answer on port 80$/,
-    );
+    expect(seen.detail).toEqual(naming('one monitor', 'exit code 1', /no answer on port 80$/));
   });
 
   test('of what was seen up is recurring, and what is not installed is no down then', async () => {
@@ -176,10 +175,10 @@ start) exit 0;;`,
     const started = await driver().start(one, contextFor(one));
     expect(started.kind).toBe('failed');
     expect(started.untouched).toBeUndefined();
-    expect(started.detail).toMatch(/one start: exit code 1 after .* \(it failed\)$/);
+    expect(started).toMatchObject({code: 'exited', detail: naming('one start', 'exit code 1')});
     const stopped = await driver().stop(one, contextFor(one));
     expect(stopped.kind).toBe('failed');
-    expect(stopped.detail).toMatch(/\(the configuration of the resource is missing or wrong\)$/);
+    expect(stopped).toMatchObject({code: 'exited', detail: naming('exit code 6', 'configuration')});
   });
 
   test('is shown as one would type it, without its secrets', () => {

@@ -4,6 +4,7 @@ import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {RunAs} from '../../src/kernel/run-as.ts';
 import {createAppDriver} from '../../src/drivers/app.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {appResource, contextFor} from './scripts.ts';
 
 const driver = createAppDriver({node: nodeName('node1')});
@@ -64,8 +65,11 @@ describe('a command', () => {
     ]) {
       const one = appResource({check: ['true'], runAs: {...asDaemon, ...runAs}});
       const seen = await driver.probe(one, contextFor(one));
-      expect(seen).toMatchObject({state: 'unknown'});
-      expect(seen.detail).toMatch(/^the command was not started: \S*(?:env|prlimit|setpriv): /);
+      expect(seen).toMatchObject({
+        state: 'unknown',
+        code: 'not-run',
+        detail: naming(/(?:env|prlimit|setpriv): /),
+      });
     }
   });
 

@@ -2,6 +2,7 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {ScriptResource} from '../../src/config/resources/script.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from './scripts.ts';
 
 let folder: Folder;
@@ -29,15 +30,8 @@ describe('the script of a service', () => {
     const started = await driverFor(resource).start(resource, context);
     const stopped = await driverFor(resource).stop(resource, context);
     expect([started.kind, stopped.kind]).toEqual(['done', 'done']);
-    expect(plain(started.detail)).toBe('DIR/ok: exit code 0 after TIME, last output "start it"');
-    expect(context.lines.map(plain).join('\n')).toMatchInlineSnapshot(`
-      "spawn: DIR/ok start
-      output: start it
-      start done in TIME - ret 0
-      spawn: DIR/ok stop
-      output: stop it
-      stop done in TIME - ret 0"
-    `);
+    expect(plain(started.detail)).toMatchSnapshot();
+    expect(context.lines.map(plain).join('\n')).toMatchSnapshot();
   });
 
   test('finds out for whom it is called', async () => {
@@ -87,11 +81,8 @@ describe('the script of a service', () => {
     const context = contextFor(resource);
     const outcome = await driverFor(resource).start(resource, context);
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(plain(outcome.detail)).toBe('DIR/missing: no such file');
-    expect(context.lines.map(plain)).toEqual([
-      'spawn: DIR/missing start',
-      'start not run - DIR/missing: no such file',
-    ]);
+    expect(outcome).toMatchObject({code: 'not-run', detail: naming(`${folder.path}/missing`)});
+    expect(context.lines.map(plain)).toMatchSnapshot();
   });
 });
 
@@ -118,10 +109,10 @@ describe('the check script', () => {
     const resource = scriptResource(script, {checkScript: check});
     const outcome = await driverFor(resource).start(resource, contextFor(resource));
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(plain(outcome.detail)).toBe(
-      'the check script refused the start: ' +
-        'DIR/no: exit code 2 after TIME, last output "replica is stale"',
-    );
+    expect(outcome).toMatchObject({
+      code: 'vetoed',
+      detail: naming(check, 'exit code 2', 'replica is stale'),
+    });
     expect(await folder.read('unchecked.ran')).toBe('');
   });
 
@@ -178,9 +169,7 @@ describe('the probe of a script', () => {
     expect(await driverFor(resource).probe(resource, contextFor(resource))).toEqual({
       state: 'unknown',
       verifiable: false,
-      detail:
-        'it has no status command (probe = none); it is assumed to be up after a start, ' +
-        'and down after a stop',
+      detail: naming('probe = none'),
     });
   });
 

@@ -91,9 +91,7 @@ describe('a look', () => {
   });
 
   test('names the type if that is all that is wrong with our reservation', () => {
-    expect(judgeLun(seen([own], own, 1), monitor, 2).says).toBe(
-      "this node's reservation has type 1, but ha uses type 5",
-    );
+    expect(judgeLun(seen([own], own, 1), monitor, 2).says).toMatchSnapshot();
   });
 
   test('of a start or stop takes only the key of its own epoch for up', () => {

@@ -8,6 +8,7 @@ import {createScsiReservationDriver} from '../../src/drivers/scsi-reservation.ts
 import {wordsOf} from '../../src/drivers/scsi-reservation-tool.ts';
 import {keyOf} from '../../src/kernel/reservation-key.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {contextFor, makeFolder, reservationResource, type Folder} from './scripts.ts';
 
 /**
@@ -86,8 +87,7 @@ describe('a disk', () => {
   test('without reservations is a failure that touched nothing, never a success', async () => {
     await folder.file('disk/unsupported', '');
     const outcome = await on().start();
-    expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toContain('does not support persistent reservations');
+    expect(outcome).toMatchObject({kind: 'failed', untouched: true, code: 'unsupported'});
     expect(await on().probe()).toMatchObject({state: 'unknown'});
   });
 
@@ -108,7 +108,7 @@ describe('a disk', () => {
     await folder.file('disk/attention', '1000');
     const outcome = await on().start();
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toContain('still UNIT ATTENTION after 10 tries');
+    expect(outcome.detail).toEqual(naming('UNIT ATTENTION', '10 tries'));
   });
 
   test('that hangs is unknown when the deadline is over', async () => {

@@ -4,6 +4,7 @@ import {existsSync} from 'node:fs';
 import {mkdir} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {judgeShare, parseEtab} from '../../src/drivers/share/etab.ts';
+import {naming} from '../naming.ts';
 import {canEmulate, EmulatedHost} from './emulated-host.ts';
 import {makeFolder, type Folder} from './scripts.ts';
 
@@ -69,8 +70,12 @@ describe.skipIf(!canShare)('a share of NFS', {timeout: 60_000}, () => {
       'probe share#1',
     );
     expect([before?.state, start?.kind]).toEqual(['down', 'done']);
-    expect(up).toMatchObject({state: 'up', impaired: true});
-    expect(up?.detail).toMatch(/is exported to 10\.9\.0\.0\/24, \*, but no NFS server runs here$/);
+    expect(up).toMatchObject({
+      state: 'up',
+      impaired: true,
+      code: 'degraded',
+      detail: naming('10.9.0.0/24, *'),
+    });
     await folder.file('node1/proc/fs/nfsd/threads', '8\n');
     const [served] = await host.drive(both, {}, 'probe share#1');
     expect(served).not.toHaveProperty('impaired');
@@ -78,9 +83,7 @@ describe.skipIf(!canShare)('a share of NFS', {timeout: 60_000}, () => {
     const more = both.replace('*(ro)', '*(rw) 10.8.0.1(rw)');
     const [other] = await host.drive(more, {}, 'probe share#1');
     expect(other?.state).toBe('unknown');
-    expect(other?.detail).toMatch(
-      /is not exported as configured: no export to 10\.8\.0\.1, exported to \* with ro$/,
-    );
+    expect(other).toMatchObject({code: 'mismatch', detail: naming('10.8.0.1', '* with ro')});
 
     const story = ['stop share#1', 'probe share#1', 'stop share#1'];
     expect(await host.driven(more, ...story)).toEqual(['done', 'down', 'done']);
@@ -95,8 +98,9 @@ describe.skipIf(!canShare)('a share of NFS', {timeout: 60_000}, () => {
     const [missing] = await host.drive(none, {}, 'start share#1');
     expect(missing).toMatchObject({
       kind: 'failed',
+      code: 'absent',
       untouched: true,
-      detail: `${folder.path}/none: no such folder`,
+      detail: naming(`${folder.path}/none`),
     });
   });
 });

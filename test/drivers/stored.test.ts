@@ -8,6 +8,7 @@ import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts
 import {nodeName} from '../../src/kernel/ids.ts';
 import {filesOf, render, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 import {canRunImages, makePodmanStore, runOptions, type PodmanStore} from './podman-store.ts';
 import {contextFor, makeFolder, type Folder} from './scripts.ts';
 
@@ -214,6 +215,6 @@ describe.skipIf(!canRunImages)('podman', {timeout: 120_000}, () => {
   test('is not called with a variable that would change podman itself', async () => {
     await folder.file('configs/web/TMPDIR', folder.path);
     const one = first(`[container#1]\n${image()}`, 'configs_environment = web/*\n');
-    expect((await one.start()).detail).toContain('TMPDIR would affect docker or podman');
+    expect((await one.start()).detail).toEqual(naming('TMPDIR', 'docker or podman'));
   });
 });

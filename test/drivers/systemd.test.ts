@@ -4,6 +4,7 @@ import type {SystemdResource} from '../../src/config/resources/systemd.ts';
 import {createSystemdDriver} from '../../src/drivers/systemd.ts';
 import {readUnit, unitVerdict} from '../../src/drivers/systemd-unit.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {contextFor, makeFolder, until, type Folder} from './scripts.ts';
 import {hasNspawn, startMachine, type Machine} from './systemd-machine.ts';
 
@@ -137,9 +138,7 @@ describe('a systemctl that answers badly', () => {
     expect(seen.detail).toContain(`last output "${said}"`);
     expect(await own.start(one, contextFor(one))).toMatchObject({kind: 'failed', untouched: true});
     const empty = await driver('exit 0');
-    expect((await empty.probe(one, contextFor(one))).detail).toMatch(
-      /the output can not be parsed$/,
-    );
+    expect(await empty.probe(one, contextFor(one))).toMatchObject({code: 'unreadable'});
     const slow = await driver('sleep 60');
     expect((await slow.probe(one, contextFor(one, {deadlineMs: 200}))).state).toBe('unknown');
   });
@@ -199,7 +198,9 @@ describe.skipIf(!hasNspawn)('a real systemd', () => {
     const one = resource('bad.service');
     const outcome = await driver().start(one, contextFor(one));
     expect(outcome.kind).toBe('failed');
-    expect(outcome.detail).toMatch(/; bad.service: failed, result exit-code, exit code 1$/);
+    expect(outcome.detail).toEqual(
+      naming('bad.service: failed', 'result exit-code', /exit code 1$/),
+    );
     expect((await look(one)).state).toBe('down');
   });
 
@@ -243,7 +244,7 @@ describe.skipIf(!hasNspawn)('a real systemd', () => {
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
     const seen = await look(one);
     expect(seen.state).toBe('unknown');
-    expect(seen.detail).toMatch(/but some of its processes still run in \S*left.service$/);
+    expect(seen).toMatchObject({code: 'busy', detail: naming(/\/left\.service$/)});
   });
 
   test('starts at once what waits for its own restart', async () => {

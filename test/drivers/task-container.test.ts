@@ -7,6 +7,7 @@ import type {DriverContext} from '../../src/failover/types.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 import {canRunImages, makePodmanStore, runOptions, type PodmanStore} from './podman-store.ts';
 
 describe.skipIf(!canRunImages)('a task in a container', {timeout: 120_000}, () => {
@@ -59,8 +60,11 @@ describe.skipIf(!canRunImages)('a task in a container', {timeout: 120_000}, () =
     expect(await names()).toBe('');
     const failed = task("command = sh -c 'exit 3'\n");
     const outcome = await driver.run(failed.resource, failed.context);
-    expect(outcome).toMatchObject({kind: 'failed'});
-    expect(outcome.detail).toContain('podman run: exit code 3');
+    expect(outcome).toMatchObject({
+      kind: 'failed',
+      code: 'exited',
+      detail: naming('podman run', 'exit code 3'),
+    });
   });
 
   it('is killed at its time-out, although it heeds no signal', async () => {

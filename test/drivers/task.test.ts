@@ -117,11 +117,7 @@ describe('a run', () => {
     const {resource, context} = task('command = /bin/sleep 60');
     const first = driver.run(resource, context);
     const second = await driver.run(resource, context);
-    expect(second).toMatchObject({
-      kind: 'failed',
-      untouched: true,
-      detail: 'the previous run has not finished yet',
-    });
+    expect(second).toMatchObject({kind: 'failed', code: 'busy', untouched: true});
     expect(await driver.stop(resource, {...context, deadlineMs: 5_000})).toMatchObject({
       kind: 'done',
     });
@@ -137,8 +133,7 @@ describe('a stop', () => {
     await eventually(() => expect(readFileSync(join(folder, 'pid'), 'utf8')).toMatch(/\d+\n/));
     const pid = Number(readFileSync(join(folder, 'pid'), 'utf8'));
     const stopped = await driver.stop(resource, {...context, deadlineMs: 5_000});
-    expect(stopped).toMatchObject({kind: 'done'});
-    expect(stopped.detail).toContain('the current run was ended');
+    expect(stopped).toMatchObject({kind: 'done', code: 'cancelled'});
     expect(isAlive(pid)).toBe(false);
     expect((await run).kind).toBe('unknown');
   });

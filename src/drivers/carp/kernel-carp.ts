@@ -119,9 +119,10 @@ async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
   for (;;) {
     const now = await look(order);
     if (now.state === wanted && !now.adrift) return {kind: 'done', detail: now.detail};
-    if (context.signal.aborted) return {kind: 'unknown', detail: `cancelled: ${now.detail}`};
+    if (context.signal.aborted)
+      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${now.detail}`};
     if (context.deadlineMs - (performance.now() - order.sinceMs) <= pauseMs) {
-      return {kind: 'failed', detail: lateText(order, now)};
+      return {kind: 'failed', code: 'timed-out', detail: lateText(order, now)};
     }
     await sleep(pauseMs);
   }

@@ -137,15 +137,24 @@ class Ucarp {
       const named = `${resource.address.text} on ${seen?.device ?? ''}`;
       if (seen !== null) return {kind: 'done', detail: named};
       const program = await this.#program.probe(programOf(resource, ''), context);
-      if (program.state === 'down') return {kind: 'failed', detail: 'ucarp exited; see syslog'};
+      if (program.state === 'down')
+        return {kind: 'failed', code: 'exited', detail: 'ucarp exited; see syslog'};
       if (context.signal.aborted)
-        return {kind: 'unknown', detail: 'cancelled before ucarp became the master'};
+        return {
+          kind: 'unknown',
+          code: 'cancelled',
+          detail: 'cancelled before ucarp became the master',
+        };
       if (context.deadlineMs - (performance.now() - sinceMs) <= pauseMs) {
         const within = formatDuration(context.deadlineMs);
         const why =
           `either another host answers for ${resource.address.text}, ` +
           'or the interface has no carrier';
-        return {kind: 'failed', detail: `ucarp did not become the master within ${within}: ${why}`};
+        return {
+          kind: 'failed',
+          code: 'timed-out',
+          detail: `ucarp did not become the master within ${within}: ${why}`,
+        };
       }
       await sleep(pauseMs);
     }

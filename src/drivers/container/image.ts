@@ -178,7 +178,7 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   if (!detach)
     return neutral('not monitored: with detach = no, the container runs only during the start');
   const seen = await look(order);
-  if (seen === 'absent') return answer('down', `there is no container ${name}`);
+  if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
   if ('fault' in seen) return answer('unknown', seen.fault);
   const said = `${name} is ${seen.word}`;
   if (seen.state === 'odd') return answer('unknown', said);
@@ -191,6 +191,7 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
       'up',
       `${said}, but the container was created with options that differ from the ` +
         `configuration: ${remedy(order)}`,
+      'mismatch',
     ),
     impaired: true,
   };

@@ -100,8 +100,8 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   }
   const why = isMissing ? `${resource.name} does not exist here` : said;
   const left = await firsts.left(keyOf(resource));
-  if (left === null) return answer('down', why);
-  return answer('unknown', `${why}, but its init process (pid ${left}) is still running`);
+  if (left === null) return answer('down', why, isMissing ? 'absent' : undefined);
+  return answer('unknown', `${why}, but its init process (pid ${left}) is still running`, 'busy');
 }
 
 /**
@@ -132,7 +132,7 @@ async function start(order: Order): Promise<Untimed> {
     return why === null ? outcome : {...outcome, detail: `lxc-start: ${why}`};
   }
   const fault = (await awaitPing(order)) ?? (await awaitOperational(order));
-  return fault === null ? outcome : {kind: 'failed', detail: fault};
+  return fault === null ? outcome : {kind: 'failed', code: 'unreachable', detail: fault};
 }
 
 /**

@@ -59,14 +59,18 @@ async function probe({name}: CryptResource): Promise<ProbeOutcome> {
   const found = devices.find((device) => device.name === name);
   if (found === undefined) return answer('down', `/dev/mapper/${name} is not open`);
   if (found.uuid.startsWith('CRYPT-')) return answer('up', `/dev/mapper/${name} is open`);
-  return answer('unknown', `/dev/mapper/${name} exists, but is not an encrypted device`);
+  return answer(
+    'unknown',
+    `/dev/mapper/${name} exists, but is not an encrypted device`,
+    'mismatch',
+  );
 }
 
 async function start(order: Order): Promise<Untimed> {
   const {resource, context} = order;
   const sinceMs = performance.now();
   const found = await deviceOf(resource.device);
-  if (typeof found === 'string') return refused(found);
+  if (typeof found === 'string') return refused(found, 'absent');
   const fault = await keyFault(resource.keyFile);
   if (fault !== null) return refused(fault);
   // For a DRBD path, use the block device that the path was resolved to. Pass any other path to

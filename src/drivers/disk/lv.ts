@@ -103,18 +103,18 @@ async function readVolume(order: Order): Promise<LogicalVolume | string> {
 async function start(order: Order): Promise<Untimed> {
   const path = pathOf(order.resource);
   const volume = await findVolume(order);
-  if (typeof volume === 'string') return refused(`lv ${path} not found: ${volume}`);
+  if (typeof volume === 'string') return refused(`lv ${path} not found: ${volume}`, 'absent');
   const who = {own: order.host.node, nodes: order.context.service.nodes};
   const [own, group] = [judgeTags(volume.tags, who), judgeTags(volume.groupTags, who)];
   const orders = changesFor(own, 'start', order.host.node);
-  if (typeof orders === 'string') return refused(`${path} ${orders}`);
+  if (typeof orders === 'string') return refused(`${path} ${orders}`, 'held-elsewhere');
   const groupOwners = [...group.foreign, ...group.strange];
   if (groupOwners.length > 0) {
     const hint = 'a tagged volume group can only be used by a resource of type vg, not lv';
     const tagged =
       `another host has reserved the whole volume group of ${path} with the LVM tag ` +
       groupOwners.join(' ');
-    return refused(`${tagged}: ${hint}`);
+    return refused(`${tagged}: ${hint}`, 'held-elsewhere');
   }
   return inTurn(orders, (words) => change(order, 'start', words));
 }

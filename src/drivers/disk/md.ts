@@ -148,6 +148,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     return answer(
       'unknown',
       `${name} is assembled but inactive. For details: mdadm --detail /dev/${name}`,
+      'mismatch',
     );
   const parts = [`${name} active`, missing > 0 ? `${plural(missing, 'member')} missing` : '', sync];
   const up = answer('up', parts.filter((part) => part !== '').join(', '));
@@ -162,6 +163,7 @@ async function start(order: Order): Promise<Untimed> {
     return refused(
       `${array.name} is assembled but inactive. To stop it, type: mdadm --stop ` +
         `/dev/${array.name}`,
+      'mismatch',
     );
   }
   const argv = assembleCommand(order.resource, order.uuid);
@@ -191,7 +193,10 @@ async function openWhole(order: Order, assembled: Untimed): Promise<Untimed> {
   const ended = await command(order, ['mdadm', isWhole ? '--readwrite' : '--stop', device]);
   if (isWhole || ended.kind !== 'done') return ended;
   const hint = 'reconnect the missing disks, or set degraded = yes to start without them';
-  return refused(`array ${order.uuid} is missing ${array.missing} of its disks: ${hint}`);
+  return refused(
+    `array ${order.uuid} is missing ${array.missing} of its disks: ${hint}`,
+    'degraded',
+  );
 }
 
 async function command(order: Order, argv: readonly string[]): Promise<Untimed> {

@@ -129,7 +129,7 @@ async function start(order: Order): Promise<Untimed> {
   const group = await findGroup(order);
   if (typeof group === 'string') return {kind: 'failed', detail: group, untouched: true};
   const orders = changesFor(judgeTags(group.tags, ownersOf(order)), 'start', order.host.node);
-  if (typeof orders === 'string') return refused(`${name} ${orders}`);
+  if (typeof orders === 'string') return refused(`${name} ${orders}`, 'held-elsewhere');
   return inTurn(orders, (words) => change(order, 'start', words));
 }
 

@@ -127,7 +127,8 @@ async function start(order: DrbdOrder): Promise<Untimed> {
   for (;;) {
     const reading = await lookAt(order);
     if (typeof reading === 'string') return refused(reading);
-    if (reading === null) return refused(`the DRBD resource ${name} disappeared during the start`);
+    if (reading === null)
+      return refused(`the DRBD resource ${name} disappeared during the start`, 'absent');
     const tried = await tryOnce(order, reading, facts);
     if (tried.isFinal) return tried.outcome;
     const late = hindrance(order);
@@ -171,7 +172,7 @@ async function tryOnce(
   }
   const decision = decidePromotion(reading, facts);
   if (decision.kind !== 'promote') {
-    return {outcome: refused(decision.why), isFinal: decision.kind === 'refuse'};
+    return {outcome: refused(decision.why, decision.code), isFinal: decision.kind === 'refuse'};
   }
   const plain = ['primary', name];
   const forced = ['primary', '--force', name];

@@ -3,6 +3,7 @@
  * drbd.conf.
  */
 
+import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import {access, readFile} from 'node:fs/promises';
 import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';
 import type {DriverContext} from '../../failover/types.ts';
@@ -94,6 +95,8 @@ const hints: Readonly<Record<string, string>> = {
   '-12': 'a mount, a volume group or a program has the DRBD device open',
 };
 
+const codes: Readonly<Record<string, OutcomeCode>> = {'-1': 'held-elsewhere', '-12': 'busy'};
+
 export async function command(
   order: DrbdOrder,
   action: 'start' | 'stop',
@@ -109,7 +112,8 @@ export async function command(
   if (told === undefined) return outcome;
   const [fault, hint] = [faults[number], hints[number]];
   const detail = [argv.join(' '), told, ...(hint === undefined ? [] : [hint])].join(': ');
-  return {...outcome, detail, ...(fault === undefined ? {} : {fault})};
+  const code = codes[number] ?? 'exited';
+  return {...outcome, code, detail, ...(fault === undefined ? {} : {fault})};
 }
 
 /**

@@ -7,6 +7,7 @@
  * loss, unless the local replica is incomplete.
  */
 
+import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import {describeDrbd, isConnected} from './judge.ts';
 import type {DrbdCopy, DrbdPeer, DrbdReading, DrbdVolume} from './reading.ts';
 
@@ -37,8 +38,8 @@ export type Promotion =
   /**
    * This node may not become primary yet. `why` is the error message to use if the wait times out.
    */
-  | {readonly kind: 'wait'; readonly why: string}
-  | {readonly kind: 'refuse'; readonly why: string};
+  | {readonly kind: 'wait'; readonly code: OutcomeCode; readonly why: string}
+  | {readonly kind: 'refuse'; readonly code: OutcomeCode; readonly why: string};
 
 const ready = {kind: 'promote', force: false} as const;
 const forcedOn = {kind: 'promote', force: true} as const;
@@ -49,6 +50,7 @@ export function decidePromotion(reading: DrbdReading, facts: PromotionFacts): Pr
   if (volumes.length === 0) {
     return {
       kind: 'refuse',
+      code: 'absent',
       why:
         `DRBD does not report any volume for the resource ${name}. ` +
         `To apply the DRBD configuration, type: drbdadm adjust ${name}`,
@@ -60,7 +62,7 @@ export function decidePromotion(reading: DrbdReading, facts: PromotionFacts): Pr
   ];
   const refusal = parts.find(({kind}) => kind === 'refuse') ?? parts.find(isWait);
   if (refusal !== undefined && refusal.kind !== 'promote') {
-    return {kind: refusal.kind, why: `${refusal.why} (${describeDrbd(name, reading)})`};
+    return {...refusal, why: `${refusal.why} (${describeDrbd(name, reading)})`};
   }
   return parts.some((part) => part.kind === 'promote' && part.force) ? forcedOn : ready;
 }
@@ -76,7 +78,7 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     if (role === 'Secondary') return ready;
     const what =
       role === 'Primary' ? 'is primary: stop the service there' : 'does not report its role';
-    return {kind: 'wait', why: `${node} ${what}`};
+    return {kind: 'wait', code: 'held-elsewhere', why: `${node} ${what}`};
   }
   if (part === 'client' || (forced && isProved)) return ready;
   if (part === 'replica') {
@@ -87,6 +89,7 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const why = `${node} is not connected, and its replica might be newer than the local one`;
     return {
       kind: 'wait',
+      code: 'outdated',
       why: `${why}. Reconnect ${node}, or start without that replica: ha start SVC --force`,
     };
   }
@@ -99,7 +102,7 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     const plain = `If somebody disconnected it by hand, type: drbdadm connect ${name}`;
     const split = `If it was a split brain, ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;
-    return {kind: 'refuse', why};
+    return {kind: 'refuse', code: 'diverged', why};
   }
   if (isProved && (isGone(peer) || (!isBehind && isMarked(peer)))) return ready;
   const why = isProved
@@ -107,7 +110,7 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
     : `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
       'replica might have newer data';
   const ways = 'Repair the connection, or start without that data: ha start SVC --force';
-  return {kind: 'wait', why: `${why}. ${ways}`};
+  return {kind: 'wait', code: isProved ? 'outdated' : 'no-proof', why: `${why}. ${ways}`};
 }
 
 /** True if DRBD knows that the peer's replica is outdated or incomplete, in all its volumes. */
@@ -129,9 +132,9 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   const sync = reading.peers.flatMap(({copies}) => copies).find((one) => isTarget(one, volume));
   if (sync !== undefined) {
     const done = sync.donePercent === null ? '' : `, ${sync.donePercent}% done`;
-    return {kind: 'wait', why: `${what} is being synchronized${done}`};
+    return {kind: 'wait', code: 'busy', why: `${what} is being synchronized${done}`};
   }
-  if (passing.includes(disk)) return {kind: 'wait', why: `${what} is ${disk}`};
+  if (passing.includes(disk)) return {kind: 'wait', code: 'busy', why: `${what} is ${disk}`};
   // If a peer with a disk is connected, DRBD will soon find out which replica is newer, so it is
   // worth waiting.
   const isNews = reading.peers.some((peer) => peer.part !== 'client' && isConnected(peer));
@@ -142,6 +145,7 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
     if (!isNews && isProved) return forcedOn;
     return {
       kind: 'wait',
+      code: 'no-proof',
       why:
         `${what} is only Consistent, not UpToDate: without a connection to the peer, DRBD ` +
         'can not tell whether the data is current',
@@ -154,13 +158,18 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
       'start the service on that node. To start here and discard the newer data: ' +
       'ha start SVC --force';
     const nodes = reading.peers.filter(({part}) => part === 'node');
-    return {kind: nodes.every(isGone) ? 'refuse' : 'wait', why: `${why}; ${ways}`};
+    return {
+      kind: nodes.every(isGone) ? 'refuse' : 'wait',
+      code: 'outdated',
+      why: `${why}; ${ways}`,
+    };
   }
   if (disk === 'Inconsistent') {
     const first = `drbdadm primary --force ${name}`;
     const why = `${what} is Inconsistent: the local copy is incomplete and can not become primary`;
     return {
       kind: 'refuse',
+      code: 'degraded',
       why: `${why}; if the disks are new and have no data, type on one node: ${first}`,
     };
   }
@@ -168,7 +177,11 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
     disk === 'Diskless'
       ? `: its disk failed or was detached. To attach it: drbdadm attach ${name}`
       : '';
-  return {kind: 'refuse', why: `${what} is ${disk ?? 'in an unknown state'}${hint}`};
+  return {
+    kind: 'refuse',
+    code: 'degraded',
+    why: `${what} is ${disk ?? 'in an unknown state'}${hint}`,
+  };
 }
 
 function isTarget({volume, replication}: DrbdCopy, wanted: number): boolean {

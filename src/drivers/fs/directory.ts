@@ -113,7 +113,7 @@ async function start(order: Order): Promise<Untimed> {
     const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
     if (outcome.kind !== 'done') return outcome;
     const link = argv[0] === 'mkdir' ? await linkFault(rest()) : null;
-    if (link !== null) return {kind: 'failed', detail: link};
+    if (link !== null) return {kind: 'failed', code: 'unsafe', detail: link};
   }
   return {kind: 'done', detail: `${order.resource.path} exists`};
 }

@@ -112,7 +112,7 @@ async function probe(flags: Flags, name: string): Promise<ProbeOutcome> {
   try {
     const found = await stat(path);
     if (found.isFile()) return answer('up', `${path} exists`);
-    return answer('unknown', `${path} exists, but is not a regular file`);
+    return answer('unknown', `${path} exists, but is not a regular file`, 'mismatch');
   } catch (error) {
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT';
     return isAbsent

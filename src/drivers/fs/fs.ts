@@ -59,11 +59,15 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     case 'in-use':
       return answer('down', `${verdict.by.source}, not ${device}, is mounted on ${mountPoint}`);
     case 'unsure':
-      return answer('unknown', unsureText(resource, verdict.by));
+      return answer('unknown', unsureText(resource, verdict.by), 'mismatch');
     case 'kept':
-      return answer('unknown', keptText(resource, verdict));
+      return answer('unknown', keptText(resource, verdict), 'busy');
     case 'elsewhere':
-      return answer('unknown', `${device} is mounted on ${verdict.at}, not on ${mountPoint}`);
+      return answer(
+        'unknown',
+        `${device} is mounted on ${verdict.at}, not on ${mountPoint}`,
+        'mismatch',
+      );
     case 'mounted':
       return judgeHealth(resource, verdict.mount.isReadOnly, seen);
   }
@@ -100,10 +104,15 @@ async function judgeHealth(
     mountAnswers(`${place.root}${mountPoint}`, statMs),
     ...disks.map((numbers) => diskAnswers(numbers, statMs)),
   ]);
-  if (!answers) return answer('unknown', `${text} is mounted, but is not responding to stat`);
+  if (!answers)
+    return answer('unknown', `${text} is mounted, but is not responding to stat`, 'unreachable');
   if (ofDisks.every((one) => one)) return answer('up', text);
   const waited = formatDuration(statMs);
-  return answer('unknown', `${text} is mounted, but its disk has not answered for ${waited}`);
+  return answer(
+    'unknown',
+    `${text} is mounted, but its disk has not answered for ${waited}`,
+    'unreachable',
+  );
 }
 
 /**
@@ -188,9 +197,10 @@ function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | 
       return refused(
         `${verdict.by.source} is already mounted on ${mountPoint}, ` +
           `so ${device} can not be mounted there`,
+        'busy',
       );
     case 'elsewhere':
-      return refused(`${device} is already mounted on ${verdict.at}`);
+      return refused(`${device} is already mounted on ${verdict.at}`, 'busy');
     case 'kept':
     case 'absent':
       return null;
@@ -307,10 +317,11 @@ async function stop(order: Order): Promise<Untimed> {
     case 'unsure':
       return {
         kind: 'failed',
+        code: 'mismatch',
         detail: `${unsureText(resource, verdict.by)}. If it is the same disk, unmount it yourself`,
       };
     case 'kept':
-      return {kind: 'failed', detail: keptText(resource, verdict)};
+      return {kind: 'failed', code: 'busy', detail: keptText(resource, verdict)};
     case 'absent':
     case 'in-use':
       return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already umounted`};
@@ -326,7 +337,7 @@ async function takeOff(order: Order, {place}: Seen): Promise<Untimed> {
   if (fault !== null) return {kind: fault.lingering ? 'unknown' : 'failed', ...fault};
   const left = await inspectMount(order);
   if (typeof left !== 'string' && left.verdict.kind === 'kept') {
-    return {kind: 'failed', detail: keptText(resource, left.verdict)};
+    return {kind: 'failed', code: 'busy', detail: keptText(resource, left.verdict)};
   }
   return {kind: 'done', detail: `${resource.device} is umounted from ${resource.mountPoint}`};
 }

@@ -82,13 +82,13 @@ function describe(resource: HastDisk, action: 'start' | 'stop'): readonly string
 async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
   const sights = await lookAt(order);
   if (typeof sights === 'string') return answer('unknown', sights);
-  const {state, detail, impaired, adrift} = judgeSights(sights);
+  const {state, code, detail, impaired, adrift} = judgeSights(sights);
   const lacking = memory.caughtUp.lacking(sights);
   const split = memory.splits.judge(sights);
   const seen = [detail, ...syncLines(sights, lacking, memory.progress)].join('; ');
   const text = split === null ? seen : `${split} (${seen})`;
   return {
-    ...answer(state, text),
+    ...answer(state, text, split === null ? code : 'diverged'),
     ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
     ...(impaired || split !== null ? {impaired: true} : {}),
     // `adrift` makes the daemon set the HAST role back to `secondary`. Do not report it during a
@@ -122,7 +122,7 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   const unknown = sights.filter(({reading}) => (reading?.role ?? null) === null);
   if (unknown.length > 0) return refused(before.detail);
   const split = splits.judge(sights);
-  if (split !== null) return refused(split);
+  if (split !== null) return refused(split, 'diverged');
   const obstacle = await untilFollowersEnd(order);
   if (obstacle !== null) return refused(obstacle);
   const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
@@ -175,7 +175,7 @@ async function stop(order: HastOrder): Promise<Untimed> {
   const sights = await lookAt(order);
   if (typeof sights === 'string') return {kind: 'failed', detail: sights, untouched: true};
   const used = await usersNow(order, sights);
-  if (used !== null) return {kind: 'failed', detail: used, untouched: true};
+  if (used !== null) return {kind: 'failed', code: 'busy', detail: used, untouched: true};
   const names = sights
     .filter(({reading, hasDevice}) => reading?.role !== 'secondary' || hasDevice)
     .map(({name}) => name);
@@ -270,13 +270,14 @@ async function untilAll(order: HastOrder, waiting: Waiting): Promise<Untimed> {
     const detail = typeof sights === 'string' ? sights : judgeSights(sights).detail;
     if (typeof sights !== 'string' && waiting.isDone(sights)) return {kind: 'done', detail};
     if (typeof sights !== 'string' && waiting.isLost(sights)) {
-      return {kind: 'failed', detail: `${waiting.lost}: ${detail}`};
+      return {kind: 'failed', code: 'degraded', detail: `${waiting.lost}: ${detail}`};
     }
-    if (order.context.signal.aborted) return {kind: 'unknown', detail: `cancelled: ${detail}`};
+    if (order.context.signal.aborted)
+      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${detail}`};
     if (restMs(order) <= pauseMs) {
       const late = `timed out after ${formatDuration(order.context.deadlineMs)}: ${detail}`;
-      if (waiting.late === undefined) return {kind: 'unknown', detail: late};
-      return {kind: 'failed', detail: `${waiting.late}: ${late}`};
+      if (waiting.late === undefined) return {kind: 'unknown', code: 'timed-out', detail: late};
+      return {kind: 'failed', code: 'outdated', detail: `${waiting.late}: ${late}`};
     }
     await sleep(pauseMs);
   }

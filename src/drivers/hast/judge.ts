@@ -1,5 +1,6 @@
 /** Determines the state of a `disk.hast` resource from the HAST roles of its disks. */
 
+import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import {describeSync, isWhole, type HastReading} from './hastctl-text.ts';
 
 /** What was found out about one resource on this node. */
@@ -13,6 +14,7 @@ export interface HastSight {
 
 export interface HastVerdict {
   readonly state: 'up' | 'down' | 'unknown';
+  readonly code?: OutcomeCode;
   readonly detail: string;
   /** True if the resources are up, but a replica on the peer is outdated or not connected. */
   readonly impaired: boolean;
@@ -32,26 +34,32 @@ export interface HastVerdict {
 export function judgeSights(sights: readonly HastSight[]): HastVerdict {
   const detail = sights.map(sentenceOf).join(', ');
   const roles = sights.map(({reading}) => reading?.role ?? null);
-  const answer = (state: HastVerdict['state'], why = ''): HastVerdict => ({
+  const answer = (state: HastVerdict['state'], why = '', code?: OutcomeCode): HastVerdict => ({
     state,
+    ...(code && {code}),
     detail: why === '' ? detail : `${why}: ${detail}`,
     adrift: state === 'down' && sights.some(({reading}) => isAdrift(reading)),
     impaired: state === 'up' && sights.some(({reading}) => reading !== null && !isWhole(reading)),
   });
-  if (roles.includes(null)) return answer('unknown', 'hastd does not report the role');
+  if (roles.includes(null))
+    return answer('unknown', 'hastd does not report the role', 'unreadable');
   const primaries = sights.filter((_, index) => roles[index] === 'primary');
   if (primaries.length === 0) {
     const left = sights.filter(({hasDevice}) => hasDevice).map(({name}) => name);
     return left.length === 0
       ? answer('down')
-      : answer('unknown', 'no HAST resource is primary, but a device still exists in /dev/hast');
+      : answer(
+          'unknown',
+          'no HAST resource is primary, but a device still exists in /dev/hast',
+          'busy',
+        );
   }
   if (primaries.length < sights.length)
-    return answer('unknown', 'some of the resources are primary and others are not');
+    return answer('unknown', 'some of the resources are primary and others are not', 'mismatch');
   const without = primaries.filter(({hasDevice}) => !hasDevice).map(({name}) => name);
   return without.length === 0
     ? answer('up')
-    : answer('unknown', 'a primary resource has no device in /dev/hast');
+    : answer('unknown', 'a primary resource has no device in /dev/hast', 'absent');
 }
 
 /**

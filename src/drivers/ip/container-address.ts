@@ -81,7 +81,7 @@ async function start(order: Order): Promise<Untimed> {
   const {container, joined, plug} = order.resource;
   const pid = await processOf(order, container);
   if (typeof pid === 'string') return refused(pid);
-  if (pid === 0) return refused(`${container} does not run`);
+  if (pid === 0) return refused(`${container} does not run`, 'absent');
   if (plug === null)
     return {kind: 'done', detail: `${container} is in the network ${joined?.network}`};
   const address = await addressOf(within(), plug);
@@ -90,7 +90,7 @@ async function start(order: Order): Promise<Untimed> {
     return {kind: 'done', detail: `${address.text} is already in ${container}`};
   }
   const prefix = plug.prefix ?? (await prefixFor(address, plug));
-  if (typeof prefix === 'string') return refused(prefix);
+  if (typeof prefix === 'string') return refused(prefix, 'absent');
   const name = await freeName(within(), {plug, pid});
   if (typeof name !== 'string') return name;
   const made = await makeLink(within, {plug, pid, name});
@@ -172,7 +172,7 @@ async function linksOf(order: Order, pid: number): Promise<readonly Link[] | Unt
       ...(ifalias === undefined ? {} : {alias: ifalias}),
     }));
   } catch {
-    return refused('the output of "ip -j link show" is not valid JSON');
+    return refused('the output of "ip -j link show" is not valid JSON', 'unreadable');
   }
 }
 
@@ -191,7 +191,7 @@ async function freeName(
   const {inside} = plug;
   if (inside !== null) {
     return has(inside) && left?.name !== inside
-      ? refused(`${order.resource.container} already has an interface named ${inside}`)
+      ? refused(`${order.resource.container} already has an interface named ${inside}`, 'busy')
       : inside;
   }
   let number = 0;

@@ -134,13 +134,13 @@ async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
   if (there === null) {
     if (!wasServed) return answer('down', `${iqn} is not served`);
     const why = 'the iSCSI server was restarted, or somebody removed the target';
-    return answer('down', `${iqn} is no longer served: ${why}`);
+    return answer('down', `${iqn} is no longer served: ${why}`, 'absent');
   }
   if (isTried(resource, there)) {
-    return answer('down', `${iqn} serves a test clone made by "ha dr test"`);
+    return answer('down', `${iqn} serves a test clone made by "ha dr test"`, 'busy');
   }
   const difference = differenceOf(resource, there);
-  if (difference !== null) return answer('unknown', `${iqn}: ${difference}`);
+  if (difference !== null) return answer('unknown', `${iqn}: ${difference}`, 'mismatch');
   return answer('up', `${device} is served as naa.${identity.naa}`);
 }
 
@@ -164,10 +164,14 @@ async function start(order: Order): Promise<Untimed> {
   if (there !== null) {
     const difference = differenceOf(resource, there);
     if (difference === null) return {kind: 'done', detail: `${iqn} is already served`};
-    return refused(`${iqn} already exists, but ${difference}. The target was left unchanged`);
+    return refused(
+      `${iqn} already exists, but ${difference}. The target was left unchanged`,
+      'mismatch',
+    );
   }
   const lacks = server.lacks(resource, found.seen);
-  if (lacks !== null) return refused(`this host's iSCSI server does not support ${lacks}`);
+  if (lacks !== null)
+    return refused(`this host's iSCSI server does not support ${lacks}`, 'unsupported');
   const secret = await readSecret(resource);
   if (typeof secret === 'object' && secret !== null) return refused(secret.fault);
   const kept = await readKept(order);
@@ -279,6 +283,7 @@ async function stop(order: Order): Promise<Untimed> {
     return refused(
       `${iqn} was not removed, because it serves a disk other than ${device}. ` +
         `Its disks: ${all}`,
+      'mismatch',
     );
   }
   const fault = await drop(order, 'stop');

@@ -62,11 +62,20 @@ async function probe(order: Order): Promise<ProbeOutcome> {
       ...missing.map((client) => `no export to ${client}`),
       ...otherwise.map((text) => `exported to ${text}`),
     ];
-    return answer('unknown', `${path} is not exported as configured: ${parts.join(', ')}`);
+    return answer(
+      'unknown',
+      `${path} is not exported as configured: ${parts.join(', ')}`,
+      'mismatch',
+    );
   }
   const up = answer('up', `${path} is exported to ${given.join(', ')}`);
   if (await serves(order.host)) return up;
-  return {...up, impaired: true, detail: `${up.detail}, but no NFS server runs here`};
+  return {
+    ...up,
+    impaired: true,
+    code: 'degraded',
+    detail: `${up.detail}, but no NFS server runs here`,
+  };
 }
 
 async function serves(host: DriverHost): Promise<boolean> {
@@ -81,9 +90,9 @@ async function start(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
   const {path} = order.resource;
   const found = await identify(path, statMs);
-  if (found === 'hung') return refused(`${path} is not responding to stat`);
-  if (found === 'missing') return refused(`${path}: no such folder`);
-  if (found.kind !== 'folder') return refused(`${path} is not a folder`);
+  if (found === 'hung') return refused(`${path} is not responding to stat`, 'unreachable');
+  if (found === 'missing') return refused(`${path}: no such folder`, 'absent');
+  if (found.kind !== 'folder') return refused(`${path} is not a folder`, 'mismatch');
   return callAll(order, {action: 'start', sinceMs, path: found.path});
 }
 

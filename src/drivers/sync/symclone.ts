@@ -154,8 +154,14 @@ async function activate(order: Order, dryRun: boolean): Promise<Untimed> {
   if (typeof first === 'string') return refused(first);
   const idle = first.filter((one) => stageOf(one) !== 'active');
   const lost = idle.filter((one) => stageOf(one) !== 'ready');
-  if (lost.length > 0) return refused(`the clones can not be activated: ${statesOf(lost)}`);
-  if (idle.length === 0) return usable(first, 'the clones are already active', rest());
+  if (lost.length > 0)
+    return refused(`the clones can not be activated: ${statesOf(lost)}`, 'absent');
+  if (idle.length === 0) {
+    return {
+      code: 'nothing-to-do',
+      ...(await usable(first, 'the clones are already active', rest())),
+    };
+  }
   if (dryRun) return wouldSend(commandOf(resource, 'activate', 'PAIRS'), idle);
   const sent = await send(rest(), 'activate', idle);
   if (sent.kind !== 'done') return sent;
@@ -203,7 +209,10 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
   const left = first.filter((one) => !isRestoring(one) && !isRestored(one));
   const partial = left.filter((one) => !isWhole(one));
   if (partial.length > 0)
-    return refused(`a restore needs clones that are fully copied, but ${statesOf(partial)}`);
+    return refused(
+      `a restore needs clones that are fully copied, but ${statesOf(partial)}`,
+      'busy',
+    );
   if (dryRun) return wouldSend(commandOf(resource, 'restore', 'PAIRS'), left);
   if (left.length > 0) {
     const sent = await send(rest(), 'restore', left);
@@ -214,7 +223,11 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
   if (typeof written === 'string') {
     const command = `ha sync restore ${order.context.service.name} --force`;
     const next = `to finish the restore, repeat: ${command}`;
-    return {kind: 'failed', detail: `${written}; the array is still copying; ${next}`};
+    return {
+      kind: 'failed',
+      code: 'timed-out',
+      detail: `${written}; the array is still copying; ${next}`,
+    };
   }
   const ended = await send(rest(), 'terminate', written);
   return ended.kind === 'done'
@@ -312,6 +325,7 @@ async function usable(
   if (hidden.length > 0) {
     return {
       kind: 'failed',
+      code: 'absent',
       detail: `${detail}; this host has no device file for ${hidden.join(' ')}`,
     };
   }
@@ -319,6 +333,7 @@ async function usable(
     sessions.map(({device}) => device!),
     order,
   );
-  if (faults.length > 0) return {kind: 'failed', detail: `${detail}; ${faults.join('; ')}`};
+  if (faults.length > 0)
+    return {kind: 'failed', code: 'degraded', detail: `${detail}; ${faults.join('; ')}`};
   return {kind: 'done', detail};
 }

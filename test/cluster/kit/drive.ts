@@ -7,6 +7,7 @@ import type {ClusterNode} from '../harness/node.ts';
 export interface Answer {
   readonly state?: string;
   readonly kind?: string;
+  readonly code?: string;
   readonly detail: string;
   readonly untouched?: boolean;
   readonly adrift?: boolean;

@@ -10,6 +10,7 @@ import {nodeName} from '../../../src/kernel/ids.ts';
 import type {Member, Segment} from '../../emulators/carp/segment.ts';
 import {quickNode} from '../../quick-node.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 import {carpResource} from './resource.ts';
 
 const emulator = join(import.meta.dirname, '../../emulators/carp/host.ts');
@@ -66,7 +67,7 @@ describe('CARP of the kernel', () => {
     expect(await act('node2', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'start')).toMatchObject({
       kind: 'done',
-      detail: '10.0.0.10 is MASTER for vhid 1 on em0, advskew 1',
+      detail: naming('10.0.0.10', 'MASTER', 'vhid 1', 'em0', 'advskew 1'),
     });
     expect([(await probe('node1')).state, (await probe('node2')).state]).toEqual(['down', 'up']);
     await act('node2', 'stop');
@@ -84,10 +85,7 @@ describe('CARP of the kernel', () => {
     const seen = await probe('node2');
     expect(seen.state).toBe('down');
     expect(seen.adrift).toBeUndefined();
-    expect(seen.detail).toContain(
-      'is MASTER for vhid 1 on em0, advskew 254: the service is stopped here, ' +
-        'but CARP made this host the master, because no other host answers',
-    );
+    expect(seen.detail).toMatchSnapshot();
   });
 
   it('shows a demotion that somebody has left behind', async () => {
@@ -104,14 +102,14 @@ describe('CARP of the kernel', () => {
     change(({members}) => (members['node1']!.state = 'INIT'));
     const started = await act('node1', 'start', {deadlineMs: 6_000});
     expect(started.kind).toBe('failed');
-    expect(started.detail).toContain('or the interface has no carrier');
+    expect(started).toMatchObject({code: 'timed-out', detail: naming('INIT', 'carrier')});
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
   });
 
   it('needs preempt before FreeBSD 10, and says so', async () => {
     await act('node1', 'stop', {device: 'carp0'});
     const alone = await act('node2', 'start', {device: 'carp0', deadlineMs: 6_000});
-    expect(alone.detail).toContain('net.inet.carp.preempt: it must be 1');
+    expect(alone).toMatchObject({code: 'timed-out', detail: naming('net.inet.carp.preempt')});
     change(({members}) => (members['node2']!.preempt = true));
     expect(await act('node2', 'start', {device: 'carp0'})).toMatchObject({kind: 'done'});
   });

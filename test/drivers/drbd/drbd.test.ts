@@ -11,6 +11,7 @@ import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {DrbdPair, type DrbdNode} from '../../emulators/drbd/pair.ts';
 import {eventually} from '../../eventually.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const canEmulate = process.getuid?.() === 0;
 
@@ -80,11 +81,7 @@ async function settle(...nodes: readonly DrbdNode[]): Promise<void> {
 
 describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
   it('follows after a boot, is promoted, and goes there and back', async () => {
-    expect(await probe('node2')).toMatchObject({
-      state: 'down',
-      adrift: true,
-      detail: 'r0 is not set up here',
-    });
+    expect(await probe('node2')).toMatchSnapshot({state: 'down', adrift: true});
     await settle('node2');
     const started = await act('node1', 'start', agreed);
     expect(started.kind).toBe('done');
@@ -103,8 +100,12 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
       for (const flag of ['impaired', 'adrift', 'severed']) expect(seen).not.toHaveProperty(flag);
     }
     const refused = await act('node2', 'start', agreed);
-    expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toMatch(/^gave up after .* node1 is primary: stop the service there/);
+    expect(refused).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'held-elsewhere',
+      detail: naming('node1', /^gave up/),
+    });
     await settle('node1');
     expect(await act('node2', 'start', agreed)).toMatchObject({kind: 'done'});
   });
@@ -158,10 +159,14 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     await settle('node1', 'node2');
     pair.kernels.off.add('node1');
     const unproved = await act('node2', 'start', {...alone, proof: 'P2'});
-    expect(unproved).toMatchObject({kind: 'failed', untouched: true});
-    expect(unproved.detail).toContain('node1 is not connected, and there is no proof');
+    expect(unproved).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'no-proof',
+      detail: naming('node1'),
+    });
     const alive = await act('node2', 'start', agreed);
-    expect(alive.detail).toContain('node1 is not connected, and its replica might have newer data');
+    expect(alive).toMatchObject({code: 'outdated', detail: naming('node1')});
     expect(await act('node2', 'start', alone)).toMatchObject({kind: 'done'});
     const seen = await probe('node2');
     expect(seen).toMatchObject({state: 'up', impaired: true});
@@ -223,8 +228,12 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     expect(await probe('node2')).not.toHaveProperty('severed');
     pair.kernels.off.add('node1');
     const refused = await act('node2', 'start', alone);
-    expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain('volume 0 of r0 is Outdated: another node has newer data');
+    expect(refused).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'outdated',
+      detail: naming('volume 0', 'r0', 'Outdated'),
+    });
     expect(refused.detail).not.toContain('gave up after');
     expect(await act('node2', 'start', {...alone, forced: true})).toMatchObject({
       kind: 'done',
@@ -268,7 +277,7 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     pair.kernels.held.add('node1');
     const held = await act('node1', 'stop');
     expect(held.kind).toBe('failed');
-    expect(held.detail).toContain('a mount, a volume group or a program has the DRBD device open');
+    expect(held).toMatchObject({code: 'busy', detail: naming('drbdadm secondary r0')});
     expect((await probe('node1')).state).toBe('up');
     pair.kernels.hung.add('node1');
     const hung = await probe('node1', {deadlineMs: 2_000});

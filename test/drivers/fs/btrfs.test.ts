@@ -99,7 +99,7 @@ it.skipIf(!canEmulate)(
       'done',
       'up',
       'done',
-      `unknown: ${elsewhere}`,
+      `unknown mismatch: ${elsewhere}`,
       'done',
       'down',
       'done',

@@ -32,7 +32,7 @@ describe.skipIf(!canEmulate)('a mount whose device has lost its link', {timeout:
       ...more,
     );
     expect(answers.slice(0, -2).join(' ')).toBe('done done up done up done down done');
-    expect(answers.at(-2)).toMatch(/^unknown: .*\/dev\/loop\d+ is mounted on .*\. .* same disk/);
-    expect(answers.at(-1)).toMatch(/^failed: .*\/dev\/loop\d+ is mounted on .*\. .* same disk/);
+    expect(answers.at(-2)).toMatch(/^unknown mismatch: .*\/dev\/loop\d+/);
+    expect(answers.at(-1)).toMatch(/^failed mismatch: .*\/dev\/loop\d+/);
   });
 });

@@ -3,6 +3,7 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {canEmulate, EmulatedHost} from '../emulated-host.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 let folder: Folder;
 beforeEach(async () => (folder = await makeFolder()));
@@ -56,10 +57,8 @@ describe.skipIf(!canEmulate)('an unmounted file system', {timeout: 60_000}, () =
     const steps = ['start app#1', 'start fs#1', 'start app#2', 'probe fs#1', 'stop fs#1'];
     const after = ['start app#3', 'probe fs#1', 'stop fs#1'];
     const [, , , seen, stopped, ...ended] = await host.driven(conf, ...steps, ...after);
-    expect(seen).toMatch(
-      /^unknown: .* still in use, perhaps after .*umount -l\)\. .* type: fuser -vm \/dev\/loop\d+/,
-    );
-    expect(stopped).toMatch(/^failed: .* still in use/);
+    expect(seen).toEqual(naming(/^unknown busy: /, 'umount -l', /fuser -vm \/dev\/loop\d+/));
+    expect(stopped).toMatch(/^failed busy: /);
     expect(ended).toEqual(['done', 'down', 'done']);
   });
 

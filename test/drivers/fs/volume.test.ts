@@ -4,6 +4,7 @@ import {chmod, mkdir, rm, stat, symlink} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {canEmulate, EmulatedHost} from '../emulated-host.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 describe.skipIf(!canEmulate)('the start of a volume', {timeout: 120_000}, () => {
   let folder: Folder;
@@ -50,7 +51,7 @@ describe.skipIf(!canEmulate)('the start of a volume', {timeout: 120_000}, () => 
     expect(await ownerOf(reached)).toBe(before);
     expect(start).toMatchObject({
       kind: 'failed',
-      detail: `${folder.path}/volume/${link} must be a folder, but is a symbolic link`,
+      detail: naming(`${folder.path}/volume/${link}`, 'symbolic link'),
     });
   });
 });

@@ -12,6 +12,7 @@ import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {HastPair, type HastNode} from '../../emulators/hast/pair.ts';
 import {eventually} from '../../eventually.ts';
 import {contextFor} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const names = ['d1', 'd2'];
 
@@ -110,18 +111,15 @@ describe('a start', () => {
     await eventually(async () => expect((await probe('node2')).detail).not.toContain('not'));
     const refused = await act('node2', 'start', disk({workerMs: 500}));
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain('Another node might still be primary and writing');
+    expect(refused.detail).toEqual(naming('secondary', 'hastd', 'primary'));
     expect((await probe('node1')).state).toBe('up');
   });
 
   it('fails where a worker dies, and can be taken back', async () => {
     pair.setFaults('node1', {dies: ['d2'], deviceDelayMs: 300});
     const failed = await act('node1', 'start');
-    expect(failed).toMatchObject({kind: 'failed'});
-    expect(failed.detail).toContain('hastd reset the role from primary to init');
-    expect((await probe('node1')).detail).toContain(
-      'some of the resources are primary and others are not',
-    );
+    expect(failed).toMatchObject({kind: 'failed', code: 'degraded', detail: naming('init')});
+    expect(await probe('node1')).toMatchObject({code: 'mismatch'});
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
     expect(await probe('node1')).toMatchObject({state: 'down'});
   });
@@ -154,9 +152,7 @@ describe('the other copy', () => {
       driverOf('node2').start(disk(), contextFor(disk(), {deadlineMs, behind: true}));
     const alone = await old(3_000);
     expect(alone.kind).toBe('failed');
-    expect(alone.detail).toContain(
-      'the other node has newer data, but its hastd has not connected',
-    );
+    expect(alone).toMatchObject({code: 'outdated'});
     await act('node2', 'stop');
     await pair.boot('node1');
     await act('node1', 'stop');
@@ -188,8 +184,12 @@ describe('a stop', () => {
     await act('node1', 'start');
     pair.setTexts('node1', '/dev/hast/d1 on /data (ufs, local)', null);
     const refused = await act('node1', 'stop');
-    expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toBe('still in use: hast/d1 is mounted on /data');
+    expect(refused).toMatchObject({
+      kind: 'failed',
+      untouched: true,
+      code: 'busy',
+      detail: naming('hast/d1', '/data'),
+    });
     pair.setTexts('node1', '', null);
     // A program that is there and can not be run, as where no process can be made.
     writeFileSync(pair.pathOf('node1', 'zpool'), '', {mode: 0o644});
@@ -218,10 +218,7 @@ describe('a split brain', () => {
     const seen = await driver.probe(resource, context);
     expect(seen).toMatchObject({state: 'down', impaired: true});
     expect(seen).not.toHaveProperty('adrift');
-    expect(seen.detail).toContain(
-      'both copies of d2 were written while the nodes were disconnected. ' +
-        'On the node whose data you want to discard, and only there, type',
-    );
+    expect(seen).toMatchObject({code: 'diverged', detail: naming('d2', 'hastctl create d2')});
     expect(seen.detail).toContain(
       'hastctl role init d2; hastctl create d2; hastctl role secondary d2',
     );
@@ -229,9 +226,7 @@ describe('a split brain', () => {
     await act('node2', 'stop');
     await act('node1', 'start');
     await eventually(async () =>
-      expect((await driver.probe(resource, context)).detail).not.toContain(
-        'written while the nodes were disconnected',
-      ),
+      expect((await driver.probe(resource, context)).code).not.toBe('diverged'),
     );
   });
 });

@@ -10,6 +10,7 @@ import {
 import {judgeSights, type HastSight} from '../../../src/drivers/hast/judge.ts';
 import {SplitBrains} from '../../../src/drivers/hast/split-brain.ts';
 import {usersOf} from '../../../src/drivers/hast/device-users.ts';
+import {naming} from '../../naming.ts';
 
 const newest = `disk1:
   role: primary
@@ -224,8 +225,8 @@ config:
     const mounts = '/dev/ufs/data on /srv (ufs, local)\n/dev/gpt/boot on /boot (ufs, local)\n';
     const texts = {mounts, pools: pools('gpt/tank'), labels};
     expect(usersOf(['disk1', 'disk2', 'disk3'], texts)).toEqual([
-      'hast/disk1 is mounted on /srv',
-      'hast/disk2 is in the pool zhast',
+      naming('hast/disk1', '/srv'),
+      naming('hast/disk2', 'zhast'),
     ]);
   });
 

@@ -3,6 +3,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {checkProgram} from '../../../src/drivers/host/check-program.ts';
 import {run} from '../../../src/drivers/host/run.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 let folder: Folder;
 let script: string;
@@ -52,7 +53,7 @@ describe('a program is run only if nobody else can change it', () => {
     await chmod(`${folder.path}/open`, 0o777);
     await folder.script('open/real', 'exit 0');
     await symlink('../open/real', `${folder.path}/bin/link`);
-    expect(await faultOf(`${folder.path}/bin/link`)).toContain('DIR/open: it is writable');
+    expect(await faultOf(`${folder.path}/bin/link`)).toEqual(naming('chmod go-w DIR/open'));
     await chmod(`${folder.path}/open`, 0o755);
     expect(await checkProgram(`${folder.path}/bin/link`)).toMatchObject({ok: true});
   });
@@ -62,7 +63,7 @@ describe('a program is run only if nobody else can change it', () => {
     await symlink(script, link);
     expect(await faultOf(link)).toBe('');
     await lchown(link, 65_534, 65_534);
-    expect(await faultOf(link)).toContain('theirs: the link belongs to the user 65534');
+    expect(await faultOf(link)).toEqual(naming('theirs', 'link', 65_534));
   });
 
   test('a circle of links ends', async () => {
@@ -77,9 +78,7 @@ describe('a program is run only if nobody else can change it', () => {
   });
 
   test('a part of the path that is a file is no folder', async () => {
-    expect(await faultOf(`${script}/web`)).toBe(
-      'DIR/bin/web/web: a part of the path is not a directory',
-    );
+    expect(await faultOf(`${script}/web`)).toMatchSnapshot();
   });
 });
 
@@ -94,7 +93,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(mounted).toMatchObject({code: 0, stderr: ''});
     try {
       await folder.script('disk/web', 'exit 0');
-      expect(await faultOf(`${disk}/web`)).toMatch(/web: it can not be executed: .* noexec/);
+      expect(await faultOf(`${disk}/web`)).toEqual(naming('DIR/disk/web', 'noexec'));
     } finally {
       await run({argv: ['umount', disk], deadlineMs: 10_000});
     }
@@ -111,8 +110,6 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     expect(await faultOf(script)).toBe('');
     await chown(script, 0, 12_345);
     await chmod(script, 0o775);
-    expect(await faultOf(script)).toBe(
-      'DIR/bin/web: it is writable by the group 12345: chmod go-w DIR/bin/web',
-    );
+    expect(await faultOf(script)).toEqual(naming(12_345, 'chmod go-w DIR/bin/web'));
   });
 });

@@ -13,6 +13,7 @@ import {parsePs, readProcesses, startedOf} from '../../../src/drivers/host/proce
 import {canMount, smallDisk} from '../../daemon/small-disk.ts';
 import {eventually} from '../../eventually.ts';
 import {isRunning} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const facts = {
   service: 'web',
@@ -94,7 +95,7 @@ describe('an action whose process still runs', () => {
     await sleeping(1);
     const end = await endLeftover(await found(pid), {signalGroup: () => true});
     expect(end.state).toBe('lingers');
-    expect(end.detail).toBe(`process ${pid} still exists after SIGKILL`);
+    expect(end.detail).toEqual(naming(pid, 'SIGKILL'));
   });
 
   test('lingers where nothing can be seen', async () => {

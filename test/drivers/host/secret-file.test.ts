@@ -3,6 +3,7 @@
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {readPrivateKey, readSecret} from '../../../src/drivers/host/secret-file.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 let folder: Folder;
 beforeEach(async () => {
@@ -22,10 +23,7 @@ test('a file of the longest allowed size is read, and a longer one is refused', 
 
 test('a password is never cut, but other lines below it may be long', async () => {
   const path = await secret('x'.repeat(1_025));
-  expect(await readSecret(path)).toEqual({
-    ok: false,
-    fault: `${path}: it is longer than 1024 bytes`,
-  });
+  expect(await readSecret(path)).toEqual({ok: false, fault: naming(path, '1024 bytes')});
   await secret(`word\n${'# '.repeat(1_024)}`);
   expect(await readSecret(path)).toEqual({ok: true, text: 'word'});
 });

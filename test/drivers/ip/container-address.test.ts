@@ -9,6 +9,7 @@ import {canEmulate, EmulatedHost} from '../emulated-host.ts';
 import {busybox, canContain, endLxcContainer, makeLxcContainer} from '../lxc-container.ts';
 import {canRunImages, makePodmanStore, runOptions, type PodmanStore} from '../podman-store.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const network = [
   'ip link set lo up',
@@ -132,7 +133,7 @@ describe.skipIf(!canRunImages)('an address in a container of podman', {timeout: 
       'start ip#0',
     );
     expect(stopped).toMatchObject({kind: 'done'});
-    expect(refused).toMatchObject({kind: 'failed', detail: 'netmask is not set nor guessable'});
+    expect(refused).toMatchObject({kind: 'failed', code: 'absent', detail: naming('netmask')});
     expect(await driven(host, conf, 'stop container#0')).toEqual(['done']);
   });
 

@@ -9,6 +9,7 @@ import {openArp} from '../../../src/drivers/host/link-socket.ts';
 import {arpAnnouncements, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
 import {neighboursOn} from '../../../src/drivers/ip/neighbours.ts';
 import {parseIpJson} from '../../../src/drivers/ip/parse-ip-json.ts';
+import {naming} from '../../naming.ts';
 
 const ether = {address: '02:00:0a:32:00:01', broadcast: 'ff:ff:ff:ff:ff:ff'};
 const port = '80:00:02:08:fe:80:00:00:00:00:00:00:00:02:c9:03:00:31:78:f1';
@@ -49,12 +50,12 @@ describe('the neighbours of a link', () => {
     ['ppp0', pair, {}],
     ['wg0', ['POINTOPOINT', 'NOARP', 'UP', 'LOWER_UP'], {}],
   ])('learn nothing on %s', (name, flags, more) => {
-    expect(there(name, flags, more)).toBe(`the interface ${name} does not use ARP`);
+    expect(there(name, flags, more)).toEqual(naming(name, 'ARP'));
   });
 
   it('are not spoken to in a language that we do not know', () => {
     const firewire = {address: '00:11:22:33:44:55:66:77', broadcast: 'ff:ff:ff:ff:ff:ff:ff:ff'};
-    expect(there('fw0', many, firewire)).toBe('fw0 is neither Ethernet nor InfiniBand');
+    expect(there('fw0', many, firewire)).toEqual(naming('fw0', 'Ethernet', 'InfiniBand'));
   });
 });
 

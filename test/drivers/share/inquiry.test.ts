@@ -15,5 +15,5 @@ test.each([
   const address = {host: '127.0.0.1', port, iqn: 'iqn.2026-11.net.example:a', lun: 1};
   const seen = await inquire({...address, initiator: 'iqn.2026-11.net.example:b'}, 5_000);
   target.close();
-  expect(seen).toBe('the target closed the connection');
+  expect(seen).toMatchSnapshot();
 });

@@ -6,6 +6,7 @@ import type {IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
 import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/kept-identity.ts';
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 let folder: Folder;
 beforeEach(async () => {
@@ -45,9 +46,7 @@ test('none, the same and another one are told apart', async () => {
   const answer = (value: string): string => `printf '${dataset}\\t%s\\n' '${value}'`;
   expect(await read(answer('-'))).toEqual({dataset, value: '-', fault: null});
   expect(await read(answer(same))).toEqual({dataset, value: same, fault: null});
-  expect((await read(answer('another')))?.fault).toContain(
-    'tank/lun0 has the stored identity "another"',
-  );
+  expect((await read(answer('another')))?.fault).toEqual(naming('tank/lun0', '"another"'));
 });
 
 test('a disk that is not on ZFS has none, nor a file on an older ZFS', async () => {
@@ -75,7 +74,7 @@ test('the log says if the identity could not be stored', async () => {
     return context.lines.at(-1);
   };
   expect(await lastLine('exit 0')).toMatch(/^zfs set ha:lun.share.1=.* tank\/lun0$/);
-  expect(await lastLine('echo "out of space" >&2; exit 1')).toMatch(
-    /^the identity of the disk was not stored in tank\/lun0: zfs set: .*out of space/,
+  expect(await lastLine('echo "out of space" >&2; exit 1')).toEqual(
+    naming('tank/lun0', 'zfs set: ', 'out of space'),
   );
 });

@@ -14,6 +14,8 @@ import {Lio} from '../../emulators/targets/lio.ts';
 import {EmulatedPrograms, type Answer} from '../../emulators/targets/programs.ts';
 import {Wire, type FindUnits} from '../../emulators/targets/wire.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {inShort} from '../in-short.ts';
+import {naming} from '../../naming.ts';
 
 interface Emulator {
   readonly answer: Answer;
@@ -88,18 +90,16 @@ async function hostWith<One extends Emulator>(
     own,
     foresee: (one: IscsiShare) => driver.foresee!(one, 'start', context(one)),
     probe: async (one: IscsiShare) => {
-      const {state, detail} = await driver.probe(one, context(one));
-      return `${state}: ${detail}`;
+      return inShort(await driver.probe(one, context(one)));
     },
     start: async (one: IscsiShare) => {
       const within = context(one);
-      const {kind, detail} = await driver.start(one, within);
+      const outcome = await driver.start(one, within);
       expect(within.lines.join('\n')).not.toContain(secret);
-      return `${kind}: ${detail}`;
+      return inShort(outcome);
     },
     stop: async (one: IscsiShare) => {
-      const {kind, detail} = await driver.stop(one, context(one));
-      return `${kind}: ${detail}`;
+      return inShort(await driver.stop(one, context(one)));
     },
   };
 }
@@ -114,13 +114,11 @@ async function story({probe, start, stop}: Host, own: IscsiShare): Promise<void>
   expect(await probe(own)).toBe(`up: ${served}`);
   expect(await start(own)).toBe(`done: ${own.iqn} is already served`);
   const other = {...own, device: `${own.device}x`};
-  expect(await start(other)).toMatch(
-    /already exists, but its lun 3 is .*lun0, not .*lun0x\. The target was left unchanged/,
+  expect(await start(other)).toEqual(
+    naming(/^failed mismatch: /, 'lun 3', own.device, other.device),
   );
-  expect(await stop(other)).toMatch(
-    /^failed: .* was not removed, because it serves a disk other than .*lun0x\. Its disks: .*lun0/,
-  );
-  expect(await stop(own)).toBe(`done: ${own.iqn} is no longer served`);
+  expect(await stop(other)).toEqual(naming(/^failed mismatch: /, own.device, other.device));
+  expect(await stop(own)).toEqual(naming(/^done: /, own.iqn, 'no longer'));
   expect(await probe(own)).toBe(`down: ${own.iqn} is not served`);
 }
 
@@ -149,15 +147,11 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(emulator.targets.size).toBe(0);
 
     emulator.hostGroups.set('esx', [client, 'iqn.1998-01.com.vmware:vh1']);
-    expect(await start(here)).toMatch(
-      /not support giving access to only part .* also contains iqn\.1998-01\.com\.vmware:vh1, /,
-    );
+    expect(await start(here)).toEqual(naming(/^failed/, 'iqn.1998-01.com.vmware:vh1'));
     emulator.hostGroups.clear();
     emulator.targets.set(own.iqn, {isOnline: true, auth: 'none', tpg: 'default'});
-    expect(await start(here)).toContain(
-      'already exists, but it has no lun 3. The target was left unchanged',
-    );
-    expect(await stop(here)).toContain('Its disks: created by hand');
+    expect(await start(here)).toEqual(naming(/^failed mismatch: /, 'no lun 3'));
+    expect(await stop(here)).toEqual(naming(/^failed mismatch: /, 'by hand'));
     expect(emulator.targets.size).toBe(1);
   });
 
@@ -186,8 +180,8 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     await start(here);
     expect(await folder.read('etc/ctl.conf')).toContain(`\tchap "web" "${secret}"`);
     await stop(here);
-    expect(await start({...here, identity: {...here.identity, serial: 'x'.repeat(17)}})).toMatch(
-      /^failed: .* does not support a serial number of more than 16 characters/,
+    expect(await start({...here, identity: {...here.identity, serial: 'x'.repeat(17)}})).toEqual(
+      naming(/^failed unsupported: /, 'serial', 16),
     );
     expect(emulator.log).toEqual([]);
     // Nobody ended its last line.
@@ -198,12 +192,8 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     ]);
     expect((await folder.read('etc/ctl.conf')).trimEnd()).toBe(group);
     await folder.file('etc/ctl.conf', `target ${own.iqn} {\n}\n`);
-    expect(await start(here)).toContain(
-      'already exists, but it has no lun 3. The target was left unchanged',
-    );
-    expect(await stop(here)).toContain(
-      'Its disks: unknown (the target was added to ctl.conf by hand)',
-    );
+    expect(await start(here)).toEqual(naming(/^failed mismatch: /, 'no lun 3'));
+    expect(await stop(here)).toEqual(naming(/^failed mismatch: /, 'ctl.conf'));
   });
 
   test('by iscsitgt: it is told by the properties of its service', async () => {
@@ -215,7 +205,7 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     expect(
       [...host.emulator.properties.keys()].filter((name) => /target|param/.test(name)),
     ).toEqual([]);
-    expect(await host.start(host.own)).toContain('not support setting a CHAP secret from a file');
+    expect(await host.start(host.own)).toEqual(naming(/^failed unsupported: /, 'CHAP'));
   });
 
   test('by the kernel of Linux: nothing of it is left', async () => {
@@ -231,9 +221,8 @@ describe('a disk over the network', {timeout: 60_000}, () => {
     await story(host, here);
     const base = join(folder.path, 'sys/kernel/config/target');
     expect((await foresee(here)).join('\n')).not.toContain(secret);
-    expect(await start({...here, identity: {...here.identity, serial: 'SN1'}})).toContain(
-      'does not support setting the serial number independently of the NAA identifier. ' +
-        'In the service file, set serial = 0c49b91',
+    expect(await start({...here, identity: {...here.identity, serial: 'SN1'}})).toEqual(
+      naming(/^failed unsupported: /, /serial = 0c49b91/),
     );
     await start(here);
     // Another disk of the same target, by hand: neither is touched.

@@ -17,6 +17,8 @@ import {answers} from '../../emulators/threepar/bench.ts';
 import {freePort} from '../../free-port.ts';
 import {must} from '../../cluster/harness/command.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
+import {inShort} from '../in-short.ts';
+import {naming} from '../../naming.ts';
 
 const name = 'iqn.1998-01.com.vmware:vh0';
 const hasTgt = existsSync('/usr/sbin/tgtd') && process.getuid?.() === 0;
@@ -85,8 +87,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
   });
 
   const probe = async (one: IscsiShare): Promise<string> => {
-    const {state, detail} = await driver.probe(one, contextFor(one));
-    return `${state}: ${detail}`;
+    return inShort(await driver.probe(one, contextFor(one)));
   };
   const start = (one: IscsiShare) => driver.start(one, contextFor(one, {deadlineMs: 20_000}));
   const stop = (one: IscsiShare) => driver.stop(one, contextFor(one, {deadlineMs: 20_000}));
@@ -136,15 +137,14 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     expect(await ask(named)).toEqual(share.identity);
     expect(await ask(named, `${name}1`)).toMatch(nobody);
     await stop(named);
-    expect((await start({...named, clients: [name, '192.0.2.5']})).detail).toContain(
-      'does not support safely mixing addresses and names',
-    );
+    expect(await start({...named, clients: [name, '192.0.2.5']})).toMatchObject({
+      code: 'unsupported',
+      detail: naming('addresses', 'names'),
+    });
 
     const file = await folder.file('chap', 'correct-horse-battery\n', 0o644);
     const proven = {...named, chap: {user: 'web', file}};
-    expect((await start(proven)).detail).toBe(
-      `${file}: others can read it. To correct this, type: chmod 600 ${file}`,
-    );
+    expect((await start(proven)).detail).toEqual(naming(`chmod 600 ${file}`));
     await chmod(file, 0o600);
     const context = contextFor(proven, {deadlineMs: 20_000});
     expect(await driver.start(proven, context)).toMatchObject({kind: 'done'});
@@ -164,7 +164,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     const other = createIscsiShareDriver({node: nodeName('node1'), programs: {tgtadm: lying}});
     const outcome = await other.start(share, contextFor(share, {deadlineMs: 20_000}));
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toMatch(/lun 3 failed the identity check.*: its naa is "600244f0/);
+    expect(outcome.detail).toEqual(naming('lun 3', 'naa', /"600244f0/));
     expect(await probe(share)).toMatch(/^down/);
   });
 
@@ -200,25 +200,19 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
       `  iscsiadm -m node -T ${share.iqn} -p dr1 -o new -l`,
     ]);
     expect(await ask(own)).toEqual(share.identity);
-    expect(await probe(own)).toBe(`down: ${share.iqn} serves a test clone made by "ha dr test"`);
+    expect(await probe(own)).toEqual(naming(/^down busy: /, share.iqn, 'ha dr test'));
     expect(await start(own)).toMatchObject({kind: 'done', detail: expect.stringMatching(/served/)});
     // It is the service's now, and the end of the test leaves it alone.
     expect(await hideLuns(at(own))).toBe(null);
     expect(await probe(own)).toMatch(/^up/);
-    expect(await showLuns(at(own))).toMatch(
-      /already exists, but its lun 3 is .*\. The target was left unchanged/,
-    );
+    expect(await showLuns(at(own))).toEqual(naming(own.iqn, 'lun 3', 'unchanged'));
     await stop(own);
 
     expect(await showLuns(at({...own, clientsElsewhere: [name]}))).toEqual([
-      `the test clone of share#1 is not served, because the clients ${name} ` +
-        'could also reach the original disk and confuse the two disks. ' +
-        'In the key "clients@dr1", list only this site\'s clients',
+      naming('share#1', name, '"clients@dr1"'),
     ]);
     await folder.file('kept', `${share.iqn} 3 600144f0 SN0001 SUN COMSTAR`);
-    expect(await showLuns(at(own))).toMatch(
-      /^dr\/web has the stored identity .*zfs inherit ha:lun.share.1 dr/,
-    );
+    expect(await showLuns(at(own))).toEqual(naming('dr/web', 'zfs inherit ha:lun.share.1 dr'));
     expect(await probe(own)).toMatch(/^down/);
   });
 
@@ -240,14 +234,11 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     // As far as the unit of systemd comes where somebody is logged in.
     const state = ['--op', 'update', '--mode', 'target', '--tid', '1', '-n', 'state', '-v'];
     await must([admin, '--lld', 'iscsi', ...state, 'offline']);
-    expect(await probe(own)).toBe(`unknown: ${own.iqn}: its lun 3 is offline`);
+    expect(await probe(own)).toBe(`unknown mismatch: ${own.iqn}: its lun 3 is offline`);
     await crash();
-    expect(await probe(own)).toMatch(
-      /^unknown: .*if tgtd is not running, type: systemctl start tgt$/,
-    );
+    expect(await probe(own)).toEqual(naming(/^unknown: /, 'systemctl start tgt'));
     await launch();
-    const why = 'the iSCSI server was restarted, or somebody removed the target';
-    expect(await probe(own)).toBe(`down: ${own.iqn} is no longer served: ${why}`);
+    expect(await probe(own)).toEqual(naming(/^down absent: /, own.iqn));
     // A restart in place stops first what it found dead.
     expect(await stop(own)).toMatchObject({kind: 'done'});
     expect(await start(own)).toMatchObject({kind: 'done'});
@@ -262,13 +253,13 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     const host = {node: nodeName('node1'), programs: {tgtadm: odd}};
     expect(await createIscsiShareDriver(host).probe(share, contextFor(share))).toMatchObject({
       state: 'unknown',
-      detail: 'the output of tgtadm has an unknown format: "tgtadm 9: targets: none"',
+      detail: naming('tgtadm', '"tgtadm 9: targets: none"'),
     });
     const gone = await folder.script('gone', 'exec /usr/sbin/tgtadm -C 1 "$@"');
     const other = createIscsiShareDriver({node: nodeName('node1'), programs: {tgtadm: gone}});
     const {state, detail} = await other.probe(share, contextFor(share));
     expect(state).toBe('unknown');
-    expect(detail).toContain('if tgtd is not running, type: systemctl start tgt');
+    expect(detail).toEqual(naming('systemctl start tgt'));
   });
 });
 

@@ -11,6 +11,7 @@ import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {answerOf} from '../../emulators/threepar/commands.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
 import {serviceOf} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const ends = {
   node1: {array: 'array1', group: 'MYRCG', node: 'node1'},
@@ -86,16 +87,7 @@ describe('a start', () => {
   test('on the secondary stops on the remote array, reverses, and resumes nothing', async () => {
     const desk = new Desk();
     expect(await desk.start()).toMatchObject({kind: 'done'});
-    expect(desk.lines).toEqual([
-      'the array array2 can reach the array array1: ' +
-        'stopping replication to reverse its direction',
-      'stoprcopygroup -f MYRCG (on array1)',
-      'MYRCG.r12345 is Stopped',
-      'setrcopygroup reverse -f -waittask MYRCG.r12345',
-      'setrcopygroup for reverse MYRCG.r12345 reverse started with tasks: 2572',
-      'Waiting for tasks to complete',
-      'Task 2572 done',
-    ]);
+    expect(desk.lines).toMatchSnapshot();
     expect(desk.arrays.sides).toBe('Secondary Stopped, Primary Stopped');
   });
 
@@ -149,7 +141,7 @@ describe('a start', () => {
   test('on the primary sends nothing, whatever it rests on', async () => {
     const desk = new Desk();
     const outcome = await desk.driver.start(desk.resource('node1'), desk.context(null));
-    expect(outcome).toMatchObject({kind: 'done', detail: 'role of MYRCG is already Primary. skip'});
+    expect(outcome).toMatchSnapshot({kind: 'done', durationMs: expect.any(Number) as number});
     expect(desk.arrays.sent).toEqual([]);
   });
 
@@ -184,11 +176,7 @@ describe('a start', () => {
     const forced = {...desk.context(), forced: true};
     const look = {intent: 'start', scheduled: false, dryRun: true} as const;
     const told = await desk.driver.run(desk.resource('node2'), forced, look);
-    expect(told.detail).toBe(
-      'would send setrcopygroup failover -f -waittask MYRCG.r12345: the array array2 can not ' +
-        'reach the array array1; the local copy lacks the data written after 2026-01-01 12:58:00 ' +
-        'CET (2 min ago)',
-    );
+    expect(told.detail).toMatchSnapshot();
     expect(desk.arrays.sent).toEqual([]);
     expect(await desk.driver.start(desk.resource('node2'), forced)).toMatchObject({kind: 'done'});
     expect(desk.arrays.sides).toBe('Primary Stopped, Primary-Rev Stopped');
@@ -245,7 +233,7 @@ describe('a start', () => {
     const here = {array: 'array2', group: 'OLD', node: 'node2'};
     expect(await desk.start({here})).toMatchObject({
       kind: 'failed',
-      detail: 'rcopy group OLD does not exist (group-missing)',
+      detail: naming('OLD', '(group-missing)'),
     });
   });
 
@@ -327,17 +315,13 @@ describe('the status', () => {
     const desk = new Desk();
     expect(await desk.status('node1')).toBe('up ');
     expect(await desk.status('node2')).toBe('up ');
-    expect(await desk.status('node2', {delayMs: 60_000})).toBe(
-      'unknown vv vv1 last sync too old (2026-01-01 12:58)',
-    );
-    expect(await desk.status('node2', {here: {array: 'array2', group: 'X', node: 'node2'}})).toBe(
-      'down rcopy group X does not exist',
-    );
+    expect(await desk.status('node2', {delayMs: 60_000})).toMatchSnapshot();
+    expect(
+      await desk.status('node2', {here: {array: 'array2', group: 'X', node: 'node2'}}),
+    ).toMatchSnapshot();
     expect(
       await desk.status('node2', {here: {array: 'array3', group: 'X', node: 'node2'}}),
-    ).toContain(
-      'unknown array array3 is not accessible: cluster.conf has no section [array#array3]',
-    );
+    ).toEqual(naming(/^unknown /, '[array#array3]'));
   });
 
   test('of all services is one question, until something is changed', async () => {
@@ -347,12 +331,12 @@ describe('the status', () => {
     expect(asked()).toBe(1);
     await desk.verb('node1', 'break');
     const before = asked();
-    expect(await desk.status('node1')).toContain('rcopy group status is not Started (Stopped)');
+    expect(await desk.status('node1')).toEqual(naming('(Stopped)'));
     expect(asked()).toBe(before);
     expect(await desk.verb('node1', 'resume')).toMatchObject({kind: 'done'});
     // What the other side's array was told counts for this one too.
     expect(await desk.status('node1')).toBe('up ');
     await desk.verb('node2', 'break');
-    expect(await desk.status('node1')).toContain('rcopy group status is not Started (Stopped)');
+    expect(await desk.status('node1')).toEqual(naming('(Stopped)'));
   });
 });

@@ -12,6 +12,7 @@ import {Bench, type Door} from '../../emulators/threepar/bench.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
 import {serviceOf} from '../scripts.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 const ends = {
   node1: {array: 'array1', group: 'MYRCG', node: 'node1'},
@@ -100,23 +101,9 @@ describe.skipIf(!hasSshd)('a service of two sites', () => {
     expect(await sites.status('node1')).toBe('up');
     expect(await sites.sync('node1', 'update')).toMatchObject({kind: 'done'});
     expect(await sites.start('node2')).toMatchObject({kind: 'done'});
-    expect(await sites.status('node2')).toContain('rcopy group status is not Started (Stopped)');
+    expect(await sites.status('node2')).toEqual(naming('(Stopped)'));
     expect(await sites.sync('node2', 'resume')).toMatchObject({kind: 'done'});
-    expect(sites.lines).toEqual([
-      'node1: updating the copy of MYRCG',
-      'node1: syncrcopy -w MYRCG',
-      'node1: Completed synchronization for group MYRCG',
-      'node2: the array array2 can reach the array array1: ' +
-        'stopping replication to reverse its direction',
-      'node2: stoprcopygroup -f MYRCG (on array1)',
-      'node2: MYRCG.r12345 is Stopped',
-      'node2: setrcopygroup reverse -f -waittask MYRCG.r12345',
-      'node2: setrcopygroup for reverse MYRCG.r12345 reverse started with tasks: 2572',
-      'node2: Waiting for tasks to complete',
-      'node2: Task 2572 done',
-      'node2: MYRCG.r12345 is Primary',
-      'node2: startrcopygroup MYRCG.r12345',
-    ]);
+    expect(sites.lines).toMatchSnapshot();
     expect(await sites.status('node2')).toBe('up');
     expect(await sites.status('node1')).toBe('up');
   }, 120_000);
@@ -127,9 +114,7 @@ describe.skipIf(!hasSshd)('a service of two sites', () => {
     bench.change((state) => setLinks(state, 'down'));
     const refused = await sites.start('node2');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toMatch(
-      /lacks the data written .*\. To continue with this copy: ha start web --force \(no-order\)$/,
-    );
+    expect(refused.detail).toEqual(naming('ha start web --force', '(no-order)'));
     expect(await sites.start('node2', true)).toMatchObject({kind: 'done'});
     expect(sites.lines.filter((line) => line.includes('rcopygroup'))[0]).toBe(
       'node2: setrcopygroup failover -f -waittask MYRCG.r12345',

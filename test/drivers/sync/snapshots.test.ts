@@ -5,6 +5,7 @@ import {truncateSync} from 'node:fs';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {makeFolder} from '../scripts.ts';
 import {hasZfs, ZfsHost} from '../zfs/zfs-host.ts';
+import {naming} from '../../naming.ts';
 import {hasBtrfs, makeBtrfsPair, type BtrfsPair} from './btrfs-pair.ts';
 
 const ends: (() => Promise<void>)[] = [];
@@ -35,7 +36,7 @@ describe.skipIf(!hasBtrfs)('snapshots of btrfs', {timeout: 120_000}, () => {
     const [gone] = await pair.node1.drive(conf, {}, 'copy sync#2');
     expect(gone).toMatchObject({kind: 'failed'});
     const away = await pair.node1.drive(btrfs('').replace('data:', 'other:'), {}, 'copy sync#2');
-    expect(away[0]?.detail).toBe('no btrfs file system with the label other is mounted on node1');
+    expect(away[0]?.detail).toEqual(naming('btrfs', 'label other', 'node1'));
   });
 
   test('of two sections without a name do not delete each other', async () => {

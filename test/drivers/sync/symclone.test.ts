@@ -8,6 +8,8 @@ import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import type {Box} from '../../emulators/symcli.ts';
 import {quickNode} from '../../quick-node.ts';
 import {appResource, contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';
+import {inShort} from '../in-short.ts';
+import {naming} from '../../naming.ts';
 
 const emulator = new URL('../../emulators/symcli.ts', import.meta.url).pathname;
 const resource: SymcloneResource = {
@@ -79,8 +81,7 @@ const set = (states: readonly [string, string], more: Partial<Box> = {}, at = ch
 const box = async (): Promise<Box> => JSON.parse(await folder.read('box')) as Box;
 const run = async (intent: 'update' | 'break' | 'start' | 'revert', more = {}) => {
   const how = {intent, scheduled: false, dryRun: false, ...more};
-  const {kind, detail} = await driver.run(resource, context(), how);
-  return `${kind}: ${detail}`;
+  return inShort(await driver.run(resource, context(), how));
 };
 
 describe('a start', () => {
@@ -94,7 +95,7 @@ describe('a start', () => {
     expect(lines.join('\n')).toMatch(/waiting for copied state \(max \d+ secs\)/);
     expect(await driver.start(resource, context())).toMatchObject({
       kind: 'done',
-      detail: 'the clones are already active',
+      code: 'nothing-to-do',
     });
     expect((await box()).log).toHaveLength(1);
   });
@@ -113,7 +114,8 @@ describe('a start', () => {
     await folder.file('busy', '1000');
     expect(await driver.start(resource, {...context(), deadlineMs: 10_000})).toMatchObject({
       kind: 'failed',
-      detail: expect.stringContaining('/dev/sdq is not ready: device not ready') as string,
+      code: 'degraded',
+      detail: naming('/dev/sdq', 'device not ready'),
     });
   });
 
@@ -143,10 +145,8 @@ describe('a start', () => {
       device: 'Not Visible',
     }));
     await set(['', ''], {sessions});
-    const {kind, detail} = await driver.start(resource, context());
-    expect(`${kind}: ${detail}`).toContain(
-      'failed: the clones are already active; this host has no device file',
-    );
+    const {kind, code} = await driver.start(resource, context());
+    expect({kind, code}).toEqual({kind: 'failed', code: 'absent'});
   });
 });
 
@@ -157,7 +157,7 @@ describe('ha sync', () => {
       'would send /usr/symcli/bin/symclone -sid',
     );
     expect(await run('update')).toBe('done: recreated 00B60:00B61 00B62:00B63');
-    expect(await run('update')).toBe('done: the clones are already up to date');
+    expect(await run('update')).toMatchSnapshot();
     const {log, sessions} = await box();
     expect(log).toEqual(['recreate 00B60 00B61, 00B62 00B63']);
     expect(sessions.map(({state}) => state)).toEqual(['PreCopy', 'PreCopy']);
@@ -165,13 +165,9 @@ describe('ha sync', () => {
 
   test('leaves a copy under way alone, and says what a start would do', async () => {
     await set(['CopyInProg', 'Copied']);
-    expect(await run('update')).toBe(
-      'failed: the clones are not fully copied: 00B60:00B61 is CopyInProg',
-    );
+    expect(await run('update')).toMatchSnapshot();
     await set(['CopyInProg', 'Copied']);
-    expect(await run('update', {scheduled: true})).toMatch(
-      /^done: the clones are not fully copied/,
-    );
+    expect(await run('update', {scheduled: true})).toMatchSnapshot();
     await set(['PreCopy', 'PreCopy']);
     expect(await run('start')).toContain('would send /usr/symcli/bin/symclone');
     expect((await box()).log).toEqual([]);
@@ -199,10 +195,12 @@ describe('the way back', () => {
     await set(['Copied', 'Copied'], {slow: true});
     const hasty = {...resource, restoreMs: 0};
     const how = {intent: 'revert', scheduled: false, dryRun: false} as const;
-    const {kind, detail} = await driver.run(hasty, context(), how);
-    expect(`${kind}: ${detail}`).toMatch(
-      /^failed: clones not restored .* repeat: ha sync restore \S+ --force/,
-    );
+    const {kind, code, detail} = await driver.run(hasty, context(), how);
+    expect({kind, code, detail}).toEqual({
+      kind: 'failed',
+      code: 'timed-out',
+      detail: naming(/ha sync restore \S+ --force/),
+    });
     expect((await box()).log).toEqual(['restore 00B60 00B61, 00B62 00B63']);
   });
 
@@ -212,9 +210,7 @@ describe('the way back', () => {
     ['a pair in no session', ['Copied', ''], '00B62:00B63 is not in a clone session'],
   ])('sends nothing for %s', async (_name, states, said) => {
     await set(states);
-    expect(await run('revert')).toBe(
-      `failed: a restore needs clones that are fully copied, but ${said}`,
-    );
+    expect(await run('revert')).toEqual(naming(/^failed busy: /, said));
     expect((await box()).log).toEqual([]);
   });
 });
@@ -262,11 +258,12 @@ describe('a device group, as OpenSVC 1.5 has it', () => {
 
   test('that lacks a device, or has none in a session, starts nothing', async () => {
     await set(['PreCopy', ''], {group});
-    const {kind, detail} = await driver.start(grouped, context());
-    expect([kind, detail]).toEqual([
-      'failed',
-      'the clones can not be activated: CLONE002 is not in a clone session',
-    ]);
+    const {kind, code, detail} = await driver.start(grouped, context());
+    expect({kind, code, detail}).toEqual({
+      kind: 'failed',
+      code: 'absent',
+      detail: naming('CLONE002'),
+    });
     await set(['PreCopy', 'PreCopy'], {group: {name: 'DGCVI', names: {'00B60': 'DEV001'}}});
     expect((await driver.start(grouped, context())).detail).toContain('has no device 00B61');
   });

@@ -12,6 +12,7 @@ import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import type {Pair} from '../../emulators/symrdf.ts';
 import {quickNode} from '../../quick-node.ts';
 import {contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';
+import {naming} from '../../naming.ts';
 
 const emulator = new URL('../../emulators/symrdf.ts', import.meta.url).pathname;
 const resource: SymsrdfsResource = {
@@ -114,7 +115,7 @@ describe('a start', () => {
     await set({links: 'down'});
     const refused = await second.start(resource, context());
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain('To start here anyway: ha start web --force');
+    expect(refused.detail).toEqual(naming('ha start web --force'));
     expect(await second.start(resource, context({forced: true}))).toMatchObject({kind: 'done'});
     expect(await sent()).toEqual(['failover']);
     // Interrupted behind it: the next one finds its devices writable.

@@ -64,7 +64,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   if (typeof store === 'string') return refused(store);
   const {top, subvolumes, run} = store;
   if (!subvolumes.has(src.path)) {
-    return refused(`${src.path} is not a subvolume of ${src.label} on ${job.host.node}`);
+    return refused(`${src.path} is not a subvolume of ${src.label} on ${job.host.node}`, 'absent');
   }
   const below = [...subvolumes].find(
     (path) => path.startsWith(`${src.path}/`) && !isSnapshot(path.slice(src.path.length)),
@@ -74,6 +74,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
     return refused(
       `the subvolume ${below} would be missing from the replica, because a snapshot of ` +
         `${src.path} does not include nested subvolumes: ${remedy}`,
+      'unsupported',
     );
   }
   const name = pointName(Date.now(), run ?? job.context.epoch, isFinal);

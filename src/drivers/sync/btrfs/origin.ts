@@ -55,7 +55,7 @@ async function promote(
   const store = await lookAt(job, null, src);
   if (typeof store === 'string') return refused(store);
   const {copy, last, asOfMs} = standingOf(store, src.path);
-  if (copy === null && !store.subvolumes.has(src.path)) return refused(absentText(job));
+  if (copy === null && !store.subvolumes.has(src.path)) return refused(absentText(job), 'absent');
   let text = `${src.label}:${src.path} has all of the service's data`;
   if (!isWhole(context.epoch, last) && !(await hasNobodyMore(job, last))) {
     const judged = judgeStart(job, {
@@ -66,7 +66,7 @@ async function promote(
       autoTakeover,
       maxDelayMs,
     });
-    if (!judged.ok) return refused(judged.text);
+    if (!judged.ok) return refused(judged.text, 'outdated');
     ({text} = judged);
   }
   context.log(text);
