@@ -74,7 +74,7 @@ test('an alert waits over a restart until its receiver is back', async () => {
   scene.view = lost();
   await scene.play(scene.watch(), 2 * minuteMs);
   expect(scene.told).toEqual([]);
-  expect(scene.said[0]).toBe('alert#1: problem "NODE_LOST node2" could not be sent (status 500)');
+  expect(scene.said[0]).toMatchSnapshot();
   scene.receive = async () => ({ok: true, text: 'fine'});
   const next = scene.watch();
   await scene.play(next, 5 * minuteMs);

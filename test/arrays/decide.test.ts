@@ -272,12 +272,7 @@ describe('a start', () => {
 
   test('without an order says what would be lost', () => {
     const {text} = decideCopy(sight({here: stopped, there: 'unreadable', link: 'split'}), order());
-    expect(text).toBe(
-      'the array b can not reach the array a, so an operator must confirm the failover: ' +
-        'the local copy lacks the data written after 2014-03-05 10:19:42 CET (7 min ago). To ' +
-        'continue with this copy: ha start ' +
-        'svc1 --force',
-    );
+    expect(text).toMatchSnapshot();
   });
 
   test('sends the words that the arrays know', () => {

@@ -75,17 +75,11 @@ describe('the status of a group', () => {
   });
 
   test('a copy that is older than the limit is named with its time', () => {
-    expect(judged(samples.asyncSecondary, {}, 6 * minuteMs)).toEqual([
-      'warn',
-      'vv LXC.SVC1.DATA01 last sync too old (2014-03-05 10:19)',
-    ]);
+    expect(judged(samples.asyncSecondary, {}, 6 * minuteMs)).toMatchSnapshot();
   });
 
   test('a time that can not be read is no fresh one', () => {
     const text = samples.asyncSecondary.replaceAll('CET', 'IST');
-    expect(judged(text)).toEqual([
-      'warn',
-      'vv LXC.SVC1.DATA01 last sync time can not be read (2014-03-05 10:19:42 IST)',
-    ]);
+    expect(judged(text)).toMatchSnapshot();
   });
 });

@@ -11,6 +11,7 @@ import {untold, type Entry} from '../../src/alerts/book.ts';
 import {bookPath, writeBook} from '../../src/alerts/io/book-file.ts';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import {causeOf} from '../alerts/support.ts';
+import {naming} from '../naming.ts';
 import {nowMs, Place} from './cli.ts';
 import {initialised} from './initialised.ts';
 
@@ -127,7 +128,7 @@ describe('ha alert list', () => {
     writeFileSync(bookPath(place.env['HA_STATE']!), content);
     const {exit, stdout, stderr} = await place.ha(['alert', 'list']);
     expect([exit, stdout]).toEqual([exitCodes.failed, '']);
-    expect(stderr).toContain(`alerts.json can not be read: ${why}`);
+    expect(stderr).toEqual(naming('/tmp/ha/state/alerts.json', why));
   });
 
   test('does not say "no faults" when the list can not be opened', async () => {
@@ -135,21 +136,14 @@ describe('ha alert list', () => {
     mkdirSync(bookPath(place.env['HA_STATE']!), {recursive: true});
     const {exit, stdout, stderr} = await place.ha(['alert', 'list', '--json']);
     expect([exit, stdout]).toEqual([exitCodes.failed, '']);
-    expect(stderr).toContain('alerts.json can not be read: EISDIR');
+    expect(stderr).toEqual(naming('/tmp/ha/state/alerts.json', 'EISDIR'));
   });
 
   test('shows each fault, who was told, and who could not be told', async () => {
     const place = await withBook(lasting, over);
     const {exit, stdout} = await place.ha(['alert', 'list']);
     expect(exit).toBe(0);
-    expect(stdout.split('\n')).toEqual([
-      '2026-11-20T22:05:29.120Z critical, ongoing: web is down',
-      '  alert#1: sent by node2, 5 min ago',
-      '  alert#2: not sent yet; 2 failed attempts, next attempt in 20 s: status 500',
-      '2026-11-20T22:05:29.120Z critical, over after 30 s: web is down',
-      '  no alert was sent',
-      '',
-    ]);
+    expect(stdout.split('\n')).toMatchSnapshot();
   });
 
   test('counts one failed attempt in the singular', async () => {

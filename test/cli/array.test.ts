@@ -8,6 +8,7 @@ import {fingerprintOf} from '../../src/drivers/host/ssh.ts';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import {Bench} from '../emulators/threepar/bench.ts';
 import {makeCertificate, Proxy} from '../emulators/threepar/proxy.ts';
+import {naming} from '../naming.ts';
 import {Place, type Outcome} from './cli.ts';
 import {hasSshd} from '../sshd.ts';
 
@@ -46,12 +47,7 @@ describe('ha array check', {timeout: 120_000}, () => {
     const place = configured(new Bench().byProgram('array1'));
     const {exit, stdout, stderr} = await place.ha(['array', 'check', 'array1']);
     expect([exit, stderr]).toEqual([exitCodes.done, '']);
-    expect(stdout).toBe(`array1 answers (cli)
-system  HPE_3PAR 8200, serial number 1600001
-role    not checked: ha does not know which account the password file is for
-groups  MYRCG
-links   array2 2 of 2 up
-`);
+    expect(stdout).toMatchSnapshot();
   });
 
   test('says why it does not answer', async () => {
@@ -64,19 +60,15 @@ links   array2 2 of 2 up
       'check',
       'array1',
     ]);
-    expect([exit, stderr]).toEqual([
-      exitCodes.failed,
-      "ha: array1: the output of showsys has no row with the array's name and model\n",
-    ]);
+    expect(exit).toBe(exitCodes.failed);
+    expect(stderr).toMatchSnapshot();
   });
 
   test('knows the arrays of the configuration', async () => {
     const place = configured(new Bench().byProgram('array1'));
     const {exit, stderr} = await place.ha(['array', 'check', 'aray1']);
-    expect([exit, stderr]).toEqual([
-      exitCodes.noSuch,
-      'ha: no array "aray1" in cluster.conf. Did you mean "array1"?\n',
-    ]);
+    expect(exit).toBe(exitCodes.noSuch);
+    expect(stderr).toMatchSnapshot();
     expect((await place.ha(['array', 'list', 'array1'])).exit).toBe(exitCodes.usage);
   });
 
@@ -92,13 +84,11 @@ links   array2 2 of 2 up
     expect(readFileSync(file, 'utf8')).toBe(before);
     writeFileSync(file, `# g\u00e9r\u00e9\n${before}`, 'latin1');
     const old = await place.ha(['array', 'check', 'array1', '--yes']);
-    expect([old.exit, old.stderr]).toEqual([1, expect.stringContaining('the file is not UTF-8')]);
+    expect([old.exit, old.stderr]).toEqual([1, naming('cluster.conf', 'UTF-8')]);
     writeFileSync(file, before);
     const {exit, stdout, stderr} = await place.ha(['array', 'check', 'array1', '--yes']);
-    expect([exit, stderr]).toEqual([
-      exitCodes.done,
-      '/tmp/ha/conf/cluster.conf: the host key is saved; to use it, type: ha daemon reload\n',
-    ]);
+    expect(exit).toBe(exitCodes.done);
+    expect(stderr).toMatchSnapshot();
     expect(stdout).toContain('array1 answers (ssh)');
     const key = `key = ${bench.keyFile}\n`;
     expect(readFileSync(file, 'utf8')).toBe(
@@ -115,7 +105,7 @@ links   array2 2 of 2 up
     const place = configured(bench.bySsh('array1', door), other.hostKey);
     const {exit, stderr} = await place.ha(['array', 'check', 'array1', '--yes']);
     expect(exit).toBe(exitCodes.failed);
-    expect(stderr).toContain("the server's host key differs from the saved one");
+    expect(stderr).toEqual(naming('array1', 'host key', /SHA256:/));
   });
 
   test('asks a proxy what each service would ask', async () => {
@@ -127,9 +117,7 @@ links   array2 2 of 2 up
     });
     const place = configured(proxy.way('array1', uuid));
     const ask = (): Promise<Outcome> => place.ha(['array', 'check', 'array1']);
-    expect((await ask()).stderr).toMatch(
-      /^ha: array1 can not be checked from this node, because no service here/,
-    );
+    expect((await ask()).stderr).toMatchSnapshot();
     const other = '[array#array2]\ntype = hp3par\nmethod = cli\npwf = /etc/ha/pwf\n';
     appendFileSync(join(place.directory, 'conf', 'cluster.conf'), other);
     for (const [name, group] of [
@@ -191,13 +179,8 @@ describe('ha proxy', () => {
     expect(await check(good)).toMatchObject({exit: exitCodes.done, stderr: ''});
     const over = makeCertificate(directory, 'over', 30);
     const {exit, stderr} = await check(over);
-    expect([exit, stderr]).toEqual([
-      exitCodes.configuration,
-      expect.stringMatching(/^ha: the certificate expired on /),
-    ]);
-    expect((await check(good, over)).stderr).toBe(
-      'ha: /tmp/ha/server.crt: /tmp/ha/over.key does not belong to this certificate\n',
-    );
+    expect([exit, stderr]).toEqual([exitCodes.configuration, naming('certificate', 'expired')]);
+    expect((await check(good, over)).stderr).toMatchSnapshot();
   });
 
   test('makes its file of the one of OpenSVC', async () => {

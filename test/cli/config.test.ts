@@ -11,6 +11,7 @@ import {dirname, join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import {healthy} from '../status/views.ts';
+import {naming} from '../naming.ts';
 import {Place, serve, type Outcome} from './cli.ts';
 
 const web = `# the web server
@@ -80,9 +81,8 @@ describe('ha config print SVC', () => {
     const {exit, stdout, stderr} = await ha('print', 'web', '--eval');
     expect(exit).toBe(exitCodes.configuration);
     expect(stdout).toContain('port = {port}\n');
-    expect(stderr).toContain(
-      'web.conf:12: port refers to itself: env.port (line 12) -> ' +
-        'env.port (line 12) (HA_CONF_CIRCULAR)',
+    expect(stderr).toEqual(
+      naming('web.conf:12', 'env.port (line 12) -> env.port (line 12)', 'HA_CONF_CIRCULAR'),
     );
   });
 });
@@ -135,10 +135,7 @@ describe('ha config set and unset', () => {
     ];
     const {exit, stdout, stderr} = await ha('set', 'web', ...line);
     expect([exit, stderr]).toEqual([0, '']);
-    expect(stdout).toBe(
-      '/tmp/ha/conf/web.conf: changed\nno daemon runs here; the change takes effect when the ' +
-        'daemon starts\n',
-    );
+    expect(stdout).toMatchSnapshot();
     expect(read()).toBe(
       web.replace('port = 8000', 'port = 8080').replace('/bin/true      #', '/bin/false     #'),
     );
@@ -157,9 +154,7 @@ describe('ha config set and unset', () => {
     const {requests} = await serve(place, healthy());
     const {exit, stdout} = await ha('set', 'web', '--kw', 'env.port=1');
     expect(exit).toBe(0);
-    expect(stdout).toBe(
-      '/tmp/ha/conf/web.conf: changed\nthe daemon has read the new configuration\n',
-    );
+    expect(stdout).toMatchSnapshot();
     expect(requests).toEqual([{op: 'reload', node: null, actor: 'root@pts/1'}]);
   });
 
@@ -187,14 +182,7 @@ describe('ha config set and unset', () => {
     const {exit, stdout, stderr} = await ha('set', 'web', '--kw', 'app#1.start_timeout=soon');
     expect(exit).toBe(exitCodes.configuration);
     expect(stdout).toBe('');
-    expect(stderr.split('\n')).toEqual([
-      'web.conf:10: error: "start_timeout" must be a duration of at most 3650d, ' +
-        'but is "soon" (HA_CONF_BAD_VALUE)',
-      '    Write it as "500ms", "10s", "5m" or "1h30m".',
-      '/tmp/ha/conf/web.conf: 1 error, 0 warnings, 0 notes',
-      '/tmp/ha/conf/web.conf: not changed',
-      '',
-    ]);
+    expect(stderr.split('\n')).toMatchSnapshot();
     expect(read()).toBe(web);
     expect((await ha('unset', 'web', '--kw', 'env.port')).exit).toBe(exitCodes.configuration);
     expect(read()).toBe(web);
@@ -219,7 +207,8 @@ describe('ha config set and unset', () => {
   test('with --dry-run write nothing', async () => {
     const {ha, read} = await scene();
     const {exit, stdout} = await ha('set', 'web', '--kw', 'env.port=1', '--dry-run');
-    expect([exit, stdout]).toEqual([0, '/tmp/ha/conf/web.conf: would be changed\n']);
+    expect(exit).toBe(0);
+    expect(stdout).toMatchSnapshot();
     expect(read()).toBe(web);
   });
 
@@ -241,7 +230,7 @@ describe('ha config set and unset', () => {
     writeFileSync(path, bytes);
     const {exit, stderr} = await ha('set', 'web', '--kw', 'env.port=1');
     expect(exit).toBe(exitCodes.failed);
-    expect(stderr).toContain('the file is not UTF-8');
+    expect(stderr).toEqual(naming('/tmp/ha/conf/web.conf', 'UTF-8'));
     expect(readFileSync(path).equals(bytes)).toBe(true);
   });
 });
@@ -264,7 +253,7 @@ describe('ha config edit', () => {
     const right = web.replace('1s', '2s');
     const {exit, stderr} = await place.ha(['config', 'edit', 'web'], editor(wrong, right));
     expect(exit).toBe(0);
-    expect(stderr).toContain('"stop_timeout" must be a duration');
+    expect(stderr).toEqual(naming('"stop_timeout"', '"soon"', 'HA_CONF_BAD_VALUE'));
     expect(read()).toBe(right);
   });
 

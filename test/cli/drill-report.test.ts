@@ -33,25 +33,19 @@ const report: DrillReport = {
 test('says what went otherwise, what was not made, and what to do', () => {
   const text = reportText(report);
   expect(text).toContain('NOT PASSED');
-  expect(text).toContain(
-    'The drill confirmed the forecast for 1 of 3 faults.\nThe drill ended early: "the',
-  );
-  expect(text).toContain('otherwise: the daemon of node2 dies\n  forecast  web: stays on node1\n');
+  expect(text).toMatchSnapshot();
   expect(text).toContain('not made: node2 hangs');
   expect(text).toContain('ha explain SVC');
   const whole = {...report, entries: report.entries.slice(0, 1), stopped: null};
   expect(reportText(whole)).toMatch(/result +passed\n/);
   const skipped = {...report.entries[2]!, result: 'left out'} as const;
   const partly = reportText({...whole, entries: [...whole.entries, skipped]});
-  expect(partly).toMatch(/result +passed, but some faults were not tested\n/);
-  expect(partly).toContain(
-    'The drill left out 1 fault that would cause a service to stay down or run twice.',
-  );
+  expect(partly).toMatchSnapshot();
 });
 
 test('does not call a drill failed that an operator ended', () => {
   const text = reportText({...report, interrupted: true, stopped: 'An operator ended it.'});
-  expect(text).toMatch(/result +not complete: an operator ended the drill\n/);
+  expect(text).toMatchSnapshot();
   expect(text).not.toContain('ha explain SVC');
 });
 

@@ -13,6 +13,7 @@ import type {Tallied} from '../../src/sim/tally.ts';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import type {ServiceState} from '../../src/kernel/words.ts';
 import {accept, webService, withDisk} from '../config/support.ts';
+import {naming} from '../naming.ts';
 import {Place, serve} from './cli.ts';
 import {healthy, node, other, own, peerNode, service} from '../status/views.ts';
 
@@ -105,9 +106,7 @@ test('a service that could not be stopped has no forecast, and forbids a drill',
   await serve(operator, healthy({services: [service('web', {instances})]}));
   const refused = await operator.ha(['drill', '--kill', 'node2', '--yes']);
   expect([exit, refused.exit]).toEqual([0, 107]);
-  expect(refused.stderr).toContain(
-    'forecast: web: no forecast, because the service failed to stop on node2\n',
-  );
+  expect(refused.stderr).toMatchSnapshot();
   expect(refused.stderr).toContain('refused: web is STOP_FAILED on node2.');
 });
 
@@ -120,9 +119,7 @@ test('a drill says that a killed daemon may start too late', async () => {
   await serve(operator, healthy({services: [service('web', {instances})]}));
   const {exit, stderr} = await operator.ha(['drill', '--kill', 'node2', '--dry-run']);
   expect(stderr).toMatch(/^forecast: web: stays on node2$/m);
-  expect(stderr).toMatch(
-    /^forecast, if the killed daemon restarts only after its lease expires: web: .* on two nodes /m,
-  );
+  expect(stderr).toMatchSnapshot();
   expect(exit).toBe(0);
 });
 
@@ -135,7 +132,7 @@ test('a series says so if a fault could not be caused', {timeout: 120_000}, asyn
   );
   const report = join(operator.directory, 'report');
   const {exit, stdout} = await operator.ha(['drill', '--all', '--yes', '--save', report]);
-  expect(stdout).toMatch(/^The drill ended early: The fault "link .*" could not be injected\.$/m);
+  expect(stdout).toEqual(naming(/"link hb#1 .*" .*injected/));
   expect(stdout).toMatch(/^ +seen +ha: node1: another drill is running$/m);
   expect(exit).toBe(1);
 });

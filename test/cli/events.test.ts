@@ -1,6 +1,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {healthy} from '../status/views.ts';
+import {naming} from '../naming.ts';
 import {Place, serve} from './cli.ts';
 import type {Handler} from './cli.ts';
 
@@ -91,7 +92,7 @@ describe('ha events', () => {
   test.each(['0', '-1', 'all', '1.5', '10001'])('--limit %s is refused', async (limit) => {
     const {exit, stderr} = await new Place().ha(['events', `--limit=${limit}`]);
     expect(exit).toBe(2);
-    expect(stderr).toContain(`--limit must be a number from 1 to 10000, but is "${limit}"`);
+    expect(stderr).toEqual(naming('--limit', 10_000, `"${limit}"`));
   });
 
   test('without the daemon reads the journal itself and ends with 3', async () => {
@@ -134,10 +135,7 @@ describe('ha history', () => {
       return `${JSON.stringify({...rest, hash})}\n`;
     });
     writeFileSync(`${folder}/${partName(1)}`, lines.join(''));
-    expect((await place.ha(['history', 'web'])).stdout).toMatchInlineSnapshot(`
-      "2026-11-20T22:11:01.000Z node1 verdict wait over node2 (web, mail)  disk-wait: its lease may still be valid
-      "
-    `);
+    expect((await place.ha(['history', 'web'])).stdout).toMatchSnapshot();
   });
 
   test('shows why a resource was restarted in place, and a plan only where it failed', async () => {

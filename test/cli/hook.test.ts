@@ -6,6 +6,7 @@ import {dirname, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {healthy} from '../status/views.ts';
+import {naming} from '../naming.ts';
 import {Place, serve, type Outcome} from './cli.ts';
 
 describe('ha hook', () => {
@@ -24,12 +25,9 @@ describe('ha hook', () => {
   test('knows who may call, and who was meant', async () => {
     const {exit, stderr} = await new Place().ha(['hook', 'hastd', 'role']);
     expect(exit).toBe(2);
-    expect(stderr).toContain(
-      'expected one of hast, drbd, carp, devd, udev, ip, install, uninstall, found "hastd". ' +
-        'Did you mean "hast"?',
-    );
+    expect(stderr).toMatchSnapshot();
     const {stderr: lacks} = await new Place().ha(['hook', 'hast']);
-    expect(lacks).toContain('the name of the event is missing after "hast"');
+    expect(lacks).toMatchSnapshot();
   });
 
   test('says what became of a copy of DRBD by the code that its kernel knows', async () => {
@@ -54,9 +52,7 @@ describe('ha hook', () => {
   test('lets nothing be written where nobody knows what became of the other copy', async () => {
     const outcome = await new Place().ha(['hook', 'drbd', 'fence-peer', 'r0']);
     expect(outcome.exit).toBe(1);
-    expect(outcome.stderr).toContain(
-      'the other node is off, unblock writes with: drbdadm resume-io r0',
-    );
+    expect(outcome.stderr).toEqual(naming('/tmp/ha/ha.sock', 'drbdadm resume-io r0'));
   });
 
   test('ends at once where no daemon runs', async () => {
@@ -82,7 +78,7 @@ describe('ha hook install', () => {
     const place = new Place();
     const ha = on(place, 'linux');
     const rules = join(place.directory, 'etc/udev/rules.d/90-ha.rules');
-    expect((await ha('install --dry-run')).stdout).toContain('90-ha.rules: would be written');
+    expect((await ha('install --dry-run')).stdout).toMatchSnapshot();
     expect(existsSync(rules)).toBe(false);
     const {exit, stdout} = await ha('install');
     expect([exit, stdout]).toEqual([
@@ -126,7 +122,7 @@ describe('ha hook install', () => {
     writeFileSync(old, '#!/bin/sh\nhastctl role primary disk1\n');
     const {exit, stdout, stderr} = await ha('install');
     expect([exit, stdout]).toEqual([1, '']);
-    expect(stderr).toContain('failover exists, but was not installed by ha');
+    expect(stderr).toMatchSnapshot();
     await ha('uninstall');
     expect(readFileSync(old, 'utf8')).toContain('role primary');
     expect(existsSync(join(place.directory, 'usr/local/etc'))).toBe(false);

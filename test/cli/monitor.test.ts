@@ -1,6 +1,7 @@
 import {stripVTControlCharacters} from 'node:util';
 import {expect, test} from 'vitest';
 import {healthy, jeopardy} from '../status/views.ts';
+import {naming} from '../naming.ts';
 import {Place, serve, type Daemon} from './cli.ts';
 
 test('the monitor draws on the alternate screen and leaves the terminal as it was', async () => {
@@ -31,7 +32,7 @@ test('a key gives an order after its preview was confirmed', async () => {
     },
     onStdout: onFrames(['s', 'q']),
   });
-  expect(stderr).toContain('Type yes to do it: ');
+  expect(stderr).toMatchSnapshot();
   expect(ordersOf(daemon)).toEqual(['plan switch', 'command switch']);
 });
 
@@ -90,7 +91,7 @@ test('a screen that is too small says how much is below it', async () => {
       if (text.includes('cluster blue')) hands.interrupt();
     },
   });
-  expect(stdout).toMatch(/\d+ more lines: ha status/);
+  expect(stdout).toEqual(naming(/\d+ .*: ha status/));
 });
 
 test('a narrow screen hides no end of a sentence', async () => {
@@ -118,7 +119,7 @@ test('without the daemon it goes on and says so', async () => {
     },
   });
   expect(exit).toBe(0);
-  expect(stdout).toContain('ha: no daemon listens on /tmp/ha/ha.sock');
+  expect(stdout).toEqual(naming('/tmp/ha/ha.sock', 'ha init --conf /tmp/ha/conf'));
 });
 
 test('a pipe is refused with what to type', async () => {

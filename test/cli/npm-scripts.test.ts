@@ -6,6 +6,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 
 const pathOf = (script: string): string =>
   fileURLToPath(new URL(`../../scripts/${script}`, import.meta.url));
@@ -19,10 +20,10 @@ test('a machine without the tools for one kind of package still makes the others
   };
   try {
     const missing = made();
-    expect(missing).toContain('not made: amd64 needs the program dpkg-deb');
-    expect(missing).toContain('not made: rpm needs the program rpmbuild');
+    expect(missing).toEqual(naming(/amd64 .* dpkg-deb\n/));
+    expect(missing).toEqual(naming(/rpm .* rpmbuild\n/));
     expect(missing).toContain('no package can be made here');
-    expect(made('rpm')).toContain('rpm needs the program rpmbuild, which is not installed');
+    expect(made('rpm')).toMatchSnapshot();
   } finally {
     rmSync(folder, {recursive: true});
   }

@@ -66,7 +66,7 @@ describe('service', () => {
     const columns = await place.ha(['service', '-s', '-c']);
     expect(columns.stdout).toMatch(/^service {10}prinode {10}pristate {7}secnode/);
     const info = await place.ha(['service', '-i', 'p26.opensvc.com']);
-    expect(info.stdout).toContain('we are Primary for service p26.opensvc.com\n');
+    expect(info.stdout).toMatchSnapshot();
     expect((await place.ha(['service', '-i', 'nothing'])).exit).toBe(5);
   });
 
@@ -120,7 +120,7 @@ describe('service', () => {
     writeFileSync(`${place.env['HA_STATE']!}/last-view.json`, JSON.stringify(p26()));
     const {exit, stdout, stderr} = await place.ha(['service', '-s']);
     expect({exit, stdout}).toEqual({exit: 3, stdout: serviceStatus});
-    expect(stderr).toContain('These are the last known states.');
+    expect(stderr).toMatchSnapshot();
   });
 
   test('-a and -r edit the services file and tell the daemon', async () => {
@@ -129,11 +129,7 @@ describe('service', () => {
     const added = await place.ha(['-a', 'web', '/etc/web', 'node1', 'node2', '/bin/true'], {
       programName: 'service',
     });
-    expect(added).toEqual({
-      exit: 0,
-      stdout: 'Creating service web :\nMake of services directory done\nDone.\n',
-      stderr: '',
-    });
+    expect(added).toMatchSnapshot({exit: 0, stderr: ''});
     expect(read(place, 'services')).toBe(
       `${files.services}web\t/etc/web\tnode1\tnode2\t/bin/true\n`,
     );
@@ -152,7 +148,7 @@ describe('service', () => {
       exit: 1,
       stdout: 'Creating service p26.opensvc.com :\nFailed.\n',
     });
-    expect(stderr).toContain('service p26.opensvc.com is already defined');
+    expect(stderr).toMatchSnapshot();
     expect(read(place, 'services')).toBe(files.services);
   });
 
@@ -256,12 +252,7 @@ describe('openha', () => {
   test('ps lists the daemon and its disk children', async () => {
     const place = openhaPlace();
     await serve(place, p26());
-    expect((await place.ha(['ps'], {programName: 'openha'})).stdout).toMatchInlineSnapshot(`
-      "PID   PROCESS
-      4211  ha daemon
-      4218  ha daemon, disk heartbeat hb#3
-      "
-    `);
+    expect((await place.ha(['ps'], {programName: 'openha'})).stdout).toMatchSnapshot();
   });
 
   test('status shows services and links', async () => {
@@ -429,10 +420,7 @@ describe('under the name of a service', () => {
       const env = {HA_SERVICE: 'p26.opensvc.com'};
       const {exit, stderr} = await place.ha(['start'], {programName, env});
       expect(exit).toBe(78);
-      expect(stderr).toContain(
-        'Instead, define the service in p26.opensvc.com.conf or p26.opensvc.com.env ' +
-          'in the directory /tmp/ha/conf\n',
-      );
+      expect(stderr).toMatchSnapshot();
       expect(orders(daemon)).toEqual([]);
     });
   });

@@ -15,6 +15,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {afterEach, beforeEach, expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 
 const common = fileURLToPath(new URL('../../conf/packages/upgrade.sh', import.meta.url));
 let folder: string;
@@ -161,7 +162,7 @@ test('the program is not removed under a daemon that systemd did not start', () 
   expect(type('prepare_removal').status).toBe(0);
   const {status, text} = type('prepare_removal', {state: 'inactive'});
   expect(status).toBe(1);
-  expect(text).toContain('Type: ha daemon stop');
+  expect(text).toEqual(naming('ha daemon stop'));
 });
 
 test('a repeated upgrade renews the safety net of the one that stopped the daemon', () => {

@@ -1,5 +1,6 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 import {Place} from './cli.ts';
 import {writeVerdicts as journal} from './journal.ts';
 
@@ -9,14 +10,7 @@ describe('ha replay', () => {
     journal(place, [{}, {}]);
     const {exit, stdout} = await place.ha(['replay']);
     expect(exit).toBe(0);
-    expect(stdout).toMatchInlineSnapshot(`
-      "this version confirms the recorded decision in 2 of 2 cases (/tmp/ha/state/journal)
-
-      at                        node   service  over   recorded
-      2026-11-20T22:10:00.000Z  node2  web      node1  take P1 outside-sees-us (D4)  same
-      2026-11-20T22:11:00.000Z  node2  web      node1  take P1 outside-sees-us (D4)  same
-      "
-    `);
+    expect(stdout).toMatchSnapshot();
   });
 
   test('says in its first line that today decides otherwise, and ends with 1', async () => {
@@ -24,19 +18,7 @@ describe('ha replay', () => {
     const directory = journal(place, [{}, {proof: 'P2'}, {question: undefined}]);
     const {exit, stdout} = await place.ha(['replay', `${directory}/journal-000000000001.jsonl`]);
     expect(exit).toBe(1);
-    expect(stdout).toMatchInlineSnapshot(`
-      "this version of ha would decide differently in 1 of 3 cases; 1 can not be replayed (/tmp/ha/state/journal/journal-000000000001.jsonl)
-
-      at                        node   service  over   recorded
-      2026-11-20T22:10:00.000Z  node2  web      node1  take P1 outside-sees-us (D4)  same
-      2026-11-20T22:11:00.000Z  node2  web      node1  take P2 outside-sees-us (D4)  OTHERWISE
-      2026-11-20T22:12:00.000Z  node2  web      node1  take P1 outside-sees-us (D4)  not replayed
-
-      2026-11-20T22:11:00.000Z web: this version decides take P1 outside-sees-us (D4)
-      2026-11-20T22:12:00.000Z web: can not be replayed: this decision was recorded by
-      a version that did not save the evidence
-      "
-    `);
+    expect(stdout).toMatchSnapshot();
   });
 
   test.runIf(process.getuid?.() === 0)('tells who may not read the journal so', async () => {
@@ -46,10 +28,7 @@ describe('ha replay', () => {
     process.seteuid!(65_534);
     try {
       const {exit, stderr} = await place.ha(['replay']);
-      expect([exit, stderr]).toEqual([
-        77,
-        expect.stringMatching(/only root may read .*\n.*sudo ha/),
-      ]);
+      expect([exit, stderr]).toEqual([77, naming('root', 'sudo ha')]);
     } finally {
       process.seteuid!(0);
     }
@@ -62,17 +41,11 @@ describe('ha replay', () => {
     writeFileSync(file, text.replace('2026-11-20T22:11', '2026-11-20T22:17'));
     const changed = await place.ha(['replay']);
     expect(changed.exit).toBe(1);
-    expect(changed.stdout.split('\n')[0]).toMatch(
-      new RegExp(
-        String.raw`^hash chain broken journal-000000000001\.jsonl:2: record 2 was changed ` +
-          'after it was written: its checksum',
-      ),
+    expect(changed.stdout.split('\n')[0]).toEqual(
+      naming(/^hash chain broken/, 'journal-000000000001.jsonl:2', 'record 2', 'checksum'),
     );
     writeFileSync(file, text.split('\n').toSpliced(1, 1).join('\n'));
-    expect((await place.ha(['replay'])).stdout.split('\n')[0]).toBe(
-      'hash chain broken journal-000000000001.jsonl:2: ' +
-        'missing or repeated records: expected record 2, found 3',
-    );
+    expect((await place.ha(['replay'])).stdout.split('\n')[0]).toMatchSnapshot();
     // A crash leaves a line that is incomplete, and nobody has changed anything.
     writeFileSync(file, text.slice(0, -20));
     expect((await place.ha(['replay'])).stdout).not.toContain('hash chain');
@@ -81,15 +54,7 @@ describe('ha replay', () => {
   test('shows with --all what was known then, and gives the same as JSON', async () => {
     const place = new Place();
     journal(place, [{}]);
-    expect((await place.ha(['replay', '--all'])).stdout).toMatchInlineSnapshot(`
-      "this version confirms the recorded decision in 1 of 1 cases (/tmp/ha/state/journal)
-
-      2026-11-20T22:10:00.000Z  node2  web  node1  take P1 outside-sees-us (D4)  same
-        node1 is silent and our links have carrier
-        hb#1  last heard 5.2 s before the decision
-
-      "
-    `);
+    expect((await place.ha(['replay', '--all'])).stdout).toMatchSnapshot();
     const {stdout} = await place.ha(['replay', '--json']);
     expect(JSON.parse(stdout)).toMatchObject({
       corruptCount: 0,
@@ -103,7 +68,7 @@ describe('ha replay', () => {
     journal(place, [{}]);
     const other = await place.ha(['replay', '--service', 'db']);
     expect(other.exit).toBe(0);
-    expect(other.stdout).toContain('no decision about a takeover is recorded');
+    expect(other.stdout).toMatchSnapshot();
     expect((await place.ha(['replay', '--limit', '0'])).exit).toBe(2);
   });
 

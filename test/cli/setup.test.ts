@@ -12,13 +12,7 @@ describe('ha init', () => {
     const place = new Place();
     const {exit, stdout} = await place.ha(['init', '--nodes', 'node1 node2']);
     expect(exit).toBe(0);
-    expect(stdout).toMatchInlineSnapshot(`
-      "/tmp/ha/conf/secret.key: made
-      /tmp/ha/conf/cluster.conf: made
-      Next, on this machine: ha check
-      Then let each other machine join: ha invite
-      "
-    `);
+    expect(stdout).toMatchSnapshot();
     const keys = await readKeyFile(`${place.env['HA_CONF']!}/secret.key`);
     expect(keys).toMatchObject({ok: true});
     expect(statSync(`${place.env['HA_CONF']!}/secret.key`).mode & 0o777).toBe(0o600);
@@ -77,13 +71,7 @@ describe('ha init where nothing may be written', () => {
     const denied = Object.assign(new Error("EACCES: permission denied, mkdir '/etc/ha'"), {
       code: 'EACCES',
     });
-    expect(initFailure('/etc/ha', denied)).toEqual({
-      exit: 77,
-      text:
-        'ha: can not write to /etc/ha: ' +
-        "EACCES: permission denied, mkdir '/etc/ha'\n" +
-        'Run this command as root, or choose a writable directory with --conf.\n',
-    });
+    expect(initFailure('/etc/ha', denied)).toMatchSnapshot({exit: 77});
     expect(initFailure('/etc/ha', new Error('ENOSPC: disk\u001b full'))).toEqual({
       exit: 1,
       text: 'ha: ENOSPC: disk\\x1b full\n',
@@ -96,53 +84,14 @@ describe('ha check', () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(0);
-    expect(stdout).toMatchInlineSnapshot(`
-      "/tmp/ha/conf: 0 errors, 0 warnings, 0 notes
-
-      grade C: a takeover assumes that the silent node has stopped its services in time
-      split   The daemon of a node dies and does not start again: web may run twice.
-      split   A node hangs for a long time, then continues: web may run twice. Only
-              class "data", with a watchdog or fencing, prevents this.
-
-      service  class      grade  needs  has  by          takeover, at worst
-      web      exclusive  C      P2     P2   disk lease  15.009s
-
-      rules   7 OK, 0 WARN, 0 REFUSED; 9 of I1-I16 do not apply
-      least   I2 hb#3: 8s >= 3 x 2s + 2 x 1s, slack 0 ms
-
-      each rule in detail:   ha check --all
-      each fault in detail:  ha timeline web
-      "
-    `);
+    expect(stdout).toMatchSnapshot();
   });
 
   test('with --all prints each rule in numbers, and why the others do not apply', async () => {
     const place = await initialised();
     const {exit, stdout} = await place.ha(['check', '--all']);
     expect(exit).toBe(0);
-    expect(stdout.slice(stdout.indexOf('\nrule'))).toMatchInlineSnapshot(`
-      "
-      rule  of            in numbers                           slack
-      I1    hb#1          5s >= 3 x 1s + 50ms + 1s             950 ms   OK
-      I2    hb#3          8s >= 3 x 2s + 2 x 1s                0 ms     OK
-      I3    hb#3          8s >= 2s + 6 x 1s                    0 ms     OK
-      I4    hb#3 and web  8s - 1s >= 2s + 2 x 1s               3000 ms  OK
-      I5    hb#3          9.009s x 0.9995 >= 8s x 1.0005 + 1s  0 ms     OK
-      I7    cluster       3.05s >= 2 x 1s + 50ms + 1s          0 ms     OK
-      I13   hb#1          5s >= 3 x 1s + 2 x 50ms + 1s         900 ms   OK
-      I6    n/a: no watchdog is configured
-      I8    n/a: this cluster does not use leases from etcd or from a node majority
-      I9    n/a: no fencing is configured
-      I10   n/a: no fencing is configured
-      I11   n/a: no fencing is configured
-      I12   n/a: no etcd is configured
-      I14   n/a: applies only if both a disk lease and a watchdog are configured
-      I15   n/a: heartbeats are ordered by counters, not by the wall clock
-      I16   n/a: disk I/O times out after 1s; ha can not check that multipath fails over before then
-
-      each fault in detail:  ha timeline web
-      "
-    `);
+    expect(stdout.slice(stdout.indexOf('\nrule'))).toMatchSnapshot();
   });
 
   test('shows the rule that a refused configuration breaks, and gives no grade', async () => {

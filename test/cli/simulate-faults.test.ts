@@ -70,12 +70,7 @@ describe('a fault played on a configuration', () => {
     await expect(outcomeOf(down.stdout)).toMatchFileSnapshot('simulated/down.txt');
     const twice = await configured().ha(['simulate', '--cut', 'all=30s', '--during', '2m']);
     expect(twice.exit).toBe(1);
-    expect(outcomeOf(twice.stdout)).toMatchInlineSnapshot(`
-      "
-      simulated state after 2m; your cluster was not touched:
-      web: node1 -> node2, on two nodes for 26.221s
-      "
-    `);
+    expect(outcomeOf(twice.stdout)).toMatchSnapshot();
   });
 
   test('in the power switch, or in what node2 pings, keeps the service down', async () => {

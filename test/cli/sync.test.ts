@@ -35,7 +35,7 @@ describe('ha sync', () => {
       exchange.reply({kind: 'end', exit: 0, text: 'node2: already has the same files', data: null}),
     );
     const outcome = await place.ha(line, {programName});
-    expect(outcome).toEqual({exit: 0, stdout: 'node2: already has the same files\n', stderr: ''});
+    expect(outcome).toMatchSnapshot({exit: 0});
     expect(daemon.requests).toEqual([{...asked, ...expected}]);
   });
 

@@ -22,112 +22,11 @@ const page = (name: string): string =>
 
 describe('help', () => {
   test('of everything is one calm page', () => {
-    expect(overviewHelp(commands)).toMatchInlineSnapshot(`
-      "  ha status               is everything in order?
-        ha explain web          why does web run where it does, or why is it down?
-        ha switch web           move web to the other node
-        ha freeze web --for 2h  no automatic actions for two hours
-
-      Look
-        status [SVC]            show the state of the cluster or of one service
-        monitor                 show the live status; press q to quit
-        hb                      show the heartbeat links, in both directions
-        explain SVC             say why a service runs on its node, or why it is down
-        events                  show the journal, newest event last
-        history SVC             show the journal of one service
-        schedule [SVC]          show the last and next run of tasks and sync jobs
-        metrics                 print the state as Prometheus metrics
-
-      Act
-        start SVC               start a service on the best node
-        stop SVC                stop a service, and keep it stopped
-        restart SVC             restart a service on the node where it runs
-        switch SVC              move a service to another node
-        run SVC TASK            run a task now
-        sync VERB SVC           replicate a service's files, data or array volumes
-        dr ACTION [SVC]         disaster recovery: copies, tests, failover
-        takeover SVC            take over a service from a node that does not answer
-        clear SVC               forget a failure, and try again
-
-      Maintain
-        freeze [SVC]            pause automatic actions for a service, node or cluster
-        unfreeze [SVC]          end a freeze
-        freeze-stop SVC         stop and freeze a service on one node
-        freeze-start SVC        start a service on one node, and freeze it
-        drain [NODE]            move all services away from a node
-        undrain [NODE]          let a node run services again
-        confirm-dead NODE       confirm that a silent node is off
-        fence NODE              power off another node, and verify that it is off
-        daemon [ACTION]         run, stop or reload the daemon
-
-      Set up
-        init                    create secret.key and cluster.conf
-        invite                  let another machine join this cluster
-        join HOST [CODE]        fetch the key and configuration of a cluster
-        witness [ACTION] [WORD] use a third machine as tie-breaker for two nodes
-        import KIND [PATH]      convert the configuration of another cluster manager
-        check                   check and grade the configuration
-        array ACTION ARRAY      test the connection to a storage array
-        proxy [ACTION] [FILE]   relay commands from hosts to storage arrays
-        web [ACTION] [WORD] [WORD]
-                                serve HTTP for load balancers and browsers
-        alert [ACTION] [WORD]   send test alerts, or list recent alerts
-        timeline [SVC]          forecast what each fault would do to the services
-        config ACTION [SVC] [KEY]
-                                read and change service files
-        demo                    demonstrate a two-node failover on this machine
-        carp ACTION INTERFACE   show which host is master of each CARP address
-        hook SOURCE [EVENT] [WORD] [WORD] [WORD]
-                                pass a devd, udev, hastd or DRBD event to the daemon
-        report                  collect status, journal and configuration for support
-        completion SHELL        print a completion script for bash, zsh or fish
-        help [COMMAND]          list the commands, or explain one command
-        simulate [FILE]         simulate faults in memory
-        drill                   cause a real fault, and check how the cluster reacts
-        replay [FILE]           re-check the takeover decisions in the journal
-        version                 show the versions of the client and the daemon
-
-      As OpenHA
-        service, hb, openha     OpenHA's commands, with the same output
-
-      Details of a command: ha help COMMAND
-      "
-    `);
+    expect(overviewHelp(commands)).toMatchSnapshot();
   });
 
   test('of a command begins with its examples', () => {
-    expect(commandHelp(findCommand('freeze')!)).toMatchInlineSnapshot(`
-      "ha freeze: pause automatic actions for a service, node or cluster
-
-        ha freeze web --for 2h --why "new disk"  freeze web on all nodes
-        ha freeze web --settled                  let starts and takeovers finish, then
-                                                 freeze web
-        ha freeze --node node2                   freeze node2 and the services on it
-        ha freeze --all                          freeze the whole cluster
-
-      Usage: ha freeze [SVC] [options]
-
-        --json                print JSON, for scripts
-        -n, --node NODE       send the command to this node
-        --wait[=TIME]         wait at most this long for the result; default: no limit
-        --no-wait             do not wait for the result; exit with code 75
-        --dry-run             show what would be done, and do nothing
-        --for TIME            end automatically after this time, such as 2h
-        --why TEXT            your reason for the action; ha status shows it
-        --all                 show everything. With freeze: the whole cluster. With
-                              drill: every fault
-        -y, --yes             do not ask for confirmation; needed in scripts
-        --settled             let starts and takeovers finish before freezing
-
-        --conf DIR            configuration directory (HA_CONF)
-        --state DIR           state directory (HA_STATE)
-        --run DIR             directory of the control socket (HA_RUN)
-        --nodename NAME       name of this node (HA_NODE); default: uname -n
-        -h, --help            show this help
-
-      Exit codes: docs/exit-codes.md
-      "
-    `);
+    expect(commandHelp(findCommand('freeze')!)).toMatchSnapshot();
   });
 
   test('fits 80 columns everywhere', () => {

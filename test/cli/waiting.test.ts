@@ -34,12 +34,7 @@ describe('waiting', () => {
       answerDone(request, exchange);
     });
     const {stderr} = await place.ha(['restart', 'web'], {terminal: true});
-    expect(stderr.split('\r\u001b[K')).toEqual([
-      '',
-      'restart web on node1: stop app#1 (1/2) begin, 0.0 s (Ctrl-C only stops waiting)',
-      'restart web on node1: start app#1 (2/2) begin, 0.0 s (Ctrl-C only stops waiting)',
-      '',
-    ]);
+    expect(stderr.split('\r\u001b[K')).toMatchSnapshot();
   });
 
   test('ends with 75 when --wait has run out; the order goes on', async () => {
@@ -47,9 +42,7 @@ describe('waiting', () => {
     await serve(place, healthy(), takeWhile('stop app#1 (1/1) begin'));
     const {exit, stdout} = await place.ha(['restart', 'web', '--wait=50ms']);
     expect(exit).toBe(75);
-    expect(stdout).toBe(
-      'restart web on node1 is still running; follow it with: ha events -f --service web\n',
-    );
+    expect(stdout).toMatchSnapshot();
   });
 
   test('ends with 75 at Ctrl-C; the order goes on', async () => {
@@ -105,10 +98,8 @@ describe('waiting', () => {
     const place = new Place();
     const daemon = await serve(place, healthy(), takeWhile());
     const {exit, stderr} = await place.ha(['stop', 'web', '--wait=50ms']);
-    expect([exit, stderr]).toEqual([
-      1,
-      'ha: stop web on node1: skipped, because the previous step is still running\n',
-    ]);
+    expect(exit).toBe(1);
+    expect(stderr).toMatchSnapshot();
     await eventually(() => expect(orders(daemon)).toEqual(['node2: freeze-stop']));
   });
 

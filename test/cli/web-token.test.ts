@@ -15,9 +15,7 @@ test('a token is printed once, and the file has only its checksum', async () => 
   const {ha, file} = await place();
   const {exit, stdout, stderr} = await ha(['web', 'token', 'add', 'alice', '--role', 'operate']);
   expect(exit).toBe(0);
-  expect(stderr).toBe(
-    'This token gives alice the role "operate". Save it now: it is not shown again.\n',
-  );
+  expect(stderr).toMatchSnapshot();
   const token = stdout.trim();
   expect(readFileSync(file, 'utf8')).not.toContain(token);
   expect(await holderOf(file, token)).toMatchObject({value: {name: 'alice', role: 'operate'}});

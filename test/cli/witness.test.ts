@@ -57,7 +57,7 @@ test('the daemon reads a renewed code, although cluster.conf stays the same', as
     const answer = codeFor(address, authority);
     const {exit, stdout, stderr} = await ha(['witness', 'use'], {terminal: true, answer});
     expect([exit, stderr]).toEqual([0, 'Code: ']);
-    expect(stdout).toContain('the daemon has read the new configuration');
+    expect(stdout).toMatchSnapshot();
     expect(requests.filter(({op}) => op === 'reload')).toHaveLength(count);
     texts.push(
       ['cluster.conf', 'witness.pem'].map((name) => readFileSync(`${conf}/${name}`, 'utf8')),

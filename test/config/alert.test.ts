@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 import {accept, parse, twoLinks} from './support.ts';
 
 const conf = (text: string) => ({'cluster.conf': `${twoLinks}[alert#1]\n${text}`});
@@ -39,9 +40,7 @@ test.each([
 
 test('a wrong sender is reported at its own line', () => {
   const {findings} = parse(conf('mail = root\nfrom = <ha>\n'));
-  expect(findings).toMatchObject([
-    {message: expect.stringMatching(/^the key "from" must be an address/)},
-  ]);
+  expect(findings).toMatchObject([{code: 'HA_CONF_BAD_VALUE', message: naming('"from"')}]);
 });
 
 test('no finding repeats a password', () => {

@@ -83,7 +83,7 @@ describe('taking a key away', () => {
   });
 
   it('says so where there is none', () => {
-    expect(unset(file, 'app#1.stop')).toBe('HA_CONF_NO_SUCH_KEY: the file has no key app#1.stop');
+    expect(unset(file, 'app#1.stop')).toMatchSnapshot();
   });
 });
 

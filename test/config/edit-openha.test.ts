@@ -6,6 +6,7 @@ import {
   removeMonitorLine,
   removeService,
 } from '../../src/config/edit-openha.ts';
+import {naming} from '../naming.ts';
 import {openhaFiles} from './support.ts';
 
 const services = openhaFiles['services']!;
@@ -101,10 +102,7 @@ describe('hb -a and -r', () => {
       error: {code: 'HA_CONF_NO_SUCH_LINE'},
     });
     expect(removeMonitorLine(monitor, ['node1'])).toMatchObject({
-      error: {
-        code: 'HA_CONF_MONITOR_LINE',
-        message: '2 lines begin with "node1"; give more options to select one',
-      },
+      error: {code: 'HA_CONF_MONITOR_LINE', message: naming('2 lines', '"node1"')},
     });
   });
 });

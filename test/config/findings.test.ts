@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {configCodes, type ConfigCode} from '../../src/config/codes.ts';
 import {collectFindings} from '../../src/config/findings.ts';
 import type {HostFacts} from '../../src/config/host-facts.ts';
+import {naming} from '../naming.ts';
 import {sectionRows} from './section-rows.ts';
 import {openhaFiles, parse, render, twoLinks, webService, withDisk, type Texts} from './support.ts';
 import {scriptRows} from './script-rows.ts';
@@ -488,7 +489,7 @@ describe('each finding', () => {
     expect(findings.filter(({severity}) => severity === 'error')).toHaveLength(1);
     expect(findings.at(-1)).toMatchObject({
       code: 'HA_CONF_MORE_FINDINGS',
-      message: '300 more findings are not shown: ha shows at most 200 findings of each severity',
+      message: naming(300, 200),
     });
   });
 

@@ -23,30 +23,7 @@ creds = {
 
 describe('the file of the proxy of OpenSVC', () => {
   it('becomes ours, with the same rules', () => {
-    expect(fromPython(theirs, 'config.py')).toEqual({
-      ok: true,
-      value: `[proxy]
-certificate = /srv/proxy/server.crt
-key = /srv/proxy/server.key
-access_log = /srv/proxy/access.log
-error_log = /srv/proxy/error.log
-# After it starts, the proxy runs as the user below. That user must be able to read the files named in this configuration.
-#user = arrayproxy
-
-[array#box1.example]
-type = hp3par
-method = cli
-cli = /opt/3PAR/bin/cli
-pwf = /srv/proxy/box1.pwf
-
-[allow#1]
-service = web.example
-uuid = 3b2c-1 3b2c-2
-array = box1.example
-commands = showrcopy groups RCG.WEB
-  | showrcopy links
-`,
-    });
+    expect(fromPython(theirs, 'config.py')).toMatchSnapshot({ok: true});
   });
 
   it.each([

@@ -53,66 +53,24 @@ empty =
   it('reports what stands twice and keeps the first', () => {
     const {sections, findings} = read('[a]\nx=1\nX=2\nx@N1=3\nx@n1=4\n[a]\nx=5\n');
     expect(sections).toEqual({a: ['2 x=1', '4 x@N1=3']});
-    expect(findings).toMatchInlineSnapshot(`
-      "x.conf:3: error HA_CONF_DUPLICATE_KEY
-        the key "x" is already set in line 2
-        -> Keep one of the keys.
-      x.conf:5: error HA_CONF_DUPLICATE_KEY
-        the key "x@n1" is already set in line 4
-        -> Keep one of the keys.
-      x.conf:6: error HA_CONF_DUPLICATE_SECTION
-        the section [a] is already defined in line 1
-        -> Keep one of the sections."
-    `);
+    expect(findings).toMatchSnapshot();
   });
 
   it('gives the keys below a broken header to nobody', () => {
     const {sections, findings} = read('x=0\n[a]\nx=1\n[b\nx=2\n[]\nx=3\nnonsense\n');
     expect(sections).toEqual({a: ['3 x=1']});
-    expect(findings).toMatchInlineSnapshot(`
-      "x.conf:1: error HA_CONF_SYNTAX
-        the key "x" is not inside a section
-        -> Write the line "[cluster]" or "[DEFAULT]" above it.
-      x.conf:4: error HA_CONF_SYNTAX
-        expected "[section]", found "[b"
-        -> Write "key = value", "[section]" or "# comment".
-      x.conf:6: error HA_CONF_SYNTAX
-        expected "[section]", found "[]"
-        -> Write "key = value", "[section]" or "# comment".
-      x.conf:8: error HA_CONF_SYNTAX
-        expected "key = value", found "nonsense"
-        -> Write "key = value", "[section]" or "# comment"."
-    `);
+    expect(findings).toMatchSnapshot();
   });
 
   it('skips lines with control characters and lines without end, and goes on', () => {
     const {sections, findings} = read(`\uFEFF[a]\nx=\u0000\ny=${'y'.repeat(3_000)}\nz=\t1\n`);
     expect(sections).toEqual({a: ['4 z=1']});
-    expect(findings).toMatchInlineSnapshot(`
-      "x.conf:2: error HA_CONF_BAD_CHARACTER
-        the line contains the control character 0x00 in column 3
-        -> Remove the character. You can keep tabs and spaces.
-      x.conf:3: error HA_CONF_LINE_TOO_LONG
-        the line is too long: 3002 characters (limit: 2048)
-        -> Split the line, and indent its second part."
-    `);
+    expect(findings).toMatchSnapshot();
   });
 
   it('does not read a file beyond its limits', () => {
-    expect(read('x'.repeat(600_000)).findings).toMatchInlineSnapshot(
-      `
-      "x.conf:0: error HA_CONF_FILE_TOO_LARGE
-        expected at most 524288 bytes, found 600000
-        -> Check that this is really a configuration file, and not a log or other data."
-    `,
-    );
-    expect(read('\n'.repeat(20_000)).findings).toMatchInlineSnapshot(
-      `
-      "x.conf:0: error HA_CONF_TOO_MANY
-        the file has too many lines: 20000 (limit: 10000)
-        -> Reduce the number of entries."
-    `,
-    );
+    expect(read('x'.repeat(600_000)).findings).toMatchSnapshot();
+    expect(read('\n'.repeat(20_000)).findings).toMatchSnapshot();
     const many = Array.from({length: 600}, (_, index) => `[s${index}]\nx=${index}\n`).join('');
     const {sections, findings} = read(many);
     expect(Object.keys(sections)).toHaveLength(512);

@@ -19,11 +19,7 @@ describe('the limits', () => {
   it('allow 1,024 services and refuse one more', () => {
     expect(accept({...openhaFiles, services: lines(1_024)}).services).toHaveLength(1_024);
     const {findings} = parse({...openhaFiles, services: lines(1_025)});
-    expect(render(findings)).toMatchInlineSnapshot(`
-      "services:1025: error HA_CONF_TOO_MANY
-        too many services: 1025 (limit: 1024)
-        -> Reduce the number of entries."
-    `);
+    expect(render(findings)).toMatchSnapshot();
     const web = {name: 'x', script: '/x', primary: 'node1', secondary: 'node2', check: '/bin/true'};
     expect(addService(lines(1_024), web)).toMatchObject({error: {code: 'HA_CONF_TOO_MANY'}});
   });
@@ -41,11 +37,7 @@ describe('the limits', () => {
       'web.d/': '',
       ...(Object.fromEntries(launchers) as Record<string, string>),
     });
-    expect(render(findings)).toMatchInlineSnapshot(`
-      "web.d:0: error HA_CONF_TOO_MANY
-        too many launchers: 129 (limit: 128)
-        -> Reduce the number of entries."
-    `);
+    expect(render(findings)).toMatchSnapshot();
   });
 
   it('keep a finding about many services short', () => {
@@ -53,14 +45,7 @@ describe('the limits', () => {
       'cluster.conf': `${twoLinks}[hb#3]\ntype = multicast\n`,
       'services': lines(5),
     });
-    expect(render(findings)).toMatchInlineSnapshot(`
-      "services:1: warning HA_CONF_PROOF_MISSING
-        a takeover of s0, s1, s2 and 2 more (class exclusive) needs proof that the failed
-        node has stopped its services (P2). This configuration can prove only that the
-        node that takes over has working network links (P1)
-        -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
-           also needs watchdogs."
-    `);
+    expect(render(findings)).toMatchSnapshot();
   });
 });
 
@@ -72,15 +57,7 @@ describe('what is known and not used', () => {
       'web.conf': `${webService}disable@drpnodes = yes\n`,
     });
     expect(config).not.toBeNull();
-    expect(render(findings)).toMatchInlineSnapshot(`
-      "logfacility:0: note HA_CONF_NOT_USED
-        logfacility is not used: the daemon logs to standard output
-        -> No action is needed.
-      web.conf:8: note HA_CONF_NOT_USED
-        "disable@drpnodes" has no effect: no node matches @drpnodes, because the key
-        "drpnodes" in [DEFAULT] is missing or empty
-        -> No action is needed."
-    `);
+    expect(render(findings)).toMatchSnapshot();
   });
 });
 

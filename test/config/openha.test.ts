@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest';
+import {naming} from '../naming.ts';
 import {accept, openhaFiles, parse, render} from './support.ts';
 
 describe("OpenHA's own files", () => {
@@ -28,7 +29,7 @@ describe("OpenHA's own files", () => {
       expect(findings.find(({severity}) => severity === 'error')).toMatchObject({
         file: 'services',
         line: 1,
-        message: `this line lists the nodes node1 node2, but ${own} lists node2 node1`,
+        message: naming('node1 node2', own, 'node2 node1'),
       });
     });
   });
@@ -234,23 +235,7 @@ describe("OpenHA's own files", () => {
       monitor: `node1 net eth0\n${openhaFiles['monitor']!}node1 serial /dev/ttyS0 10\n`,
       services: `web /opt/web node1\n${openhaFiles['services']!}`,
     });
-    expect(render(findings)).toMatchInlineSnapshot(`
-      "monitor:1: error HA_CONF_MONITOR_LINE
-        expected NODE net IFACE ADDR PORT TIMEOUT, found "node1 net eth0"
-        -> Write "NODE net IFACE GROUP PORT TIMEOUT", "NODE unicast IFACE ADDR PORT
-           TIMEOUT", "NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".
-      monitor:6: error HA_CONF_MONITOR_LINE
-        expected the heartbeat type (net, unicast, dio or disk) after the node name, found
-        "node1 serial /dev/ttyS0 10"
-        -> Write "NODE net IFACE GROUP PORT TIMEOUT", "NODE unicast IFACE ADDR PORT
-           TIMEOUT", "NODE dio DEVICE BLOCK TIMEOUT" or "NODE disk DEVICE BLOCK TIMEOUT".
-      nodes:2: error HA_CONF_NODES_LINE
-        expected one node name, found "node2 node3"
-        -> Write one node name per line, as "uname -n" prints it.
-      services:1: error HA_CONF_SERVICES_LINE
-        expected NAME SCRIPT PRIMARY SECONDARY CHECK_SCRIPT, found "web /opt/web node1"
-        -> Write "NAME SCRIPT PRIMARY SECONDARY CHECK_SCRIPT", separated by tabs."
-    `);
+    expect(render(findings)).toMatchSnapshot();
   });
 
   it('come in besides the heartbeats of cluster.conf', () => {
@@ -354,16 +339,9 @@ node2 unicast eth1 10.0.0.1 2000 10
       nodes: 'node1\nnode2\nnode3\n',
       monitor: 'node1 unicast eth0 10.0.0.2 1000 10\n',
     });
-    expect(findings.find(({file}) => file === 'monitor')).toMatchInlineSnapshot(`
-      {
-        "code": "HA_CONF_MONITOR_LINE",
-        "file": "monitor",
-        "hint": "Replace these lines with an [hb#N] section in cluster.conf. In it, write type = unicast, and address@NODE = ADDRESS for each node.",
-        "line": 1,
-        "message": "unicast lines work only with two nodes, but the cluster has 3",
-        "severity": "error",
-      }
-    `);
+    expect(findings.find(({file}) => file === 'monitor')).toMatchSnapshot({
+      code: 'HA_CONF_MONITOR_LINE',
+    });
   });
 
   it('are completed by [service#NAME] of cluster.conf', () => {

@@ -65,21 +65,7 @@ function copiesOnly(text: string): ServiceConfig {
 
 describe('the failover pair of the getting started guide', () => {
   it('is understood, comments and all', () => {
-    expect(own('p26.opensvc.com.env', pair)).toMatchInlineSnapshot(`
-      "p26.opensvc.com.env:1: warning HA_CONF_PROOF_MISSING
-        a takeover of p26.opensvc.com (class data) needs proof that the failed node was
-        reset or is off (P3). This configuration can prove only that the node that takes
-        over has working network links (P1)
-        -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
-           also needs watchdogs.
-      p26.opensvc.com.env:4: note HA_CONF_NOT_USED
-        autostart_node is not used by this version: the first node in the key "nodes" is
-        preferred
-        -> No action is needed if autostart_node is the first node in the key "nodes".
-      p26.opensvc.com.env:30: note HA_CONF_NOT_USED
-        [hb#0] is not used by this version
-        -> No action is needed."
-    `);
+    expect(own('p26.opensvc.com.env', pair)).toMatchSnapshot();
   });
 
   it('is read on each node as it is meant', () => {

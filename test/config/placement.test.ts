@@ -2,6 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {isPlacedByLoad, plainPlacement} from '../../src/config/placement.ts';
+import {naming} from '../naming.ts';
 import {accept, parse, render, twoLinks} from './support.ts';
 
 const file = (lines = ''): string =>
@@ -87,7 +88,7 @@ describe('the placement of a service', () => {
   });
 
   test('does not suggest the name that it has just refused', () => {
-    expect(errors({web: 'hard_affinity = web\n'})).toContain('-> Correct the name, or remove it.');
+    expect(errors({web: 'hard_affinity = web\n'})).toMatchSnapshot();
   });
 });
 
@@ -113,7 +114,7 @@ describe('who may and who goes first', () => {
 
   test('rollback = no is told to have no effect, rollback = yes has nothing to tell', () => {
     const told = (lines: string) => render(parse(texts({web: lines})).findings);
-    expect(told('rollback = false\n')).toContain('a start that fails is always undone');
+    expect(told('rollback = false\n')).toEqual(naming(/HA_CONF_NOT_USED\n +rollback /));
     expect(told('rollback = true\npriority = 10\n')).not.toContain('rollback');
   });
 });

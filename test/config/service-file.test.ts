@@ -331,30 +331,7 @@ type = ext3
 [hb#0]
 type = OpenHA
 `;
-    expect(complaints(text)).toMatchInlineSnapshot(`
-      "web.conf:1: warning HA_CONF_PROOF_MISSING
-        a takeover of web (class data) needs proof that the failed node was reset or is
-        off (P3). This configuration can prove only that the node that takes over has
-        working network links (P1)
-        -> Add fencing, a disk heartbeat or an arbitrator. Without fencing, class data
-           also needs watchdogs.
-      web.conf:4: note HA_CONF_NOT_USED
-        autostart_node is not used by this version: the first node in the key "nodes" is
-        preferred
-        -> No action is needed if autostart_node is the first node in the key "nodes".
-      web.conf:6: error HA_CONF_MISSING_KEY
-        [ip#0] lacks the key "ipdev"
-        -> Write ipdev = eth0.
-      web.conf:10: error HA_CONF_MISSING_KEY
-        [fs#0] lacks the key "dev"
-        -> Write dev = /dev/vg1/lv1.
-      web.conf:10: error HA_CONF_MISSING_KEY
-        [fs#0] lacks the key "mnt"
-        -> Write mnt = /srv/data.
-      web.conf:12: note HA_CONF_NOT_USED
-        [hb#0] is not used by this version
-        -> No action is needed."
-    `);
+    expect(complaints(text)).toMatchSnapshot();
   });
 
   it('says what is wrong with a key, once, with what to write', async () => {
@@ -398,13 +375,7 @@ nodes@node1 = node1
 
   it('refuses an app that could never be started', () => {
     const head = '[DEFAULT]\nnodes = node1 node2\n';
-    expect(complaints(`${head}[app#1]\nscript = /opt/x\n`)).toMatchInlineSnapshot(
-      `
-      "web.conf:3: error HA_CONF_NO_START
-        [app#1] has neither a start nor a stop command
-        -> Write start = yes, stop = yes."
-    `,
-    );
+    expect(complaints(`${head}[app#1]\nscript = /opt/x\n`)).toMatchSnapshot();
     expect(complaints(`${head}[app#1]\nstart = yes\n`)).toMatchInlineSnapshot(
       `
       "web.conf:3: error HA_CONF_MISSING_KEY

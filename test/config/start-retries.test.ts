@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import type {ServiceConfig} from '../../src/config/types.ts';
+import {naming} from '../naming.ts';
 import {openhaFiles, parse, render, webService, withDisk} from './support.ts';
 
 function read(...lines: readonly string[]): {
@@ -31,7 +32,9 @@ describe('what follows a start that failed', () => {
     expect(read('failure_memory = 0').pace).toEqual({retry: undefined, failureMemoryMs: 0});
     const {pace, said} = read('failure_memory = 30s', 'retry_delay = 5s');
     expect(pace).toEqual({retry: undefined, failureMemoryMs: 30_000});
-    expect(said).toContain('retry_delay has no effect, because failure_memory is set');
+    expect(said).toEqual(
+      naming('web.conf:3: note HA_CONF_NOT_USED', 'retry_delay', 'failure_memory'),
+    );
   });
 
   it('can be written for a service of OpenHA', () => {

@@ -84,11 +84,7 @@ mode@node3 = off
       const {inequalities} = read({'cluster.conf': text, 'web.conf': webService});
       return inequalities.filter((one) => !one.holds).map(({id, remedy}) => `${id} ${remedy}`);
     };
-    expect(broken('11s')).toEqual([
-      'I4 The lease is too short for the stop time of the service. ' +
-        'If no peer is reachable, one slow lease renewal would make ha stop the service. ' +
-        'Write lease = 14s.',
-    ]);
+    expect(broken('11s')).toMatchSnapshot();
     expect(broken('14s')).toEqual([]);
   });
 

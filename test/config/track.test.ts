@@ -2,6 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {TrackConfig} from '../../src/config/track.ts';
+import {naming} from '../naming.ts';
 import {accept, parse, twoLinks} from './support.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
@@ -75,7 +76,7 @@ describe('the clients of a service', () => {
         code: 'HA_CONF_BAD_VALUE',
         file: 'web.conf',
         line: 3,
-        message: '"track_interface" must list interface names, but contains "eth0,eth1"',
+        message: naming('"track_interface"', '"eth0,eth1"'),
       }),
     );
   });

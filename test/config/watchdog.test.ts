@@ -5,6 +5,7 @@ import {inequalities} from '../../src/config/rules.ts';
 import type {ClusterConfig, WatchdogConfig} from '../../src/config/types.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {accept, withDisk} from './support.ts';
 
 type Key = keyof typeof watchdogKeys;
@@ -46,8 +47,8 @@ describe('the watchdogs of two nodes', () => {
     const numbers = rows.map(({subject, numbers: text}) => `${subject}: ${text}`);
     expect(numbers).toEqual([
       expect.stringMatching(`^hb#3: .*${lease}s`),
-      expect.stringContaining(`hb#3 and the watchdog of node1: `),
-      expect.stringContaining(`hb#3 and the watchdog of node2: `),
+      naming('hb#3', 'watchdog', 'node1'),
+      naming('hb#3', 'watchdog', 'node2'),
       'node1: 9s - 9s / 3 >= 1s',
       'node2: 6s - 6s / 3 >= 1s',
     ]);

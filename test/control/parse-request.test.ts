@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
 import {parseRequest} from '../../src/control/parse-request.ts';
+import {naming} from '../naming.ts';
 
 const base = {v: 1, id: 7, node: null, actor: 'root@pts/1'};
 const freeze = {by: '', why: 'disk swap', since: '', untilMs: 7_200_000, until: null};
@@ -176,7 +177,7 @@ describe('a request', () => {
   test('that is no JSON is refused with its beginning', () => {
     expect(parseRequest('GET / HTTP/1.1')).toMatchObject({
       ok: false,
-      error: {message: 'expected one JSON object per line, found "GET / HTTP/1.1"'},
+      error: {message: naming('JSON', '"GET / HTTP/1.1"')},
     });
   });
 
@@ -184,9 +185,11 @@ describe('a request', () => {
     const line = '{"v":1,"id":1,"node":null,"actor":"","op":"view","__proto__":{"op":"reload"}}';
     expect(parseRequest(line)).toMatchObject({
       ok: false,
-      error: {message: 'request: "__proto__" is not a known field'},
+      error: {message: naming('"__proto__"', 'field')},
     });
-    expect(message({...base, op: 'constructor'})).toContain('op: expected one of');
+    expect(message({...base, op: 'constructor'})).toEqual(
+      naming('op: ', 'view, plan', '"constructor"'),
+    );
     expect(message(JSON.parse('{"v":1,"__proto__":{"id":1,"op":"view"}}'))).toContain('expected');
   });
 

@@ -84,7 +84,7 @@ describe('the forecast of a fault', () => {
     const cut = faultOf(twoLinks + fences, 'network-cut');
     expect(cut.summary).toBe('It stays on node1, which switches node2 off.');
     const off = faultOf(twoLinks + fences, 'daemon-crash').moments.map(({text}) => text);
-    expect(off).toContain('switched off, with all its services');
+    expect(off).toMatchSnapshot();
   });
 
   it.each([twoLinks, withDisk, withWatchdog])('takes as long as `ha check` says', (text) => {
@@ -102,41 +102,13 @@ describe('the forecast of a fault', () => {
     const lines = moments.map(({fromMs, untilMs, node, text}) =>
       wrap(text, `${fromMs} to ${untilMs} ${node} `).join('\n'),
     );
-    expect([...lines, ...wrap(summary, '')]).toMatchInlineSnapshot(`
-      [
-        "0 to 0 node2 refuse: the other node is alive",
-        "1850 to 4000 node1 stops web: its lease is about to expire",
-        "1850 to 304000 node1 web has stopped",
-        "3948 to 5053 node2 refuse: the other node still writes heartbeats to the shared disk",
-        "4997 to 11006 node2 wait: the other node's disk lease has not expired yet",
-        "5000 to 8000 node1 its lease for web expires",
-        "7946 to 14017 node2 take: the disk lease of the other node has expired, so that node
-                          must have stopped the service",
-        "7946 to 15017 node2 records the decision, then starts web",
-        "It starts on node2 after 7.946s to 15.017s and also runs on node1 if a stop takes",
-        "longer than 4s. A stop may take up to 5m. Set a lower stop_timeout, or a lease of at",
-        "least twice the stop_timeout.",
-      ]
-    `);
+    expect([...lines, ...wrap(summary, '')]).toMatchSnapshot();
   });
 
   it('says why a service stays down, and what to type', () => {
-    expect(wrap(faultOf(twoLinks, 'power-loss').summary, '')).toMatchInlineSnapshot(`
-      [
-        "It stays down: node1 is silent, but class exclusive needs proof that the failed node",
-        "has stopped its services (P2). There is only the weaker proof P1 (node1 is silent",
-        "and our links have carrier). Once node1 is off, type on node2: ha confirm-dead node1",
-        "--i-have-checked",
-      ]
-    `);
+    expect(wrap(faultOf(twoLinks, 'power-loss').summary, '')).toMatchSnapshot();
     const manual = faultOf(withDisk.replace('name = blue', 'takeover = manual'), 'power-loss');
-    expect(wrap(manual.summary, '')).toMatchInlineSnapshot(`
-      [
-        "It stays down: the disk heartbeat of node1 on hb#3 has not changed for 9.0 s, longer",
-        "than its lease; cluster.conf has takeover = manual, so an operator must decide. Once",
-        "node1 is off, type on node2: ha confirm-dead node1 --i-have-checked",
-      ]
-    `);
+    expect(wrap(manual.summary, '')).toMatchSnapshot();
   });
 
   it('counts a watchdog for less where it may be paused with its machine', () => {

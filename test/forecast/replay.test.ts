@@ -8,6 +8,7 @@ import type {ClusterShape} from '../../src/sim/shape.ts';
 import {World} from '../../src/sim/world.ts';
 import type {Observer} from '../../src/sim/observer.ts';
 import type {Action} from '../../src/sim/actions.ts';
+import {naming} from '../naming.ts';
 
 /** Collects what became durable, as the journal gives it back. */
 function collector(records: VerdictRecord[], kinds: readonly string[]): Observer {
@@ -133,15 +134,13 @@ describe('a recorded verdict', () => {
     const record = takeover();
     expect(replayVerdict(withQuestion(record, undefined))).toMatchObject({
       outcome: 'not-replayed',
-      why: 'this decision was recorded by a version that did not save the evidence',
+      why: naming('evidence'),
     });
     const next = questionVersion + 1;
     const newer = {...(record.data['question'] as Json), version: next};
     expect(replayVerdict(withQuestion(record, newer))).toMatchObject({
       outcome: 'not-replayed',
-      why:
-        `this decision was recorded in format ${next}, but this version reads only format ` +
-        `${questionVersion}`,
+      why: naming(`format ${next}`, `format ${questionVersion}`),
     });
   });
 

@@ -24,29 +24,7 @@ const said = (text: string, services?: Texts): readonly string[] =>
 
 describe('the bad days of a configuration', () => {
   it('are named by fault, with the services that would suffer', () => {
-    expect([said(twoLinks), said(withDisk)]).toMatchInlineSnapshot(`
-      [
-        [
-          "split: The daemon of a node dies and does not start again: address and none may run",
-          "       twice.",
-          "split: Every link is cut, but both nodes stay up: address and none may run twice.",
-          "split: A node hangs for a long time, then continues: address and none may run twice.",
-          "down: A node loses power, or its kernel dies: data and exclusive stay down until an",
-          "      operator types "ha confirm-dead".",
-        ],
-        [
-          "split: The daemon of a node dies and does not start again: address, exclusive and",
-          "       none may run twice.",
-          "split: Every link is cut and a node loses the disk: address and none may run twice.",
-          "split: A node hangs for a long time, then continues: address, exclusive and none may",
-          "       run twice.",
-          "split: Every link is cut and a node loses the disk: exclusive may run twice if a",
-          "       stop takes longer than 4s.",
-          "down: A node loses power, or its kernel dies: data stays down until an operator",
-          "      types "ha confirm-dead".",
-        ],
-      ]
-    `);
+    expect([said(twoLinks), said(withDisk)]).toMatchSnapshot();
   });
 
   it.each([twoLinks, withDisk, withDisk + watchdog, twoLinks + fences, withDisk + fences])(
@@ -74,23 +52,7 @@ describe('the bad days of a configuration', () => {
   it('count the failure of what guards class data', () => {
     const data = {'data.conf': ofClass('data')};
     const rows = [withDisk + watchdog, twoLinks + fences, withDisk + watchdog + fences];
-    expect(rows.map((text) => said(text, data))).toMatchInlineSnapshot(`
-      [
-        [
-          "split: A node is cut off from the other nodes and from its disk; at the same time,",
-          "       its watchdog fails (because it is broken or the node is a paused VM): data",
-          "       may run twice.",
-        ],
-        [
-          "down: A node becomes silent, and its fence device can not confirm that it is off:",
-          "      data stays down until an operator types "ha confirm-dead".",
-        ],
-        [
-          "split: A node is cut off from the other nodes and from its disk; at the same time,",
-          "       its watchdog fails and fencing fails too: data may run twice.",
-        ],
-      ]
-    `);
+    expect(rows.map((text) => said(text, data))).toMatchSnapshot();
   });
 
   it('name a few of many services', () => {
@@ -102,8 +64,6 @@ describe('the bad days of a configuration', () => {
 
   it('are all days where there is one node', () => {
     const alone = accept({'cluster.conf': '[cluster]\nnodes = node1\n'});
-    expect(scenariosOf(alone, new Set())).toMatchObject([
-      {kind: 'down', text: 'There is no second node.'},
-    ]);
+    expect(scenariosOf(alone, new Set())).toMatchSnapshot();
   });
 });

@@ -21,9 +21,7 @@ describe('a watchdog that proves less than it is configured for', () => {
   });
 
   it('is that of a virtual machine, unless somebody vouches for it', () => {
-    expect(weak({...hardware, isVirtual: true})).toEqual([
-      'node1: iTCO_wdt: this is a virtual machine, and pausing the VM also pauses its watchdog',
-    ]);
+    expect(weak({...hardware, isVirtual: true})).toMatchSnapshot();
     expect(weak({...hardware, isVirtual: true}, 'assume = no-vm-pause\n')).toEqual([]);
     expect(weak({...hardware, isVirtual: null})).toHaveLength(1);
   });
@@ -33,9 +31,7 @@ describe('a watchdog that proves less than it is configured for', () => {
   });
 
   it('is one that is not there, or no device', () => {
-    expect(weak({kind: 'missing', isVirtual: false})).toEqual([
-      'node1: /dev/watchdog does not exist',
-    ]);
+    expect(weak({kind: 'missing', isVirtual: false})).toMatchSnapshot();
     expect(weak({kind: 'other', isVirtual: false})).toHaveLength(1);
     expect(weak({kind: 'other', isVirtual: false}, 'assume = external-watchdog\n')).toEqual([]);
   });
@@ -43,29 +39,20 @@ describe('a watchdog that proves less than it is configured for', () => {
   it('is one of which /sys tells that it can not reset a node whose daemon is gone', () => {
     const driver = {options: 0x8180, nowayout: false, action: null, limitsMs: [1_000, 0]} as const;
     expect(weak({...hardware, driver})).toEqual([]);
-    expect(weak({...hardware, driver: {...driver, options: 0x8080}})).toEqual([
-      'node1: iTCO_wdt: if the daemon is killed, ' +
-        'the watchdog is disarmed and does not reset the node',
-    ]);
-    expect(weak({...hardware, identity: 'iamt_wdt', driver: {...driver, options: null}})).toEqual([
-      'node1: iamt_wdt: the watchdog only raises an alarm, and does not reset the node',
-    ]);
+    expect(weak({...hardware, driver: {...driver, options: 0x8080}})).toMatchSnapshot();
+    expect(
+      weak({...hardware, identity: 'iamt_wdt', driver: {...driver, options: null}}),
+    ).toMatchSnapshot();
     const ipmi = {...driver, options: 0, action: 'none'};
-    expect(weak({...hardware, identity: 'IPMI', driver: ipmi})).toEqual([
-      'node1: IPMI: the watchdog is set to action = none, which does not reset the node',
-    ]);
+    expect(weak({...hardware, identity: 'IPMI', driver: ipmi})).toMatchSnapshot();
   });
 
   it('is one whose driver does not take the time-out', () => {
     const told = {options: 0x8180, nowayout: false, action: null};
     const limited = (limitsMs: [number, number]): readonly string[] =>
       weak({...hardware, driver: {...told, limitsMs}}, 'timeout = 30s\n');
-    expect(limited([120_000, 0])).toEqual([
-      'node1: the watchdog driver supports a timeout of 2m or more, but 30s is needed',
-    ]);
-    expect(limited([1_000, 20_000])).toEqual([
-      'node1: the watchdog driver supports a timeout of 20s at most, but 30s is needed',
-    ]);
+    expect(limited([120_000, 0])).toMatchSnapshot();
+    expect(limited([1_000, 20_000])).toMatchSnapshot();
     expect(limited([1_000, 30_000])).toEqual([]);
   });
 });

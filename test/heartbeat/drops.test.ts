@@ -248,9 +248,7 @@ describe('two machines under the name of a peer', () => {
     expect(receive(view, {sequence: 20, nonce: 0x4444})).toBe('older-life');
     expect(receive(view, {sequence: 11})).toBe('accepted');
     expect(view.hasStranger(given.node2, 10)).toBe(true);
-    expect(view.health(given.node2, given.net1, 10).fault).toBe(
-      'the name node2 is also used by a second machine or a leftover daemon',
-    );
+    expect(view.health(given.node2, given.net1, 10).fault).toMatchSnapshot();
     expect(view.health(given.node2, given.net1, 60_010).fault).toBeNull();
   });
 
@@ -262,11 +260,12 @@ describe('two machines under the name of a peer', () => {
       const life = {incarnation: 2, sequence: beat, heard: given.echo(beat)};
       expect(receive(view, life, beat * 1_000 + 100)).toBe('older-life');
     }
-    expect(view.health(given.node2, given.net1, 20_200)).toMatchObject({
+    const seen = view.health(given.node2, given.net1, 20_200);
+expect(seen).toMatchObject({
       state: 'auth',
       authFailing: true,
-      fault: 'the name node2 is also used by a second machine or a leftover daemon',
     });
+expect(seen.fault).toMatchSnapshot();
   });
 
   test('the last frames of a life that ended are only late', () => {

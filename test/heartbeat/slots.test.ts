@@ -239,10 +239,9 @@ describe('a slot that must not be believed is down, with the reason, and never a
   test('foreign data is a fault at first sight too', () => {
     const view = given.viewOf();
     read(view, new Uint8Array(1_024).fill(0xe5), 1_000);
-    expect(health(view, 1_000)).toMatchObject({
-      state: 'down',
-      fault: 'the slot of node2 contains no heartbeat record: another program has written to it',
-    });
+    const seen = health(view, 1_000);
+expect(seen).toMatchObject({state: 'down'});
+expect(seen.fault).toMatchSnapshot();
   });
 
   test('any single flipped bit of the record', () => {

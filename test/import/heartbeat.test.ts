@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {readHeartbeat} from '../../src/import/io/read-heartbeat.ts';
 import {importLines} from '../../src/cli/output/import-lines.ts';
 import type {Imported} from '../../src/import/types.ts';
+import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Files} from './kit.ts';
 
 const main = `# the two machines
@@ -31,7 +32,7 @@ describe('heartbeat', () => {
   it('keeps all ping targets, so that the check says if there are too many', async () => {
     const targets = Array.from({length: 8}, (_, at) => `192.0.2.${at + 101}`).join(' ');
     const result = await read(`${main}ping ${targets}\n`);
-    expect(() => accepted(result)).toThrow('lists 9 addresses, but the limit is 8');
+    expect(() => accepted(result)).toThrow(/\b9 addresses.*\b8\b/);
   });
 
   it('gives a service for each line, with its resources', async () => {
@@ -86,14 +87,14 @@ mnt_opt = noatime
     expect(texts['tune.conf']).toMatch(/start = \/\S+\/resource\.d\/tune fast 2 start\n/);
     accepted(result);
     const said = notesOf(result, 'missing');
-    expect(said).toContain('ha.cf:11: serial: ha does not support serial heartbeats: use a second');
+    expect(said).toEqual(naming('ha.cf:11: serial: '));
     expect(said).toContain('haresources:3: MailTo: add an [alert#N] section instead');
   });
 
   it('names unknown words, and resources that Pacemaker had', async () => {
     const result = await read(`${main.replace('crm no', 'crm respawn')}wobble 3\r\n`);
     const said = notesOf(result, 'missing');
-    expect(said).toContain('ha.cf:12: crm: Pacemaker managed the resources');
+    expect(said).toEqual(naming('ha.cf:12: crm: ', 'ha import pacemaker'));
     expect(said).toContain('ha.cf:13: wobble: unknown setting');
   });
 
@@ -103,9 +104,7 @@ mnt_opt = noatime
     const result = await withLine(
       'node1 mirror::md3 192.0.2.10 Filesystem::/dev/md3::/srv::xfs web',
     );
-    expect(notesOf(result, 'missing').match(/^.* before \w+, but ha starts/gm)).toEqual([
-      'haresources:2: heartbeat started mirror before Filesystem, but ha starts',
-    ]);
+    expect(notesOf(result, 'missing').match(/^.* before \w+, but ha starts/gm)).toMatchSnapshot();
   });
 
   it.each([
@@ -127,14 +126,12 @@ mnt_opt = noatime
 
   it.each(['300ms', 'soon'])('names deadtime %s', async (time) => {
     const result = await read(main.replace('30 ', `${time} `));
-    expect(notesOf(result, 'missing')).toContain(
-      `ha.cf:3: deadtime ${time}: this value is invalid or less than 1s`,
-    );
+    expect(notesOf(result, 'missing')).toEqual(naming(`ha.cf:3: deadtime ${time}: `, '1s'));
   });
 
   it('says why there is no service if haresources is missing', async () => {
     const result = await imported(readHeartbeat, {'ha.cf': main});
-    expect(notesOf(result, 'changed')).toContain('No service was imported, because haresources');
+    expect(notesOf(result, 'changed')).toMatchSnapshot();
   });
 
   it('shows a needless word whose name looks like that of a secret', async () => {

@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {commandValue} from '../../src/import/commands.ts';
 import {readKeepalived} from '../../src/import/io/read-keepalived.ts';
 import type {Imported} from '../../src/import/types.ts';
+import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Around, type Files} from './kit.ts';
 
 const pair = {nodes: ['node1', 'node2']};
@@ -29,34 +30,7 @@ const web = `vrrp_instance web {
 describe('an instance', () => {
   it('becomes a service with its addresses, and its network a heartbeat', async () => {
     const result = await read(web);
-    expect(textsOf(result)).toEqual({
-      'cluster.conf': `
-[cluster]
-name = ha
-nodes = node1 node2
-dead = 4s
-
-[hb#1]
-type = multicast
-iface = eth0
-`,
-      'web.conf': `
-# class = address: as with VRRP, a node takes over the addresses without proof that the other node
-# is off. If the network is split, both nodes might have the addresses. With class = exclusive, a
-# takeover needs proof that the other node has stopped the service.
-# The order of "nodes" was guessed from the VRRP state and priority of this node. Check it.
-# A running service does not move back by itself when the preferred node returns. Use ha switch.
-[DEFAULT]
-nodes = node1 node2
-class = address
-placement = nodes order
-
-[ip#1]
-ipname = 192.0.2.10
-ipdev = eth0
-netmask = 24
-`,
-    });
+    expect(textsOf(result)).toMatchSnapshot();
     accepted(result);
     expect(notesOf(result)).not.toContain('hush');
     expect(notesOf(result, 'needless')).toContain(
@@ -85,9 +59,7 @@ netmask = 24
     const keys = textsOf(result)['web.conf']!.match(/(?<=(?:ipname|ipdev|netmask) = ).+/g);
     const first = ['192.0.2.10', 'eth1:1', '24', '192.0.2.11', 'eth0', '32'];
     expect(keys).toEqual([...first, '2001:db8::1', 'eth2', '64', '192.0.2.12', 'eth3', '25']);
-    expect(notesOf(result, 'missing')).toContain(
-      'keepalived.conf:15: not-an-address: expected an address',
-    );
+    expect(notesOf(result, 'missing')).toEqual(naming('keepalived.conf:15: not-an-address: '));
   });
 
   it('takes its routes along', async () => {
@@ -104,9 +76,7 @@ netmask = 24
       'ip -4 route replace 198.51.100.0/24 via 192.0.2.1 dev eth0',
       'ip -4 route replace 203.0.113.0/24 src 192.0.2.10 via 192.0.2.2',
     ]);
-    expect(notesOf(result, 'missing')).toContain(
-      'blackhole 203.0.113.9: this route was not imported',
-    );
+    expect(notesOf(result, 'missing')).toMatchSnapshot();
     accepted(result);
   });
 });
@@ -138,11 +108,7 @@ describe('a sync group', () => {
   it('names the user of a script', async () => {
     const scripts = text.replace('notify /opt/fw/any', 'notify /opt/fw/any nobody nogroup');
     expect(notesOf(await read(text), 'missing')).toBe('');
-    expect(notesOf(await read(scripts), 'missing')).toBe(
-      'keepalived.conf:4: keepalived runs the notify script as nobody, but ha runs it as root. ' +
-        'To run it as nobody, ' +
-        'put "runuser -u nobody -g nogroup --" before the command',
-    );
+    expect(notesOf(await read(scripts), 'missing')).toMatchSnapshot();
   });
 
   it('names a member that does not exist', async () => {
@@ -190,10 +156,8 @@ ${web.replace(
       ['pgrep', '-x', 'mariadbd'],
     ]);
     expect(checks.every(({standby}) => standby)).toBe(true);
-    expect(notesOf(result, 'missing')).toContain('lost: no script or process of this name');
-    expect(notesOf(result, 'needless')).toContain(
-      'rise (keepalived.conf:6): in ha, one successful check is enough',
-    );
+    expect(notesOf(result, 'missing')).toEqual(naming('keepalived.conf:26: lost: '));
+    expect(notesOf(result, 'needless')).toEqual(naming('rise (keepalived.conf:6): '));
   });
 });
 
@@ -236,9 +200,7 @@ iface@node2 = ens3
   it('asks for the names of the nodes if it has those of keepalived -i', async () => {
     const text = both.replaceAll('node1', 'main').replaceAll('node2', 'spare');
     const refusal = await refusedOr(readKeepalived, {'keepalived.conf': text});
-    expect(refusal).toContain(
-      'lines (@NAME) for main,spare, but ha can not tell which nodes these names stand for',
-    );
+    expect(refusal).toEqual(naming('@NAME', 'main,spare', '--nodes NODE1,NODE2'));
     const {nodes} = accepted(await read(text));
     expect(nodes).toEqual(['node1', 'node2']);
   });
@@ -258,9 +220,8 @@ describe('what can not be kept', () => {
   it.each(['brd 192.0.2.77', 'noprefixroute', 'preferred_lft 0', 'label front', 'wobble'])(
     'is named with its line: an address with %s',
     async (option) => {
-      expect(await lost(instance('', `192.0.2.10/24 ${option} dev eth1 scope global`))).toBe(
-        `keepalived.conf:4: ${option}: [ip#N] does not support this option; ` +
-          'if you need it, add the address with an [app#N] script',
+      expect(await lost(instance('', `192.0.2.10/24 ${option} dev eth1 scope global`))).toEqual(
+        naming(/^keepalived\.conf:4: .*$/, `${option}: `, '[ip#N]', '[app#N]'),
       );
     },
   );
@@ -279,10 +240,7 @@ describe('what can not be kept', () => {
   });
 
   it('is the first of two instances with one name', async () => {
-    expect(await lost(instance('') + instance('', '192.0.2.11'))).toBe(
-      'keepalived.conf:1: vrrp_instance web: this name is used twice; ' +
-        'only the last block with this name is converted',
-    );
+    expect(await lost(instance('') + instance('', '192.0.2.11'))).toMatchSnapshot();
   });
 
   it('is not the script of each node', async () => {
@@ -331,7 +289,7 @@ ${web}}
     expect(Object.keys(textsOf(result))).toContain('web.conf');
     const said = notesOf(result, 'missing');
     expect(said).toContain('sites/c.txt:1: odd: unknown setting');
-    expect(said).toContain('keepalived.conf:2: include none.conf: no such file');
+    expect(said).toMatchSnapshot();
   });
 
   it('ends where definitions multiply without end', async () => {

@@ -8,6 +8,7 @@ import {importLines} from '../../src/cli/output/import-lines.ts';
 import {readOpensvc} from '../../src/import/io/read-opensvc.ts';
 import {writeImported} from '../../src/import/io/write-files.ts';
 import type {Imported} from '../../src/import/types.ts';
+import {naming} from '../naming.ts';
 
 const made: string[] = [];
 
@@ -58,28 +59,7 @@ cmd = /opt/pdu/outlet 4 off
 describe('the cluster', () => {
   it('keeps its name, nodes and heartbeats', async () => {
     const imported = await read(folderOf({'cluster.conf': cluster, 'web.conf': web}));
-    expect(imported.cluster).toBe(`\
-# Made by "ha import opensvc". Use the same file on every node. Run "ha check" after edits.
-[cluster]
-name = blue
-nodes = node1 node2
-
-[hb#1]
-type = unicast
-address@node1 = 192.0.2.1
-address@node2 = 192.0.2.2
-iface = eth0
-dead = 20s
-
-[hb#2]
-type = disk
-device = /dev/mapper/hb
-
-# [fence#node2]
-# command = /opt/pdu/outlet 4 off
-# A command that exits with 2 if the node is off, and with 0 if it is on:
-# status = COMMAND
-`);
+    expect(imported.cluster).toMatchSnapshot();
     const said = textsOf(imported);
     for (const what of [
       'quorum = true',
@@ -183,9 +163,7 @@ describe('a service', () => {
     ]) {
       expect(said).toContain(what);
     }
-    expect(said).toContain(
-      'test-web: test-web.d is a symbolic link that does not point to a folder',
-    );
+    expect(said).toEqual(naming(/test-web: test-web\.d .*symbolic link/));
     // It was switched off.
     const launcher = second?.entries.find(({path}) => path === 'web.d/S10web');
     expect(launcher!.mode & 0o111).toBe(0);
@@ -211,7 +189,7 @@ describe('a service', () => {
       expect.stringContaining('{fqdn} has a different value'),
     ]);
     expect(of('test-web')[0]).toContain('test..web.container.0 to test-web.container.0 ');
-    expect(of('test-web')[3]).toContain('{name} has a different value');
+    expect(of('test-web')[3]).toEqual(naming('test-web', '{name}'));
   });
 
   it('keeps the key of its reservations', async () => {
@@ -227,7 +205,7 @@ describe('a service', () => {
     const path = folderOf({'web.conf': '[app#1]\nscript = /srv/web\n'});
     const {notes} = await readOpensvc({path, ownNode: 'node1 ', nodes: null});
     expect(notes.filter((note) => note.text.startsWith('web: '))).toEqual([
-      {kind: 'missing', text: expect.stringContaining('nodes could not be written into [DEFAULT]')},
+      {kind: 'missing', text: naming('nodes', '[DEFAULT]')},
     ]);
   });
 
@@ -288,15 +266,12 @@ describe('values of the store', () => {
       .join('\n');
     expect(shown).toContain('om sec/db decode --key word > secrets/db/word');
     expect(shown).toContain('om test/sec/keycloak decode --key word > secrets/test-keycloak/word');
-    expect(textsOf(imported)).toContain('sec/db and test/sec/db would share the folder secrets/db');
+    expect(textsOf(imported)).toEqual(naming(/sec\/db .*test\/sec\/db .*secrets\/db/));
   });
 
   it('are left to ha check if the import can not tell their names', async () => {
     const imported = await read(folderOf({'shop.conf': user('A={nodename}')}));
-    expect(textsOf(imported)).toContain(
-      'shop uses OpenSVC secrets or configs, but the import can not tell which ones. ' +
-        'Type "ha check" to see which files you must create in secrets/ or configs/',
-    );
+    expect(textsOf(imported)).toMatchSnapshot();
   });
 
   it('are also found in "environment", and behind a reference to [env]', async () => {

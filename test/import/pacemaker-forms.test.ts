@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {readPacemaker} from '../../src/import/io/read-pacemaker.ts';
 import type {Imported} from '../../src/import/types.ts';
+import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, textsOf} from './kit.ts';
 
 /** The lines keep their numbers, because the nodes come last. */
@@ -64,8 +65,8 @@ it('keeps the level of the most frequent check, and names a deeper one', async (
   const checks = 'op monitor interval=1h OCF_CHECK_LEVEL=20 op monitor interval=10s';
   const result = await crm(`primitive way Route ${checks}`);
   expect(textsOf(result)['way.conf']).not.toContain('check_level');
-  expect(notesOf(result, 'missing')).toContain(
-    'old:1: way monitor OCF_CHECK_LEVEL=20: ha supports only one monitor',
+  expect(notesOf(result, 'missing')).toEqual(
+    naming('old:1: way monitor OCF_CHECK_LEVEL=20: ', 'check_level'),
   );
 });
 
@@ -141,17 +142,13 @@ describe('what is not converted', () => {
   it('includes the quorum device of corosync', async () => {
     const files = {'old': 'node node1\n', 'corosync.conf': 'quorum {\n device {\n }\n}\n'};
     const said = notesOf(await imported(readPacemaker, files), 'missing');
-    expect(said).toBe(
-      'corosync.conf:2: the quorum device is not imported: ' +
-        'set up an arbiter instead, with "ha witness"',
-    );
+    expect(said).toMatchSnapshot();
   });
 
   it('includes other operations, and the place of a fence device', async () => {
     const device = ['primitive f stonith:fence_virsh', 'location l f -inf: node1'];
     const said = notesOf(await crm(`${unit('a')} op reload timeout=9`, ...device), 'needless');
-    expect(said).toContain('reload (old:1): ha has only the operations');
-    expect(said).toContain('constraints on f (old:3): in ha, fence devices need no placement');
+    expect(said).toMatchSnapshot();
   });
 });
 
@@ -166,9 +163,7 @@ describe('a fence device without a list of hosts', () => {
     async (device) => {
       const result = await crm(device);
       expect(activeIn(result)).toEqual([]);
-      expect(notesOf(result, 'changed')).toContain(
-        'f powers off one machine, but it has no pcmk_host',
-      );
+      expect(notesOf(result, 'changed')).toEqual(naming(/\[fence#node2\]: f .*pcmk_host/));
     },
   );
 

@@ -4,6 +4,7 @@ import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {readPacemaker} from '../../src/import/io/read-pacemaker.ts';
 import type {Imported} from '../../src/import/types.ts';
+import {naming} from '../naming.ts';
 import {accepted, imported, notesOf, refusedOr, textsOf, type Files} from './kit.ts';
 
 const sample = (name: string): string =>
@@ -60,10 +61,7 @@ describe('a cluster with a database on DRBD', () => {
     const result = await read(sample(name), {'corosync.conf': corosync});
     const expected = await read(sample('shop.xml'), {'corosync.conf': corosync});
     expect(sorted(result)).toEqual(sorted(expected));
-    expect(notesOf(result, 'missing').replace(/^\S+ /, '')).toBe(
-      'shop before web: ha does not support optional ordering; for a mandatory order, use the ' +
-        'key "parents"',
-    );
+    expect(notesOf(result, 'missing').replace(/^\S+ /, '')).toMatchSnapshot();
   });
 });
 
@@ -96,9 +94,8 @@ describe('constraints', () => {
     expect(texts['a.conf']).toContain('nodes = node2 node1\n');
     expect(texts['b.conf']).toContain('nodes = node2\nhard_anti_affinity = a\n');
     expect(texts['c.conf']).toContain('parents = a\nsoft_affinity = a\n');
-    expect(notesOf(result, 'missing')).toContain(
-      'cib.xml:13: <rsc_ticket id="7">: ha does not support tickets: list the nodes of a ' +
-        'disaster site in the key "drpnodes"',
+    expect(notesOf(result, 'missing')).toEqual(
+      naming('cib.xml:13: <rsc_ticket id="7">: ', '"drpnodes"'),
     );
     accepted(result);
   });
@@ -191,7 +188,7 @@ describe('the scores of nodes', () => {
     const result = await read(cibWith(dummy('a'), at('node1', '-INFINITY'), optIn));
     const [service] = accepted(result).services;
     expect(service).toMatchObject({name: 'a', nodes: ['node1', 'node2'], orchestrate: 'no'});
-    expect(notesOf(result, 'changed')).toContain('ban this service from all nodes');
+    expect(notesOf(result, 'changed')).toMatchSnapshot();
   });
 });
 
@@ -200,7 +197,7 @@ describe('what has no counterpart', () => {
     for (const word of ['true', 'Yes', '1']) {
       const meta = `<meta_attributes id="m">${pair('promotable', word)}</meta_attributes>`;
       const result = await read(cibWith(`<clone id="c">${meta}${dummy('state')}</clone>`));
-      expect(notesOf(result, 'missing')).toContain('c: promotable agents are not supported');
+      expect(notesOf(result, 'missing')).toEqual(naming('c: promotable'));
     }
   });
 
@@ -260,12 +257,7 @@ describe('a level of fencing', () => {
     ]);
     expect(result.cluster).toContain('# [fence#node1.2]\n# agent = fence_apc1\n');
     expect(result.cluster).toContain('# [fence#node1.3]\n# agent = fence_apc2\n');
-    expect(notesOf(result, 'changed')).toContain(
-      'cluster.conf [fence#node1.2], cluster.conf [fence#node1.3]: Pacemaker uses apc1 and apc2 ' +
-        'together: the node is off only if all of these devices have cut its power. ' +
-        'Replace their sections with one section ' +
-        'whose "command" and "status" cover all power outlets.',
-    );
+    expect(notesOf(result, 'changed')).toMatchSnapshot();
     // No level applies to the other node, so each of its devices is enough.
     expect(fencesIn(result).filter((one) => one.includes('node2'))).toHaveLength(3);
     accepted(result);
@@ -333,7 +325,7 @@ it('gives an agent its parameters without a value, and those whose names are num
     'type': 'b',
   });
   expect(found!.startMs).toBe(86_400_000);
-  expect(notesOf(result, 'missing')).toContain('a start timeout=25h: ha allows at most 1d');
+  expect(notesOf(result, 'missing')).toEqual(naming('cib.xml:8: a start timeout=25h: ', '1d'));
 });
 
 it('keeps the words of a fence agent, and gives each node its outlet', async () => {
@@ -395,7 +387,9 @@ it.each(['false', 'False', 'off', 'no', '0'])('reads is-managed=%s', async (valu
   const meta = `<meta_attributes id="m">${pair('is-managed', value)}</meta_attributes>`;
   const result = await read(cibWith(dummy('a', meta)));
   expect(accepted(result).services[0]).toMatchObject({orchestrate: 'no'});
-  expect(notesOf(result, 'changed')).toContain('This service was unmanaged');
+  expect(notesOf(result, 'changed')).toEqual(
+    naming(/a\.conf \[DEFAULT\]: .*unmanaged.*"ha freeze"/),
+  );
 });
 
 describe('a file that is not complete XML', () => {

@@ -4,6 +4,7 @@ import {expect, test} from 'vitest';
 import {readHeartbeat} from '../../src/import/io/read-heartbeat.ts';
 import {readKeepalived} from '../../src/import/io/read-keepalived.ts';
 import {readPacemaker} from '../../src/import/io/read-pacemaker.ts';
+import {naming} from '../naming.ts';
 import {accepted, imported, notesOf} from './kit.ts';
 
 const linesOf = (count: number, line: (number: number) => string): string =>
@@ -16,9 +17,7 @@ test('the tenth fence device of a node is named', async () => {
   );
   const result = await imported(readPacemaker, {old: `${devices}node node1\nnode node2\n`});
   expect(result.cluster.match(/^\[fence#/gm)).toHaveLength(9);
-  expect(notesOf(result, 'missing')).toBe(
-    'old:10: f10 was not imported for node2: a node can have at most 9 fence devices',
-  );
+  expect(notesOf(result, 'missing')).toMatchSnapshot();
   accepted(result);
 });
 
@@ -48,7 +47,5 @@ test.each([
 ])('the eighth network of %s is named', async (_name, read, files, keys) => {
   const result = await imported(read, files, {nodes: ['node1', 'node2']});
   expect(result.cluster.match(/^\[hb#/gm)).toHaveLength(7);
-  expect(notesOf(result, 'changed')).toContain(
-    `Only the first 7 networks became heartbeat links. This network was left out: ${keys}`,
-  );
+  expect(notesOf(result, 'changed')).toEqual(naming('7 networks', keys));
 });

@@ -18,6 +18,7 @@ import {knock} from '../../src/join/io/tls.ts';
 import {joinProtocol} from '../../src/join/messages.ts';
 import {Place, type Circumstances, type Outcome} from '../cli/cli.ts';
 import {hasSshd, prepareSshd} from '../sshd.ts';
+import {naming} from '../naming.ts';
 
 const here = '127.0.0.1';
 
@@ -128,7 +129,7 @@ describe('ha join', () => {
     ]);
     expect(guests).toMatchObject([{exit: 0, stderr: expect.stringContaining('Connected')}]);
     expect(host.exit).toBe(0);
-    expect(host.stderr).toContain('node2 (127.0.0.1) has joined the cluster\n');
+    expect(host.stderr).toMatchSnapshot();
     expect(readFileSync(cluster, 'utf8')).toContain('\nnodes = node1 node2\n');
     for (const name of ['cluster.conf', 'secret.key']) {
       expect(readFileSync(confOf(second, name))).toEqual(readFileSync(confOf(first, name)));
@@ -162,9 +163,7 @@ describe('ha join', () => {
     );
     expect(questions[0]).toBe('Add node2 (127.0.0.1) to the cluster? Type yes: ');
     expect(guests.map(({exit}) => exit)).toEqual([1, 1, 0]);
-    expect(guests[0]!.stderr).toContain(
-      'the operator of node1 has refused to add node2 to the cluster',
-    );
+    expect(guests[0]!.stderr).toMatchSnapshot();
     expect(host.exit).toBe(0);
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).not.toBe(before);
   });
@@ -178,15 +177,12 @@ describe('ha join', () => {
       return [...outcomes, await join(second, code, port)];
     });
     expect(guests.map(({exit}) => exit)).toEqual([1, 1, 1, 1]);
-    expect(guests[0]!.stderr).toContain('has refused the code');
+    expect(guests[0]!.stderr).toMatchSnapshot();
     expect(guests[3]!.stderr).toContain(
       'ha invite is not running on 127.0.0.1. Run "ha invite" on 127.0.0.1 first.',
     );
-    expect([host.exit, host.stderr]).toEqual([
-      1,
-      expect.stringContaining('three attempts to join have failed'),
-    ]);
-    expect(host.stderr).toContain('an attempt to join from 127.0.0.1 has failed; attempts left: 2');
+    expect(host.exit).toBe(1);
+    expect(host.stderr).toMatchSnapshot();
     expect(existsSync(confOf(second))).toBe(false);
   });
 
@@ -210,10 +206,9 @@ describe('ha join', () => {
     });
     expect([host.exit, guests[0]!.exit]).toEqual([0, 0]);
     const [failed = '', repeated] = host.stderr.split('node3 (127.0.0.1) has joined');
-    expect(failed).toContain('no node has joined: no space left');
-    expect(failed).toContain(
-      'node2 does not know node3 yet. First run "ha join" again on the new machine. ' +
-        'Then type on node1:\n  scp ',
+    expect(failed).toEqual(naming('no space left', 'node3', '"ha join"'));
+    expect(failed).toEqual(
+      naming('scp /tmp/ha/conf/cluster.conf node2:/tmp/ha/conf/ && ssh node2 ha daemon reload'),
     );
     expect(repeated).not.toContain('scp');
     // No daemon runs here, so the attempt to reload it ends with this advice.
@@ -229,10 +224,8 @@ describe('ha join', () => {
       await join(second, code, port),
       await join(second, code, port),
     ]);
-    expect(guests[0]!.stderr).toContain(
-      'both machines are called node1, but each node needs its own name',
-    );
-    expect(guests[1]!.stderr).toContain('node2 can not be added to cluster.conf');
+    expect(guests[0]!.stderr).toEqual(naming('node1', 'hostnamectl hostname NAME'));
+    expect(guests[1]!.stderr).toEqual(naming('node2', 'cluster.conf', '[hb#3]', '"slot@node2"'));
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).toBe(conf('node1') + slots);
     expect(existsSync(confOf(second))).toBe(false);
   });
@@ -261,13 +254,10 @@ describe('ha join', () => {
       /--port (\d+)\nCode: (\S+)\nThe code is valid for (\d+) minutes,/.exec(text) ?? [];
     await vi.advanceTimersByTimeAsync(Number(minutes) * 60_000 - 1);
     const door = {host: here, port: Number(port)};
-    expect(await knock({...door, code: wrongCode(code)})).toMatch(/has refused the code/);
+    expect(await knock({...door, code: wrongCode(code)})).toMatchSnapshot();
     await vi.advanceTimersByTimeAsync(1);
-    expect(await knock({...door, code})).toMatch(/^ha invite is not running on /);
-    expect(await invited).toMatchObject({
-      exit: 1,
-      stderr: expect.stringContaining('ha: the code has expired. For a new code, type: ha invite.'),
-    });
+    expect(await knock({...door, code})).toMatchSnapshot();
+    expect(await invited).toMatchObject({exit: 1, stderr: naming('expired', 'ha invite')});
   });
 
   it('never touches a configuration that exists', async () => {
@@ -285,7 +275,7 @@ describe('ha join', () => {
     expect(await place.ha(['join', '-oProxyCommand=x'])).toMatchObject({exit: 2});
     expect(await place.ha(['join', here, 'x', '--port', '0'])).toMatchObject({exit: 2});
     const {exit, stderr} = await place.ha(['invite', '--yes']);
-    expect([exit, stderr]).toEqual([78, expect.stringContaining('To create one: ha init')]);
+    expect([exit, stderr]).toEqual([78, naming('ha init')]);
   });
 
   it('asks for the code again after a typing error, and then for the reason', async () => {

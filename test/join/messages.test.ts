@@ -11,17 +11,12 @@ const line = (files: ReturnType<typeof many>): string =>
 test('as many files as the other node reads, and none is left out', () => {
   expect(whyTooMuch(many(joinFilesMax))).toBeNull();
   expect(parseMessage(line(many(joinFilesMax)))).toMatchObject({kind: 'files'});
-  expect(whyTooMuch(many(joinFilesMax + 1))).toBe(
-    'the configuration has 41 files, but ha join sends at most 40',
-  );
+  expect(whyTooMuch(many(joinFilesMax + 1))).toMatchSnapshot();
 });
 
 test('as many bytes as the other node reads', () => {
   const most = [file('services', joinLineCharsMax - 8_192)];
   expect(whyTooMuch(most)).toBeNull();
   expect(line(most).length).toBeLessThan(joinLineCharsMax);
-  expect(whyTooMuch([file('cluster.conf'), ...most, file('nodes', 8_192)])).toBe(
-    'the configuration files total 3076 KiB, but ha join sends at most 3072 KiB. ' +
-      'The largest is services',
-  );
+  expect(whyTooMuch([file('cluster.conf'), ...most, file('nodes', 8_192)])).toMatchSnapshot();
 });

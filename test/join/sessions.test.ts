@@ -11,6 +11,7 @@ import {stageFiles} from '../../src/join/io/place-files.ts';
 import {accept, welcome, type Admission} from '../../src/join/io/sessions.ts';
 import {knock} from '../../src/join/io/tls.ts';
 import {joinProtocol, parseMessage, type Introduction} from '../../src/join/messages.ts';
+import {naming} from '../naming.ts';
 
 const files = [
   {name: 'secret.key', mode: 0o644, base64: 'a2V5'},
@@ -136,5 +137,5 @@ it('another program on the port is recognized', async () => {
   onTestFinished(() => void server.close());
   const {port} = server.address() as {port: number};
   const answer = await knock({host: '127.0.0.1', port, code: ''});
-  expect(answer).toContain('is used by another program or an incompatible version of ha');
+  expect(answer).toEqual(naming(/port \d+/, '127.0.0.1', 'version'));
 });

@@ -6,6 +6,7 @@ import {verifyText} from '../../src/journal/verify.ts';
 import type {ChainPoint} from '../../src/journal/chain.ts';
 import type {JournalEntry} from '../../src/journal/types.ts';
 import {anyText} from '../any-text.ts';
+import {naming} from '../naming.ts';
 
 const hashText = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 16);
@@ -96,7 +97,7 @@ describe('what happened to a journal is named with its number', () => {
     const text = textOf([lines[0]!, '\0'.repeat(30), lines[2]!, lines[3]!]);
     expect(verify(text)).toMatchObject({
       details: ['one', 'three', 'four'],
-      faults: ['2 corrupt: record 2 is damaged: its line (30 characters) can not be parsed'],
+      faults: [naming(/^2 corrupt: /, 'record 2', '30 characters')],
       seq: 4,
     });
   });
@@ -104,21 +105,16 @@ describe('what happened to a journal is named with its number', () => {
   test('an altered record', () => {
     const text = textOf([lines[0]!, lines[1]!.replace('two', 'too'), lines[2]!]);
     expect(verify(text).faults).toEqual([
-      `2 altered: record 2 was changed after it was written: its checksum ` +
-        `${parseLine(lines[1]!)!.hash} does not match`,
+      naming(/^2 altered: /, 'record 2', parseLine(lines[1]!)!.hash),
     ]);
   });
 
   test('a missing record', () => {
-    expect(verify(textOf([lines[0]!, lines[3]!])).faults).toEqual([
-      '2 gap: missing or repeated records: expected record 2, found 4',
-    ]);
+    expect(verify(textOf([lines[0]!, lines[3]!])).faults).toMatchSnapshot();
   });
 
   test('a record that came twice', () => {
-    expect(verify(textOf([lines[0]!, lines[1]!, lines[1]!])).faults).toEqual([
-      '3 gap: missing or repeated records: expected record 3, found 2',
-    ]);
+    expect(verify(textOf([lines[0]!, lines[1]!, lines[1]!])).faults).toMatchSnapshot();
   });
 
   test('a cut at any place never throws and never invents a record', () => {

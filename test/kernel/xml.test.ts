@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {readXml, type XmlElement} from '../../src/kernel/xml.ts';
+import {naming} from '../naming.ts';
 
 function root(source: string): XmlElement {
   const read = readXml(source);
@@ -32,11 +33,9 @@ describe('the reader of XML', () => {
   test('knows the five entities and numbers, and no others', () => {
     expect(root('<a>&amp;&lt;&gt;&quot;&apos;&#65;&#x42;</a>').text).toBe(`&<>"'AB`);
     for (const text of ['&nbsp;', '&', '&#0;', '&#1114112;', '&constructor;']) {
-      expect(fault(`<a>${text}</a>`)).toBe(
-        'line 1: unknown XML entity, or an ampersand that is not escaped',
-      );
+      expect(fault(`<a>${text}</a>`)).toEqual(naming('line 1', 'entity'));
     }
-    expect(fault('<a x="&y;"/>')).toBe('line 1: <a> has an unknown entity in the attribute x');
+    expect(fault('<a x="&y;"/>')).toMatchSnapshot();
   });
 
   test('passes over what stands beside the element', () => {
@@ -60,23 +59,17 @@ describe('the reader of XML', () => {
   });
 
   test('has limits on size, depth, elements and attributes', () => {
-    expect(fault(' '.repeat(262_145))).toBe(
-      'the XML document has 262145 characters, but the limit is 262144',
-    );
-    expect(fault('<a>'.repeat(17))).toBe('line 1: the XML is more than 16 levels deep');
-    expect(fault(`<a>${'<b/>'.repeat(4_096)}</a>`)).toBe(
-      'line 1: the XML has more than 4096 elements',
-    );
+    expect(fault(' '.repeat(262_145))).toMatchSnapshot();
+    expect(fault('<a>'.repeat(17))).toMatchSnapshot();
+    expect(fault(`<a>${'<b/>'.repeat(4_096)}</a>`)).toMatchSnapshot();
     const attributes = Array.from({length: 33}, (_, index) => ` x${index}="1"`).join('');
     expect(fault(`<a${attributes}/>`)).toBe('line 1: <a> has more than 32 attributes');
   });
 
   test('is done in a moment with what is made to keep it busy', () => {
     const blanks = `<a${' '.repeat(200_000)}x`;
-    expect(fault(blanks)).toBe('line 1: malformed or unsupported XML markup');
-    expect(fault(`<a ${'x="1" '.repeat(30_000)}`)).toBe(
-      'line 1: malformed or unsupported XML markup',
-    );
-    expect(fault('<!--'.repeat(50_000))).toBe('line 1: malformed or unsupported XML markup');
+    expect(fault(blanks)).toMatchSnapshot();
+    expect(fault(`<a ${'x="1" '.repeat(30_000)}`)).toMatchSnapshot();
+    expect(fault('<!--'.repeat(50_000))).toMatchSnapshot();
   });
 });

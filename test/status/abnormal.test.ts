@@ -31,9 +31,7 @@ describe('a node that was never heard', () => {
 
 test('a service that is frozen where it runs is not taken over by others', () => {
   const web = service('web', {instances: [own('FROZEN_START'), other('STOPPED')]});
-  expect(abnormal(healthy({services: [web]}))).toMatchObject([
-    {title: 'web is frozen on node1: no other node takes it over, even after a failure'},
-  ]);
+  expect(abnormal(healthy({services: [web]}))).toMatchSnapshot();
 });
 
 test('the table has every service with a problem, however many there are', () => {

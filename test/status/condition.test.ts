@@ -35,7 +35,7 @@ describe('a command that can destroy data', () => {
     } as const;
     const lines = toText(itemLines(item), {colour: false}).split('\n');
     expect(lines[1]).toBe('   -> ha hb');
-    expect(lines[2]).toContain('Run the next command only if node2 has no power');
+    expect(lines[2]).toMatchSnapshot();
     expect(lines.at(-2)).toBe('   -> ha confirm-dead node2 --i-have-checked');
   });
 

@@ -25,12 +25,7 @@ describe('a service that could not be started', () => {
       waitMs: 40_000,
       tries: 3,
     });
-    expect(text).toMatch(
-      new RegExp(
-        'app#1: exit 1\\.\n +The start failed 3 times on this node; ' +
-          'next try at \\d\\d:\\d\\d:\\d\\d\\.\n +To retry now: ha clear web',
-      ),
-    );
+    expect(text).toMatchSnapshot();
     expect(json).toMatchObject({tries: 3, nextTryAt: expect.stringMatching(/Z$/) as unknown});
   });
 
@@ -40,10 +35,7 @@ describe('a service that could not be started', () => {
       waiting: cause('not-possible-now', 'ip#0: interface eth0 no-carrier.'),
       waitMs: 3_000,
     });
-    expect(text).toContain(
-      'ip#0: interface eth0 no-carrier.\n   The service starts automatically as ' +
-        'soon as this is resolved.',
-    );
+    expect(text).toMatchSnapshot();
     expect(text).not.toContain('ha clear');
     expect(json).toMatchObject({tries: 0, nextTryAt: null});
   });

@@ -25,32 +25,9 @@ test('a state that is no plain word is explained', () => {
   const media = (['auth', 'held-down', 'degraded', 'unknown'] as const).map((state) =>
     multicast({peers: [peerLink({state, ageMs: state === 'unknown' ? null : 700})]}),
   );
-  expect(toText(links(healthy({media})), {colour: false})).toMatchInlineSnapshot(`
-    "hb#1 multicast eth0:239.131.50.10:1234
-      node1  here                       sent 0.2 s ago
-      node2  auth  receive up  send up  heard 0.7 s ago  dead after 5 s
-      node2: its heartbeats are rejected: compare secret.key and the ha version on both nodes
-
-    hb#1 multicast eth0:239.131.50.10:1234
-      node1  here                            sent 0.2 s ago
-      node2  held-down  receive up  send up  heard 0.7 s ago  dead after 5 s
-      node2: the link was unstable, and is not used until it works steadily
-
-    hb#1 multicast eth0:239.131.50.10:1234
-      node1  here                           sent 0.2 s ago
-      node2  degraded  receive up  send up  heard 0.7 s ago  dead after 5 s
-      node2: works in one direction only
-
-    hb#1 multicast eth0:239.131.50.10:1234
-      node1  here                          sent 0.2 s ago
-      node2  unknown  receive up  send up  never heard     dead after 5 s
-      node2: not known yet
-    "
-  `);
+  expect(toText(links(healthy({media})), {colour: false})).toMatchSnapshot();
 });
 
 test('a cluster without links says so', () => {
-  expect(toText(links(healthy({media: []})), {colour: false})).toBe(
-    'no heartbeat links are configured\n',
-  );
+  expect(toText(links(healthy({media: []})), {colour: false})).toMatchSnapshot();
 });

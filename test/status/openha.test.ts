@@ -59,17 +59,11 @@ test('service -s -c is what OpenHA prints', () => {
 
 describe('service -i', () => {
   test('is what OpenHA prints on the primary', () => {
-    expect(openhaInfo(healthy(), p26)).toBe(
-      'we are Primary for service p26.opensvc.com\n' +
-        'Service: p26.opensvc.com\t state: STARTED , STOPPED\n',
-    );
+    expect(openhaInfo(healthy(), p26)).toMatchSnapshot();
   });
 
   test('is what OpenHA prints on the secondary', () => {
-    expect(openhaInfo(healthy({node: node2}), p26)).toBe(
-      'we are Secondary for service p26.opensvc.com\n' +
-        'Service: p26.opensvc.com\t state: STARTED , STOPPED\n',
-    );
+    expect(openhaInfo(healthy({node: node2}), p26)).toMatchSnapshot();
   });
 });
 
@@ -99,10 +93,6 @@ describe('hb -s', () => {
   test('is DOWN for receivers of a silent node, and for a medium that is unknown', () => {
     const [first, , third] = lines;
     const unknown = {node: 'node1', medium: 'hb#9', label: 'eth9:1'};
-    expect(openhaLinks(takeoverWaiting(), [first!, third!, unknown], date)).toBe(
-      'interface eth0:239.131.50.10:1234 pid 4211 status UP, updated at @22:11:16\n' +
-        'interface eth0:239.131.50.10:4321 status DOWN\n' +
-        'interface eth9:1 status DOWN\n',
-    );
+    expect(openhaLinks(takeoverWaiting(), [first!, third!, unknown], date)).toMatchSnapshot();
   });
 });

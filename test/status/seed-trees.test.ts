@@ -103,21 +103,7 @@ describe('getting started', () => {
       {state: 'down', log: 'not there'},
       {state: 'warn', log: 'passive node needs update'},
     );
-    expect(page({name: p26, running: false, rows})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   warn
-      |- avail                  warn
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... down     /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... down     /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... down     p26.opensvc.com@eth0
-      |  '- app            .... n/a      app
-      |- sync                   warn
-      |  '- sync#i0        .... warn     rsync svc config to drpnodes, nodes
-      |                                  # passive node needs update
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: p26, running: false, rows})).toMatchSnapshot();
   });
 
   test('started, with no check of the application and a copy that is old', () => {
@@ -126,139 +112,39 @@ describe('getting started', () => {
       log: 'no checkup scripts; it is assumed to be up after a start, and down after a stop',
     } as const;
     const rows = started(['up'], app, update);
-    expect(page({name: p26, running: true, rows})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   warn
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... n/a      app
-      |                                  # no checkup scripts
-      |- sync                   down
-      |  '- sync#i0        .... down     rsync svc config to drpnodes, nodes
-      |                                  # node2 need update
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: p26, running: true, rows})).toMatchSnapshot();
   });
 
   test('started, with a check of the application and a copy that is old', () => {
     const rows = started(['up'], {state: 'up'}, update);
-    expect(page({name: p26, running: true, rows})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   warn
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... up       app
-      |- sync                   down
-      |  '- sync#i0        .... down     rsync svc config to drpnodes, nodes
-      |                                  # node2 need update
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: p26, running: true, rows})).toMatchSnapshot();
   });
 
   test('stopped, with a copy that is old', () => {
     const rows = started(['down'], {state: 'down', log: 'exit code 1'}, update);
-    expect(page({name: p26, running: false, rows})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   down
-      |- avail                  down
-      |  |- vg#0           .... down     vgsvc1
-      |  |- fs#0           .... down     /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... down     /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... down     p26.opensvc.com@eth0
-      |  '- app            .... n/a      app
-      |- sync                   down
-      |  '- sync#i0        .... down     rsync svc config to drpnodes, nodes
-      |                                  # node2 need update
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: p26, running: false, rows})).toMatchSnapshot();
   });
 
   test('started, and all is well', () => {
     const rows = started(['up'], {state: 'up'}, {state: 'up'});
-    expect(page({name: p26, running: true, rows})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   up
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... up       app
-      |- sync                   up
-      |  '- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: p26, running: true, rows})).toMatchSnapshot();
   });
 
   test('started, without the daemons of its cluster', () => {
     const rows = started(['up'], {state: 'up'}, {state: 'up'});
     const hb = 'open-ha daemons are not running';
-    expect(page({name: p26, running: true, rows, hb})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   warn
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... up       app
-      |- sync                   up
-      |  '- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      '- hb                     warn
-         '- hb#0           .... warn     hb.openha
-                                         # open-ha daemons are not running
-      "
-    `);
+    expect(page({name: p26, running: true, rows, hb})).toMatchSnapshot();
   });
 
   test('stopped, without the daemons of its cluster', () => {
     const rows = started(['down'], {state: 'down'}, {state: 'up'});
     const hb = 'open-ha daemons are not running';
-    expect(page({name: p26, running: false, rows, hb})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   down
-      |- avail                  down
-      |  |- vg#0           .... down     vgsvc1
-      |  |- fs#0           .... down     /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... down     /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... down     p26.opensvc.com@eth0
-      |  '- app            .... n/a      app
-      |- sync                   up
-      |  '- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      '- hb                     warn
-         '- hb#0           .... warn     hb.openha
-                                         # open-ha daemons are not running
-      "
-    `);
+    expect(page({name: p26, running: false, rows, hb})).toMatchSnapshot();
   });
 
   test('started by its cluster', () => {
     const rows = started(['up'], {state: 'up'}, {state: 'up'});
-    expect(page({name: p26, running: true, rows, hb: 'up'})).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   up
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... up       app
-      |- sync                   up
-      |  '- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      '- hb                     up
-         '- hb#0           .... up       hb.openha
-      "
-    `);
+    expect(page({name: p26, running: true, rows, hb: 'up'})).toMatchSnapshot();
   });
 });
 
@@ -284,77 +170,22 @@ describe('HP 3PAR', () => {
 
   test('up at the first site', () => {
     const all = rows('up', here, 'MYRCG', true);
-    expect(page({name: svc1, running: true, rows: all})).toMatchInlineSnapshot(`
-      "svc1.opensvc.com
-      overall                   up
-      |- avail                  up
-      |  |- container#0    .... up       svc1.opensvc.com
-      |  |  '- ip#1        ...E up       svc1.opensvc.com@eth0
-      |  |- vg#1pr         .... up       /dev/sdgq, /dev/sdax, /dev/sden, /dev/sdgi
-      |  |- vg#1           .... up       vg_svc1
-      |  '- fs#1           .... up       /dev/mapper/v_svc1-rootdisk@/opt/svc1.opensvc.com
-      |- sync                   up
-      |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      |  '- sync#1         .... up       hp3par async MYRCG
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: svc1, running: true, rows: all})).toMatchSnapshot();
   });
 
   test('down at the second site', () => {
     const all = rows('down', there, 'MYRCG.r12345', true);
-    expect(page({name: svc1, running: false, rows: all})).toMatchInlineSnapshot(`
-      "svc1.opensvc.com
-      overall                   down
-      |- avail                  down
-      |  |- container#0    .... down     svc1.opensvc.com
-      |  |  '- ip#1        ...E down     svc1.opensvc.com@eth0
-      |  |- vg#1pr         .... down     /dev/sdfi, /dev/sdej, /dev/sddk, /dev/sdgh
-      |  |- vg#1           .... down     vg_svc1
-      |  '- fs#1           .... down     /dev/mapper/v_svc1-rootdisk@/opt/svc1.opensvc.com
-      |- sync                   up
-      |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      |  '- sync#1         .... up       hp3par async MYRCG.r12345
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: svc1, running: false, rows: all})).toMatchSnapshot();
   });
 
   test('stopped at the first site, where the container can not be looked into', () => {
     const all = rows('down', here, 'MYRCG', false);
-    expect(page({name: svc1, running: false, rows: all})).toMatchInlineSnapshot(`
-      "svc1.opensvc.com
-      overall                   down
-      |- avail                  down
-      |  |- container#0    .... down     svc1.opensvc.com
-      |  |- vg#1pr         .... down     /dev/sdgq, /dev/sdax, /dev/sden, /dev/sdgi
-      |  |- vg#1           .... down     vg_svc1
-      |  '- fs#1           .... down     /dev/mapper/v_svc1-rootdisk@/opt/svc1.opensvc.com
-      |- sync                   up
-      |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      |  '- sync#1         .... up       hp3par async MYRCG
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: svc1, running: false, rows: all})).toMatchSnapshot();
   });
 
   test('up at the second site', () => {
     const all = rows('up', there, 'MYRCG.r12345', true);
-    expect(page({name: svc1, running: true, rows: all})).toMatchInlineSnapshot(`
-      "svc1.opensvc.com
-      overall                   up
-      |- avail                  up
-      |  |- container#0    .... up       svc1.opensvc.com
-      |  |  '- ip#1        ...E up       svc1.opensvc.com@eth0
-      |  |- vg#1pr         .... up       /dev/sdfi, /dev/sdej, /dev/sddk, /dev/sdgh
-      |  |- vg#1           .... up       vg_svc1
-      |  '- fs#1           .... up       /dev/mapper/v_svc1-rootdisk@/opt/svc1.opensvc.com
-      |- sync                   up
-      |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      |  '- sync#1         .... up       hp3par async MYRCG.r12345
-      '- hb                     n/a
-      "
-    `);
+    expect(page({name: svc1, running: true, rows: all})).toMatchSnapshot();
   });
 
   test('as JSON', () => {

@@ -55,14 +55,7 @@ test('a standby resource that is down on a passive node says why', () => {
 
 test('what a person stopped has its flag, its log and its command', () => {
   const one = seen('STARTED', ['up', 'down', 'up'], ['app#1']);
-  expect(lines(one).slice(1, 7)).toEqual([
-    'overall                     warn',
-    '|- avail                    warn',
-    '|  |- fs#1           ...... up       /dev/sdb@/srv',
-    '|  |- app#1          .....X down     web',
-    '|  |                                 # stopped by command, not monitored until',
-    '|  |                                 # it is started',
-  ]);
+  expect(lines(one).slice(1, 7)).toMatchSnapshot();
   expect(treeJson(one.view, one.web)).toMatchObject({
     resources: {'app#1': {stopped: true}, 'app#2': {status: 'stdby up', standby: true}},
   });

@@ -79,22 +79,7 @@ describe('the tree', () => {
       services: [p26],
       resources: {'p26.opensvc.com': labels},
     });
-    expect(toText(tree(view, p26), {colour: false})).toBe(
-      [
-        'p26.opensvc.com',
-        'overall                   warn',
-        '|- avail                  warn',
-        '|  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/svc1/app',
-        '|  |- fs#1           ..O. down     /dev/mapper/vgsvc1-lvdatasvc1@/svc1/data',
-        '|  |                               # /svc1/data is not mounted',
-        '|  |- ip#0           M... up       p26.opensvc.com@eth0',
-        "|  '- app            .... n/a      app",
-        '|                                  # no checkup scripts',
-        '|- sync                   n/a',
-        "'- hb                     n/a",
-        '',
-      ].join('\n'),
-    );
+    expect(toText(tree(view, p26), {colour: false})).toMatchSnapshot();
   });
 
   test('of a stopped instance is down, whatever its heartbeat says', () => {
@@ -188,51 +173,12 @@ describe('the page of a service', () => {
   test('is the tree, the instances, and what is abnormal', () => {
     const view = takeoverWaiting();
     const text = toText(servicePage(view, view.services[0]!, null), {colour: false});
-    expect(text).toMatchInlineSnapshot(`
-      "web
-      overall                   down
-      |- avail                  down
-      |  '- app#1          .... down     app#1
-      |- sync                   n/a
-      '- hb                     warn
-         |- hb#1           .... warn     eth0:239.131.50.10:1234
-         |                               # node2 down, heard 12 s ago
-         |- hb#2           .... warn     eth1:10.0.0.1:10000
-         |                               # node2 down, heard 12 s ago
-         '- hb#3           .... warn     /dev/mapper/14f504e46494c45526967724d32682d553243692d4f336a4c:0
-                                         # node2 down, heard 12 s ago
-
-      node          state    for     epoch  class exclusive
-      node1 (here)  STOPPED  12 min  3      found-stopped
-      node2         UNKNOWN  7.0 s   3
-
-      !! node2 is silent; web may still run there (7.0 s)
-         node1 does not start web: the other node's disk lease has not expired yet.
-         node2's slot on hb#3 has not changed for 11.8 s of 18.6 s.
-         The daemon checks this again in 6.8 s.
-         -> ha explain web
-      "
-    `);
+    expect(text).toMatchSnapshot();
   });
 
   test('of a dead daemon begins with its age', () => {
     const view = healthy({media: []});
     const text = toText(servicePage(view, view.services[0]!, stale), {colour: false});
-    expect(text).toMatchInlineSnapshot(`
-      "   No daemon listens on /run/ha/control.sock. This status is 4 min old.
-         -> systemctl start ha
-
-      web
-      overall                   up
-      |- avail                  up
-      |  '- app#1          .... up       app#1
-      |- sync                   n/a
-      '- hb                     n/a
-
-      node          state    for     epoch  class exclusive
-      node1 (here)  STARTED  12 min  3      start-done
-      node2         STOPPED  12 min  3
-      "
-    `);
+    expect(text).toMatchSnapshot();
   });
 });

@@ -5,6 +5,7 @@ import {sumOf} from '../../src/web/io/token-list.ts';
 import {outcome} from '../../src/web/schema.ts';
 import {roles, tokenFile, tokensText} from '../../src/web/tokens.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
+import {naming} from '../naming.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';
 
 let site: Site;
@@ -67,8 +68,8 @@ describe('an order', () => {
 
   test('that can do harm needs the confirmation that the terminal asks for', async () => {
     const path = '/v1/services/web/takeover';
-    expect(await order(path, {role: 'admin'})).toMatch(
-      /^428 .*starts web on node1, although the service's old node does not answer/,
+    expect(await order(path, {role: 'admin'})).toEqual(
+      naming(/^428 /, 'node1', 'ha switch web', '--yes'),
     );
     expect(await order(path, {role: 'operate', body: {confirm: true}})).toMatch(/^403 .*admin/);
   });

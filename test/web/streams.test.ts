@@ -62,7 +62,7 @@ test('a client that was sent away gets no stored events afterwards', async () =>
     streams.lose('the daemon has ended');
     give(stored);
     await opened;
-    expect(await text).toContain('the daemon has ended');
+    expect(await text).toMatchSnapshot();
     expect(errors).toEqual([]);
   });
 });

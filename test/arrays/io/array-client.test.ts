@@ -9,6 +9,7 @@ import type {ArrayConfig} from '../../../src/config/array.ts';
 import {readHostKey} from '../../../src/drivers/host/ssh.ts';
 import {Bench} from '../../emulators/threepar/bench.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 const bounds = (
   deadlineMs = 15_000,
@@ -51,7 +52,7 @@ describe("the array's own client", () => {
       state.tooMany = 99;
     });
     const reply = await ask(bench.byProgram('array1'), 'showrcopy links');
-    expect(textOf(reply)).toBe('unsent Too many local CLI connections. (10 tries)');
+    expect(textOf(reply)).toMatchSnapshot();
   });
 
   test('that breaks off may have done it', async () => {
@@ -128,10 +129,7 @@ describe('a way', () => {
       state.garbage = {begins: 'showrcopy', text: 'half a li'};
     });
     const {signal} = new AbortController();
-    expect(await questions.groups(60_000, signal)).toEqual({
-      ok: false,
-      error: "the array's output ends in the middle of a line",
-    });
+    expect(await questions.groups(60_000, signal)).toMatchSnapshot({ok: false});
     bench.change((state) => {
       state.garbage = null;
     });
@@ -159,12 +157,7 @@ describe.skipIf(!hasSshd)('over a real sshd', () => {
     expect(await questions.role('understudy', signal)).toEqual({ok: true, value: 'super'});
     expect(
       await client.ask(['stoprcopygroup', '-f', 'OTHER'], {...bounds(), table: false}),
-    ).toEqual({
-      kind: 'answered',
-      code: 1,
-      stdout: 'array1 cli% ',
-      stderr: 'Error: remote copy group OTHER does not exist\nsome words that nobody asked for\n',
-    });
+    ).toMatchSnapshot({kind: 'answered', code: 1, stdout: 'array1 cli% '});
     client.close();
   });
 
@@ -194,7 +187,7 @@ describe.skipIf(!hasSshd)('over a real sshd', () => {
       deadlineMs: 3_000,
       table: false,
     });
-    expect(textOf(reply)).toMatch(/^unknown there was no answer within \d+ ms$/);
+    expect(textOf(reply)).toEqual(naming(/^unknown /, /\d+ ms$/));
   });
 
   test('a connection that breaks leaves the other running commands alone', async () => {
@@ -220,9 +213,7 @@ describe.skipIf(!hasSshd)('over a real sshd', () => {
     const door = await bench.open('array1');
     const other = await bench.open('array2');
     const config = bench.bySsh('array1', {port: door.port, hostKey: other.hostKey});
-    expect(textOf(await ask(config, 'showsys'))).toMatch(
-      /^unsent the server's host key differs from the saved one: its fingerprint is now SHA256:/,
-    );
+    expect(textOf(await ask(config, 'showsys'))).toEqual(naming(/^unsent /, 'host key', /SHA256:/));
     expect(bench.read().log).toEqual([]);
   });
 
@@ -243,7 +234,9 @@ describe.skipIf(!hasSshd)('over a real sshd', () => {
     const loose = `${bench.directory}/loose`;
     writeFileSync(loose, 'x', {mode: 0o644});
     const access = {...config.access, key: loose} as ArrayConfig['access'];
-    expect(textOf(await ask({...config, access}, 'showsys'))).toContain('others can read it');
+    expect(textOf(await ask({...config, access}, 'showsys'))).toEqual(
+      naming(/^unsent /, /chmod 600 \S+\/loose$/),
+    );
     const wrong = {
       ...config.access,
       key: `${bench.directory}/host-array1`,

@@ -85,7 +85,7 @@ describe('a proxy', {timeout: 60_000}, () => {
     const old = `array=array1&cmd=showrcopy+links&uuid=${uuid}&svcname=svc1`;
     expect(await post(proxy, old, '/api/cmd')).toMatch(/^200 \{"err": "", "ret": 0/);
     expect(await post(proxy, `${old}&cmd=showsys`)).toMatch(/^400 .*\\"cmd\\" occurs twice/);
-    expect(await post(proxy, `${old}&path=svc2`)).toMatch(/^400 .*refer to different services/);
+    expect(await post(proxy, `${old}&path=svc2`)).toMatchSnapshot();
     expect(await post(proxy, 'array=array1')).toMatch(
       /^400 .*the field path or svcname is missing/,
     );
@@ -140,9 +140,7 @@ describe('a proxy', {timeout: 60_000}, () => {
     for (let count = 0; count < 4; count += 1) kinds.push((await ask(way, 'showrcopy links')).kind);
     expect(kinds).toEqual(['answered', 'answered', 'unsent', 'unsent']);
     await proxy.stop();
-    expect(proxy.log('error')).toEqual([
-      {from: '127.0.0.1', text: 'rate limit reached: more than 2 connections in a minute'},
-    ]);
+    expect(proxy.log('error')).toMatchSnapshot();
   });
 
   test('reads its list and opens its logs again when told, and keeps to a good one', async () => {

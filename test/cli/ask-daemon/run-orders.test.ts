@@ -157,23 +157,13 @@ describe('an order', () => {
   test('to stop says how to bring it back', async () => {
     const place = new Place();
     await serve(place, healthy());
-    expect((await place.ha(['stop', 'web'])).stdout).toMatchInlineSnapshot(`
-      "freeze web on node2: freeze-stop: done
-      stop web on node1: freeze-stop: done
-      The service stays stopped until you type: ha start web
-      "
-    `);
+    expect((await place.ha(['stop', 'web'])).stdout).toMatchSnapshot();
   });
 
   test('to freeze the cluster says how to lift that', async () => {
     const place = new Place();
     await serve(place, healthy());
-    expect((await place.ha(['freeze', '--all', '-y'])).stdout).toMatchInlineSnapshot(`
-      "freeze the cluster on node1: freeze: done
-      freeze the cluster on node2: freeze: done
-      Frozen without a time limit. To end the freeze, type: ha unfreeze --all
-      "
-    `);
+    expect((await place.ha(['freeze', '--all', '-y'])).stdout).toMatchSnapshot();
   });
 
   test('to start unfreezes the others even where the start failed', async () => {
@@ -183,17 +173,7 @@ describe('an order', () => {
       stoppedEverywhere,
       reject(106, 'web is not started: node2 may run it', 'start'),
     );
-    expect(await place.ha(['start', 'web'])).toMatchInlineSnapshot(`
-      {
-        "exit": 106,
-        "stderr": "ha: start web on node1: web is not started: node2 may run it
-         -> ha explain web
-      ",
-        "stdout": "unfreeze web on node1: unfreeze: done
-      unfreeze web on node2: unfreeze: done
-      ",
-      }
-    `);
+    expect(await place.ha(['start', 'web'])).toMatchSnapshot({exit: 106});
     expect(orders(daemon)).toEqual(['node1: unfreeze', 'node1: start', 'node2: unfreeze']);
   });
 
@@ -211,11 +191,7 @@ describe('an order', () => {
   test('stops at the first one that fails, with its exit code and sentence', async () => {
     const place = new Place();
     const daemon = await serve(place, healthy(), reject(1, 'it runs still', 'freeze-stop'));
-    expect(await place.ha(['stop', 'web'])).toEqual({
-      exit: 1,
-      stdout: '',
-      stderr: 'ha: freeze web on node2: it runs still\n   -> ha explain web\n',
-    });
+    expect(await place.ha(['stop', 'web'])).toMatchSnapshot({exit: 1, stdout: ''});
     expect(orders(daemon)).toEqual(['node2: freeze-stop']);
   });
 
@@ -238,16 +214,7 @@ describe('an order', () => {
       if (request.node !== 'node2') answerDone(request, exchange);
       else exchange.reply({kind: 'end', exit: 3, text: 'node2 is not reachable', data: null});
     });
-    expect(await place.ha(['stop', 'web'])).toMatchInlineSnapshot(`
-      {
-        "exit": 0,
-        "stderr": "ha: warning: freeze web on node2: node2 is not reachable
-      ",
-        "stdout": "stop web on node1: freeze-stop: done
-      The service could not be frozen on node2, so it might start there when the daemon comes back. As soon as the daemon is back, type: ha freeze web --node node2
-      ",
-      }
-    `);
+    expect(await place.ha(['stop', 'web'])).toMatchSnapshot({exit: 0});
     expect(orders(daemon)).toEqual(['node2: freeze-stop', 'node1: freeze-stop']);
   });
 
@@ -310,12 +277,7 @@ describe('--dry-run', () => {
       const text = 'web is STARTED on node1\n  1 stop app#1';
       exchange.reply({kind: 'end', exit: 0, text, data: {plans: []}});
     });
-    expect((await place.ha(['switch', 'web', '--dry-run'])).stdout).toMatchInlineSnapshot(`
-      "would switch web from node1:
-        web is STARTED on node1
-          1 stop app#1
-      "
-    `);
+    expect((await place.ha(['switch', 'web', '--dry-run'])).stdout).toMatchSnapshot();
     expect(daemon.requests.map((request) => request.op)).toEqual(['view', 'plan']);
   });
 
@@ -324,7 +286,7 @@ describe('--dry-run', () => {
     const daemon = await serve(place, healthy());
     const part = ['stop', 'web', '--rid', 'app#1,fs', '--downto', 'fs#1'];
     const {stdout} = await place.ha([...part, '--dry-run']);
-    expect(stdout).toContain('would stop a part of web on node1:');
+    expect(stdout).toMatchSnapshot();
     const select = {rid: 'app#1,fs', tags: null, subset: null, upto: null, downto: 'fs#1'};
     const command = {verb: 'stop', service: 'web', select};
     expect(daemon.requests.slice(1)).toMatchObject([{op: 'plan', node: 'node1', command}]);
@@ -338,7 +300,7 @@ describe('--dry-run', () => {
     const place = new Place();
     const daemon = await serve(place, stoppedEverywhere);
     const {stdout} = await place.ha(['start', 'web', '--dry-run']);
-    expect(stdout).toMatch(/^would unfreeze web on node1\nwould start web on node1:\n/);
+    expect(stdout).toMatchSnapshot();
     expect(daemon.requests.slice(1)).toMatchObject([{op: 'plan', command: {verb: 'start'}}]);
   });
 

@@ -4,6 +4,7 @@ import {expect, test} from 'vitest';
 import type {DaemonView} from '../../../src/control/daemon-view.ts';
 import {healthy, other, own, service, takeoverWaiting} from '../../status/views.ts';
 import {orders, Place, serve} from '../cli.ts';
+import {naming} from '../../naming.ts';
 
 /** Down and waiting for the first few questions, then up here. */
 function arriving(looks: number): DaemonView {
@@ -21,10 +22,8 @@ test('a freeze in the middle of a takeover says that it keeps the service down',
   const daemon = await serve(place, takeoverWaiting());
   const {exit, stdout} = await place.ha(['freeze', 'web']);
   expect(exit).toBe(0);
-  expect(stdout).toContain(
-    'web is not running on any node, and stays down until the freeze ends. ',
-  );
-  expect(stdout).toContain('first, type: ha unfreeze web; ha freeze web --settled\n');
+  expect(stdout).toMatchSnapshot();
+  expect(stdout).toEqual(naming('ha unfreeze web; ha freeze web --settled\n'));
   expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']);
 });
 
@@ -49,8 +48,6 @@ test('--settled freezes nothing where that takes longer than one waits', async (
   const daemon = await serve(place, arriving(Infinity));
   const {exit, stderr} = await place.ha(['freeze', 'web', '--settled', '--wait=1s']);
   expect(exit).toBe(109);
-  expect(stderr).toBe(
-    'ha: web is still starting or stopping, so nothing was frozen\n   -> ha explain web\n',
-  );
+  expect(stderr).toMatchSnapshot();
   expect(orders(daemon)).toEqual([]);
 });

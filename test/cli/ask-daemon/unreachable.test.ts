@@ -14,8 +14,7 @@ describe('a socket of root', () => {
   it('asked by somebody else is refused with the line to type', () => {
     const {text, exit} = denied('/run/ha', ['freeze', 'web', '--why', "it's late"]);
     expect(exit).toBe(77);
-    expect(text).toContain('only root may connect to /run/ha/');
-    expect(text).toMatch(/\n {3}-> sudo ha freeze web --why 'it'\\''s late'\n$/);
+    expect(text).toMatchSnapshot();
   });
 
   it('elsewhere is named in that line once, because sudo keeps no HA_RUN', () => {

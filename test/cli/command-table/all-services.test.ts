@@ -58,6 +58,6 @@ describe('a name for several services', () => {
     await serve(place, healthy({services: []}));
     const {exit, stderr} = await place.ha(['stop', 'allupservices']);
     expect(exit).toBe(5);
-    expect(stderr).toContain('allupservices: this selector does not match any service on node1');
+    expect(stderr).toMatchSnapshot();
   });
 });

@@ -5,6 +5,7 @@ import {join} from 'node:path';
 import {expect, test} from 'vitest';
 import {healthy} from '../../status/views.ts';
 import {Place, serve} from '../cli.ts';
+import {naming} from '../../naming.ts';
 
 const service = '[DEFAULT]\nnodes = node1 node2\n[disk#1]\ntype = zpool\nname = tank\n';
 
@@ -18,9 +19,7 @@ test('says that the host ids of two nodes are equal, and what to type', async ()
   const {stdout} = await place.ha(['check']);
   expect(stdout).toContain('host id ZFS could import a pool here while another node uses it');
   expect(stdout).toContain(text);
-  expect(stdout).toContain(
-    'On a node that does not run the service, type: rm -f /etc/hostid; zgenhostid',
-  );
+  expect(stdout).toEqual(naming('rm -f /etc/hostid; zgenhostid'));
   const json = JSON.parse((await place.ha(['check', '--json'])).stdout) as {hostIds: unknown};
   expect(json.hostIds).toEqual([text]);
 });

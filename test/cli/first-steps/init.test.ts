@@ -8,6 +8,7 @@ import {emptyDisks, whyNotEmpty} from '../../../src/cli/first-steps/empty-disk.t
 import {knownNeighbours, type Sight} from '../../../src/cli/first-steps/sight.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';
 import {Place} from '../cli.ts';
+import {naming} from '../../naming.ts';
 
 const mib = 1_024 * 1_024;
 
@@ -55,34 +56,20 @@ describe('the questions of ha init', () => {
       neighbours: ['node2'],
     });
     expect(flags).toEqual({nodes: 'node1', iface: 'eth0 eth1', disk: shared});
-    expect(shown.replace(shared, 'DISK')).toMatchInlineSnapshot(`
-      "List the nodes. Use the name that "uname -n" prints on each of them.
-      Hosts seen on the network: node2
-      Nodes [node1]: 
-      Interfaces for heartbeats. Use at least two, on different switches.
-        eth0  192.0.2.1
-        eth1  198.51.100.1
-      Interfaces [eth0 eth1]: 
-      With a shared disk, ha can prove that a silent node has stopped its services.
-      Heartbeats will overwrite the disk you choose. These disks are empty:
-        1  DISK
-      Number of the shared disk [none]: 
-      "
-    `);
+    expect(shown.replace(shared, 'DISK')).toMatchSnapshot();
   });
 
   it('come again after a wrong answer', async () => {
     const {flags, shown} = await ask(['node2', 'node1 ../b', 'node1, node2'], {});
     expect(flags).toEqual({nodes: 'node1, node2'});
-    expect(shown).toContain('This machine, node1, must be one of the nodes.');
-    expect(shown).toContain('"../b" is not a valid node name');
+    expect(shown).toMatchSnapshot();
   });
 
   it('take "none" for the disk, but not for the interfaces', async () => {
     const sight = {interfaces, disks: [disk('shared')]};
     const {flags, shown} = await ask(['', 'none', 'eth1', 'none'], sight);
     expect(flags).toEqual({nodes: 'node1', iface: 'eth1'});
-    expect(shown).toContain('At least one is needed.');
+    expect(shown).toMatchSnapshot();
   });
 
   it('end where the input ends, and after five wrong answers', async () => {
@@ -114,7 +101,7 @@ describe('ha init', () => {
     const place = new Place();
     const {exit, stderr} = await place.ha(['init'], {terminal: true});
     expect([exit, stderr.endsWith('Nothing was written.\n')]).toEqual([107, true]);
-    expect((await place.ha(['status'])).stderr).toContain('There is no configuration');
+    expect((await place.ha(['status'])).stderr).toEqual(naming('ha init --conf /tmp/ha/conf'));
   });
 
   it("leaves nodes and heartbeats to OpenHA's files beside it", async () => {
@@ -145,12 +132,10 @@ describe('ha init', () => {
 describe('a disk for heartbeats', () => {
   it('is one of zeros', async () => {
     expect(await whyNotEmpty(disk('empty'))).toBeNull();
-    expect(await whyNotEmpty(disk('volume', Buffer.from('LABELONE')))).toBe(
-      'the disk is not empty',
-    );
+    expect(await whyNotEmpty(disk('volume', Buffer.from('LABELONE')))).toMatchSnapshot();
     const {directory} = new Place();
     writeFileSync(join(directory, 'short'), 'x');
-    expect(await whyNotEmpty(join(directory, 'short'))).toBe('the disk is too small: only 1 bytes');
+    expect(await whyNotEmpty(join(directory, 'short'))).toMatchSnapshot();
   });
 
   it('is offered once, under its best name', async () => {

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import {namesOfHost, resourceOn} from '../../../src/config/hast/on-node.ts';
 import {parseHastConf} from '../../../src/config/hast/parse.ts';
 import type {HastConf} from '../../../src/config/hast/types.ts';
+import {naming} from '../../naming.ts';
 
 const seed = `
 resource disk1 {
@@ -101,9 +102,7 @@ describe('hast.conf', () => {
       remote: '10.0.0.2',
     });
     const hint = parseHastConf('# the end');
-    expect(hint).toMatchObject({
-      fault: {hint: expect.stringContaining('Add a newline at the end of the file')},
-    });
+    expect(hint).toMatchObject({fault: {hint: naming('newline')}});
   });
 
   it('is not judged where it names hosts by numbers that nobody tells us', () => {
@@ -115,11 +114,7 @@ describe('hast.conf', () => {
 
   it('says what is missing for this node', () => {
     const of = (text: string, name = 'a'): unknown => resourceOn(read(text), name, ['n1']);
-    expect(of('resource a { on n2 { local /dev/a remote none } }')).toEqual({
-      line: 1,
-      message: 'resource a has no "on" block for this host (n1); found "on" blocks for: n2',
-      hint: 'Add an "on" block for this host. Use the full or the short host name.',
-    });
+    expect(of('resource a { on n2 { local /dev/a remote none } }')).toMatchSnapshot({line: 1});
     expect(of('\nresource a {\n on n1 { remote none } }')).toEqual({
       line: 3,
       message: 'resource a on n1 lacks the key "local"',
@@ -127,7 +122,7 @@ describe('hast.conf', () => {
     expect(of('resource a { local /dev/a on n1 { } }')).toMatchObject({
       message: 'resource a on n1 lacks the key "remote"',
     });
-    expect(of(seed, 'disk2')).toMatchObject({hint: 'The resources in this file are: disk1.'});
+    expect(of(seed, 'disk2')).toMatchObject({hint: naming('disk1')});
   });
 });
 
@@ -176,7 +171,7 @@ describe('a hast.conf that hastd refuses', () => {
       return parsed.ok ? null : parsed.fault.hint;
     };
     expect(hint('replicaton memsync')).toBe('Did you mean "replication"?');
-    expect(hint('friends a')).toContain('No released version of hastd knows this key');
+    expect(hint('friends a')).toMatchSnapshot();
   });
 
   it('is never an exception, whatever it holds', () => {
@@ -197,6 +192,6 @@ describe('a hast.conf that hastd refuses', () => {
   it('is bounded', () => {
     expect(refusal('#'.repeat(300_000))).toContain('more than 262144 characters');
     const many = Array.from({length: 257}, (_, index) => `resource r${index} { }`).join('\n');
-    expect(refusal(many)).toBe('257: the file has more than 256 resources, which is the limit');
+    expect(refusal(many)).toMatchSnapshot();
   });
 });

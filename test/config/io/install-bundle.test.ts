@@ -18,6 +18,7 @@ import type {Bundle} from '../../../src/config/bundle.ts';
 import {finishInstalls, installBundle} from '../../../src/config/io/install-bundle.ts';
 import {readBundle, sumOf} from '../../../src/config/io/service-bundle.ts';
 import {canMount, smallDisk} from '../../daemon/small-disk.ts';
+import {naming} from '../../naming.ts';
 
 let base: string;
 let conf: string;
@@ -171,9 +172,7 @@ describe('files of a service', () => {
     make(conf, Object.fromEntries(Array.from({length: 300}, (_, at) => [`web.d/S${at}`, 'x'])));
     expect(await readBundle(conf, 'web')).toMatchObject({
       ok: false,
-      error: {
-        message: 'the files of web can not be copied: there are more than 256 files',
-      },
+      error: {message: naming('web', '256 files')},
     });
     expect(await readBundle(conf, 'nobody')).toEqual({ok: true, value: null});
   });
@@ -181,9 +180,7 @@ describe('files of a service', () => {
   test('are refused with the limit if one is too large', async () => {
     make(conf, {...folder, 'web.d/dump': 'x'.repeat(512 * 1024 + 1)});
     expect(await readBundle(conf, 'web')).toMatchObject({
-      error: {
-        message: 'the files of web can not be copied: web.d/dump exceeds the limit of 524288 bytes',
-      },
+      error: {message: naming('web.d/dump', '524288 bytes')},
     });
   });
 });

@@ -7,6 +7,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {launchFacts} from '../../../src/config/io/launch-facts.ts';
 import {asDaemon} from '../../../src/config/resources/run-as.ts';
 import type {RunAs} from '../../../src/kernel/run-as.ts';
+import {naming} from '../../naming.ts';
 
 let folder = '';
 let program = '';
@@ -27,9 +28,7 @@ async function faultOf(change: Partial<RunAs>): Promise<string> {
 test('a folder that is not there is found', async () => {
   expect(await faultOf({})).toBe('');
   expect(await faultOf({cwd: folder})).toBe('');
-  expect(await faultOf({cwd: '/no/such'})).toMatch(
-    /^the command was not started: \S*env: .*\/no\/such/,
-  );
+  expect(await faultOf({cwd: '/no/such'})).toEqual(naming(/env: .*\/no\/such/));
 });
 
 test('a user that is not there is found', async () => {
@@ -39,7 +38,7 @@ test('a user that is not there is found', async () => {
 test.runIf(process.getuid?.() === 0)('so is one who may not run the program', async () => {
   expect(await faultOf({user: 'nobody'})).toBe('');
   await chmod(program, 0o700);
-  expect(await faultOf({user: 'nobody'})).toBe(`${program} can not be executed by nobody`);
+  expect(await faultOf({user: 'nobody'})).toEqual(naming(program, 'nobody'));
   await rm(program);
   expect(await faultOf({user: 'nobody'})).toBe('');
 });

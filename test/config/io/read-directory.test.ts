@@ -12,6 +12,7 @@ import {secretFact} from '../../../src/config/io/host.ts';
 import {checkProgram} from '../../../src/drivers/host/check-program.ts';
 import {loadConfig, readConfigDirectory} from '../../../src/config/io/read-directory.ts';
 import {render, twoLinks, webService, withDisk} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 let base: string;
 let conf: string;
@@ -82,24 +83,10 @@ describe('the configuration directory', () => {
 
   it('that is missing, or a file, is a finding', async () => {
     conf = join(base, 'nowhere');
-    expect(await findings()).toMatchInlineSnapshot(`
-      "BASE/nowhere:0: error HA_CONF_EMPTY
-        BASE/nowhere contains neither cluster.conf nor OpenHA's file "nodes"
-        -> Type "ha init --nodes node1,node2", or name another directory with --conf.
-      secret.key:0: error HA_CONF_SECRET_MISSING
-        the cluster key file secret.key is missing
-        -> Type "ha init" on one node and copy secret.key to the others."
-    `);
+    expect(await findings()).toMatchSnapshot();
     conf = join(base, 'file');
     await writeFile(conf, 'x');
-    expect(await findings()).toMatchInlineSnapshot(`
-      "BASE/file:0: error HA_CONF_EMPTY
-        BASE/file contains neither cluster.conf nor OpenHA's file "nodes"
-        -> Type "ha init --nodes node1,node2", or name another directory with --conf.
-      secret.key:0: error HA_CONF_SECRET_MISSING
-        the cluster key file secret.key is missing
-        -> Type "ha init" on one node and copy secret.key to the others."
-    `);
+    expect(await findings()).toMatchSnapshot();
   });
 
   it('with files that are no files, or too large, is refused and read to the end', async () => {
@@ -109,20 +96,7 @@ describe('the configuration directory', () => {
     await writeFile(join(conf, 'c.conf'), '');
     await truncate(join(conf, 'c.conf'), 1e9);
     await symlink('/nowhere', join(conf, 'd.conf'));
-    expect(await findings()).toMatchInlineSnapshot(`
-      "a.conf:0: error HA_CONF_FILE_UNREADABLE
-        can not be read: not a regular file
-        -> The path must be a regular file that the daemon can read.
-      b.conf:0: error HA_CONF_FILE_UNREADABLE
-        can not be read: not a regular file
-        -> The path must be a regular file that the daemon can read.
-      c.conf:0: error HA_CONF_FILE_TOO_LARGE
-        the file is larger than the limit of 524288 bytes
-        -> Check that this is really a configuration file, and not a log or other data.
-      d.conf:0: error HA_CONF_FILE_UNREADABLE
-        can not be read: missing
-        -> The path must be a regular file that the daemon can read."
-    `);
+    expect(await findings()).toMatchSnapshot();
   });
 
   it('reads what old editors saved: a comment in Latin-1 with a warning, and UTF-16', async () => {
@@ -169,7 +143,7 @@ test.runIf(process.platform === 'linux')('a key that can not be read is an error
   const {report, list} = collectFindings();
   checkSecret(secret, report);
   expect(render(list())).toContain('error HA_CONF_FILE_UNREADABLE');
-  expect(render(list())).toContain('can not be read: EIO');
+  expect(render(list())).toEqual(naming('secret.key:0: error HA_CONF_FILE_UNREADABLE', 'EIO'));
 });
 
 describe('a configuration directory that others may write', () => {
@@ -252,7 +226,7 @@ describe('the host', () => {
       const {findings: told} = await loadConfig({directory: conf, nodeName: 'node1'});
       const own = told.filter(({code}) => code === 'HA_CONF_SCRIPT_UNFIT');
       expect(own.map(({message}) => message)).toEqual([
-        `the script can not be run: ${refused.ok ? 'nothing' : refused.fault}`,
+        naming(refused.ok ? 'nothing' : refused.fault),
       ]);
     }
   });
@@ -287,11 +261,7 @@ describe('the host', () => {
       'web.env': '[DEFAULT]\nnodes = node1 node2\n',
     });
     await symlink(join(base, 'not-mounted'), join(conf, 'web.d'));
-    expect(await findings()).toMatchInlineSnapshot(`
-      "web.env:0: warning HA_CONF_SCRIPT_MISSING
-        the script BASE/conf/web.d is missing
-        -> Install the script, unless it is on a file system that the service mounts."
-    `);
+    expect(await findings()).toMatchSnapshot();
     await mkdir(join(base, 'not-mounted'));
     await executable(join(base, 'not-mounted', 'S10web'), 0o600);
     await executable(join(base, 'not-mounted', 'C10web'));

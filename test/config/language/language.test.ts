@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
 import {valueCharsMax} from '../../../src/config/limits.ts';
 import type {Members} from '../../../src/config/language/members.ts';
+import {naming} from '../../naming.ts';
 import {readerOf, valueOf} from './support.ts';
 
 describe('a reference', () => {
@@ -59,17 +60,11 @@ describe('a reference', () => {
   });
 
   it('to the node has no place in what is the same on all nodes', () => {
-    expect(valueOf('{nodename}', null)).toBe(
-      '12 HA_CONF_REFERENCE: value must be the same on all nodes, but it uses {nodename}, ' +
-        'which differs from node to node',
-    );
+    expect(valueOf('{nodename}', null)).toMatchSnapshot();
   });
 
   it('tells why an expression has no value', () => {
-    expect(valueOf('$(1 // {env.zero})')).toBe(
-      '12 HA_CONF_EXPRESSION: value: can not calculate "$(1 // ' +
-        '{env.zero})": a division by zero',
-    );
+    expect(valueOf('$(1 // {env.zero})')).toMatchSnapshot();
   });
 
   it('is read as the node reads it, with the scopes of that node', () => {
@@ -121,18 +116,14 @@ describe('the limits', () => {
     );
     const {read} = readerOf(`[env]\n${lines.join('\n')}\nk19 = 12345678\n`);
     expect(read('env', 'k10')).toHaveLength(8 * 512);
-    expect(read('env', 'k0')).toMatch(
-      /^\d+ HA_CONF_VALUE_TOO_LONG: k\d+ expands to more than 8192/,
-    );
+    expect(read('env', 'k0')).toEqual(naming(/^\d+ HA_CONF_VALUE_TOO_LONG: k\d+ /, 8_192));
   });
 
   it('end a chain that is too long', () => {
     const lines = Array.from({length: 40}, (_, index) => `k${index} = {k${index + 1}}`);
     const {read} = readerOf(`[env]\n${lines.join('\n')}\nk40 = x\n`);
     expect(read('env', 'k30')).toBe('x');
-    expect(read('env', 'k0')).toBe(
-      '22 HA_CONF_REFERENCE: k20: references are nested more than 20 levels deep',
-    );
+    expect(read('env', 'k0')).toMatchSnapshot();
   });
 
   it('hold for every text: evaluation never throws, and what it gives is bounded', () => {

@@ -1,6 +1,7 @@
 /** Service files that version 0.1 accepted, with keys of OpenSVC that it did not know. */
 
 import {describe, expect, it} from 'vitest';
+import {naming} from '../../naming.ts';
 import {accepted, readService} from './read.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
@@ -30,7 +31,7 @@ describe('a key that is not supported', () => {
     const line = text.trimEnd().split('\n').length;
     const finding = findings.find((one) => one.line === line);
     expect(finding).toMatchObject({code: 'HA_CONF_UNKNOWN_KEY', severity: 'warning'});
-    expect(finding?.message).toContain(`${key.split(' ')[0]} is not supported by this version`);
+    expect(finding?.message).toEqual(naming(key.split(' ')[0]!, 'not supported'));
   });
 });
 
@@ -53,7 +54,7 @@ it('the name of an array of disks does not change its device', () => {
     {device: '/dev/md/web.disk.1'},
   ]);
   expect(codes).toEqual(['6 HA_CONF_NOT_USED']);
-  expect(findings[0]?.message).toContain('the device is always named /dev/md/SERVICE.disk.N');
+  expect(findings[0]?.message).toEqual(naming('name', '/dev/md/SERVICE.disk.N'));
 });
 
 describe('an address', () => {
@@ -80,19 +81,14 @@ describe('an address', () => {
       {start: ['/opt/mail', '192.0.2.8', 'eth1']},
     ]);
     const unknown = findings.filter(({code}) => code === 'HA_CONF_UNKNOWN_KEY');
-    expect(unknown.map(({severity, message}) => `${severity}: ${message}`)).toEqual([
-      'warning: "name" is ignored: it is another name for "ipname", which the section already sets',
-      'warning: "dev" is ignored: it is another name for "ipdev", which the section already sets',
-    ]);
+    expect(unknown.map(({severity, message}) => `${severity}: ${message}`)).toMatchSnapshot();
   });
 
   it('keeps its interface from [DEFAULT] beside that of version 3', () => {
     const ip = '[ip#1]\nipname = 192.0.2.7\ndev = eth1\n';
     const {service, findings} = readService(`${head}ipdev = eth0\n${ip}`);
     expect(service?.resources).toMatchObject([{device: 'eth0'}]);
-    expect(findings.map(({message}) => message)).toEqual([
-      '"dev" is ignored: it is another name for "ipdev", which [DEFAULT] already sets',
-    ]);
+    expect(findings.map(({message}) => message)).toMatchSnapshot();
   });
 
   it.each([

@@ -1,6 +1,7 @@
 /** Which ports of a container are published on the host. */
 
 import {describe, expect, it} from 'vitest';
+import {naming} from '../../naming.ts';
 import {readService} from './read.ts';
 
 const container = '[DEFAULT]\nnodes = node1 node2\n[container#0]\ntype = docker\nimage = a\n';
@@ -10,9 +11,7 @@ describe('a port in "expose"', () => {
   it('is published only if it names a port of the host', () => {
     const {service, findings} = readService(`${container}${joined}expose = 5432/tcp 53/udp:5353\n`);
     expect(service?.resources[0]).toMatchObject({options: ['--publish=5353:53/udp']});
-    expect(findings).toMatchObject([
-      {line: 9, severity: 'note', hint: 'To publish it on the host, write 5432/tcp:5432.'},
-    ]);
+    expect(findings).toMatchObject([{line: 9, severity: 'note', hint: naming('5432/tcp:5432')}]);
   });
 });
 

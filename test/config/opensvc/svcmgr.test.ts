@@ -16,7 +16,7 @@ describe('{svcmgr}', () => {
     const [program, ...words] = startOf(service('{svcmgr} -s {svcpath} oci exec'));
     const env = {PATH: `${join(import.meta.dirname, '../../../bin')}:${dirname(process.execPath)}`};
     const {status, stderr} = spawnSync(program!, words, {env, encoding: 'utf8', timeout: 20_000});
-    expect(stderr).toContain('svcmgr: expected an action, found "oci"');
+    expect(stderr).toMatchSnapshot();
     expect(status).toBe(2);
   });
 

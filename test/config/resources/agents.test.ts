@@ -2,6 +2,7 @@ import {describe, expect, test} from 'vitest';
 import {spanMs, readUnitFacts} from '../../../src/config/units.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 const files = (text: string) => ({
   'cluster.conf': twoLinks,
@@ -32,7 +33,9 @@ describe('[ocf#N]', () => {
   test.each(['ocf', '../../bin:sh', 'a:b:c', 'own:', 'a/b', 'ocf:own:.hidden'])(
     'refuses the agent %s',
     (type) => {
-      expect(complaint(`[ocf#1]\ntype = ${type}\n`)).toContain('must be an agent such as');
+      expect(complaint(`[ocf#1]\ntype = ${type}\n`)).toEqual(
+        naming('web.conf:4: error HA_CONF_BAD_VALUE', '"type"', 'PROVIDER:AGENT'),
+      );
     },
   );
 
@@ -67,11 +70,11 @@ unpromoted = yes
       stop_timeout: '5',
       text: 'a b',
     });
-    expect(complaint('[ocf#1]\ntype = own:a\nparams = type\n')).toContain(
-      'must be a list of NAME=VALUE',
+    expect(complaint('[ocf#1]\ntype = own:a\nparams = type\n')).toEqual(
+      naming('web.conf:5: error HA_CONF_BAD_VALUE', '"params"', 'NAME=VALUE'),
     );
-    expect(complaint('[ocf#1]\ntype = own:a\nparams = "a=b\n')).toContain(
-      'must be a list of NAME=VALUE',
+    expect(complaint('[ocf#1]\ntype = own:a\nparams = "a=b\n')).toEqual(
+      naming('web.conf:5: error HA_CONF_BAD_VALUE', '"params"', 'NAME=VALUE'),
     );
   });
 
@@ -105,7 +108,9 @@ describe('[systemd#N]', () => {
   });
 
   test.each(['--now', 'a/b.service', 'web.slice', 'x'.repeat(256)])('refuses %s', (unit) => {
-    expect(complaint(`[systemd#1]\nunit = ${unit}\n`)).toContain('valid name for a systemd unit');
+    expect(complaint(`[systemd#1]\nunit = ${unit}\n`)).toEqual(
+      naming('web.conf:4: error HA_CONF_BAD_VALUE', 'unit = nginx.service'),
+    );
   });
 
   test('needs a unit', () => {
@@ -125,7 +130,9 @@ describe('[rc#N]', () => {
   test('takes the name of a service', () => {
     expect(resource('[rc#1]\nservice = nginx\n')).toMatchObject({type: 'app.rc', service: 'nginx'});
     expect(complaint('[rc#1]\n')).toContain('lacks the key "service"');
-    expect(complaint('[rc#1]\nservice = a/b\n')).toContain('must be a name');
+    expect(complaint('[rc#1]\nservice = a/b\n')).toEqual(
+      naming('web.conf:4: error HA_CONF_BAD_NAME', '"service"', '"a/b"'),
+    );
   });
 });
 

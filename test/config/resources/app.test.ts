@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {accept, parse, render, twoLinks} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 const files = (text: string) => ({
   'cluster.conf': twoLinks,
@@ -66,13 +67,13 @@ limit_vmem = 1g
   test('needs a service with nodes', () => {
     const text = render(parse({'cluster.conf': twoLinks, 'web.conf': ''}).findings);
     expect(text).toContain('web.conf:0: error HA_CONF_MISSING_KEY');
-    expect(text).toContain('web.conf lacks the key "nodes" in [DEFAULT]');
+    expect(text).toEqual(naming('HA_CONF_MISSING_KEY', '"nodes"', '[DEFAULT]'));
     expect(text).toContain('-> Write nodes = node1 node2.');
   });
 
   test('of another type is refused', () => {
     const text = complaint('type = winservice\nstart = /opt/web\n');
-    expect(text).toContain('"type" in [app#1] must be one of simple forking, but is "winservice"');
+    expect(text).toEqual(naming('"type"', '[app#1]', 'simple forking', '"winservice"'));
   });
 
   test('with type = simple is a program that stays', () => {

@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {conditionActions, triggerActions} from '../../../src/config/resources/action-keys.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import {accept, parse, twoLinks, webService, withDisk} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 /** Findings about line 8 of web.conf, which holds the given text. */
 function said(line: string): readonly string[] {
@@ -130,7 +131,7 @@ describe('a key that is not heeded', () => {
   ])('is said with the reason, and with what to do: %s', (line, why) => {
     const {findings} = parse({'cluster.conf': withDisk, 'web.conf': `${webService}${line}\n`});
     const [{message, hint} = {message: '', hint: ''}] = findings;
-    expect(message).toBe(`${line.split(' ')[0]} is not used by this version: ${why}`);
+    expect(message).toEqual(naming(line.split(' ')[0]!, why));
     expect(hint).toMatch(/^(?:Create|Write|Use) /);
   });
 });
@@ -185,9 +186,7 @@ describe('a condition of a start', () => {
 
   it('in a circle is told where it can not hold', () => {
     const found = messages(two('start_requires = app#2', 'start_requires = app#1'));
-    expect(found).toEqual([
-      '6 HA_CONF_REQUIRES app#1 requires app#2 to be up, but app#2 starts later',
-    ]);
+    expect(found).toMatchSnapshot();
   });
 });
 

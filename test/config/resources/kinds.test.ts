@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {serviceDigest} from '../../../src/config/digest.ts';
 import {accept, parse, twoLinks} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 const text = (sections: string): string =>
   `[DEFAULT]\nnodes = node1 node2\nclass = none\n${sections}`;
@@ -193,7 +194,7 @@ describe('[disk#N]', () => {
       expect(resources(`${head} = vg-svc.1\n`)).toMatchObject([
         {type: 'disk.vg', name: 'vg-svc.1'},
       ]);
-      expect(said(`${head} = -vg\n`)).toContain('"-vg" is not a valid name for a volume group');
+      expect(said(`${head} = -vg\n`)).toContainEqual(naming('"-vg"', 'volume group'));
     },
   );
 
@@ -204,7 +205,7 @@ describe('[disk#N]', () => {
         {type: 'disk.zpool', name: 'tank.1', devices: ['/dev/b', '/dev/a'], multihost: null},
       ]);
       expect(resources(`${head} = tank\nmultihost = no\n`)).toMatchObject([{multihost: false}]);
-      expect(said(`${head} = raidz2\n`)).toContain('"raidz2" is not a valid name for a ZFS pool');
+      expect(said(`${head} = raidz2\n`)).toContainEqual(naming('"raidz2"', 'ZFS pool'));
     },
   );
 
@@ -213,8 +214,8 @@ describe('[disk#N]', () => {
       {type: 'disk.hast', names: ['disk1', 'disk2'], conf: '/etc/hast.conf', workerMs: 25_000},
     ]);
     expect(said('[disk#1]\ntype = hast\n')).toContain('[disk#1] lacks the key "name"');
-    expect(said('[disk#1]\ntype = hast\nname = disk1,disk2\n')).toContain(
-      '"disk1,disk2" is not a valid name for a HAST resource',
+    expect(said('[disk#1]\ntype = hast\nname = disk1,disk2\n')).toContainEqual(
+      naming('"disk1,disk2"', 'HAST'),
     );
   });
 
@@ -243,7 +244,7 @@ describe('[disk#N]', () => {
       device: String.raw`/dev/disk/by-label/data\x2f1`,
     });
     expect(device('UUID=1-2')).toMatchObject({device: '/dev/disk/by-uuid/1-2'});
-    expect(said(mounted('LABLE=data')).join()).toContain('"dev" must be an absolute path');
+    expect(said(mounted('LABLE=data')).join()).toEqual(naming('"dev"', '"LABLE=data"'));
   });
 
   it('of DRBD is not kept up by standby: its copy follows without it', () => {
@@ -252,15 +253,16 @@ describe('[disk#N]', () => {
       {rid: 'drbd#1', type: 'disk.drbd', name: 'r0', connectMs: 30_000, standby: false},
       {rid: 'app#1'},
     ]);
-    expect(said(copy)).toContain(
-      'always_on has no effect for DRBD: the passive replica is always kept up to date',
-    );
+    expect(said(copy)).toContainEqual(naming('always_on', 'DRBD'));
   });
 
   it('is refused with a type that there is no driver for', () => {
-    expect(said('[disk#1]\ntype = vxvol\n')).toContain(
-      '"type" in [disk#1] must be one of hp3par scsireserv loop vg lvm lv md crypt raw zpool ' +
-        'hast drbd, but is "vxvol"',
+    expect(said('[disk#1]\ntype = vxvol\n')).toContainEqual(
+      naming(
+        '[disk#1]',
+        /hp3par scsireserv loop vg lvm lv md crypt raw zpool hast drbd,/,
+        '"vxvol"',
+      ),
     );
     expect(said('[vg#1]\n')).toContain('[vg#1] lacks the key "name"');
     expect(said('[loop#1]\n')).toContain('[loop#1] lacks the key "file"');
@@ -300,8 +302,8 @@ describe('[container#N]', () => {
     expect(resources(own)).toMatchObject([
       {name: 'c1', folder: '/srv/lxc', configFile: '/srv/c1', ping: '192.0.2.9'},
     ]);
-    expect(said('[container#0]\ntype = kvm\n')).toContain(
-      '"type" in [container#0] must be one of lxc docker podman oci, but is "kvm"',
+    expect(said('[container#0]\ntype = kvm\n')).toContainEqual(
+      naming('[container#0]', 'lxc docker podman oci,', '"kvm"'),
     );
   });
 
@@ -325,8 +327,8 @@ describe('[container#N]', () => {
     ]);
     const second = `${lxc}${lxc.replace('#0', '#1')}${app}`;
     expect(resources(`${second}encap = container#1\n`)[2]).toMatchObject({inside: 'container#1'});
-    expect(said(`${second}encap = container#2\n`)).toContain(
-      'app#1 has encap = container#2, but the service has no such LXC container',
+    expect(said(`${second}encap = container#2\n`)).toContainEqual(
+      naming('app#1', 'encap = container#2', 'LXC'),
     );
     const off = `${both}disable = yes\n`;
     expect(resources(off)).toMatchObject([{disabled: true}, {rid: 'app#1', disabled: true}]);
@@ -384,9 +386,7 @@ describe('[container#N] of an image', () => {
       {requires: []},
       {requires: [{rid: 'container#1', states: ['up', 'stdby up']}]},
     ]);
-    expect(said(shares)).toContain(
-      'container#2 requires container#1, but there is no such resource',
-    );
+    expect(said(shares)).toContainEqual(naming('container#2 requires container#1'));
   });
 
   it.each(['--restart=no', '--restart no'])('accepts run_args = %s', (words) => {

@@ -3,6 +3,7 @@ import type {ScsiReservation} from '../../../src/config/resources/scsi-reservati
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {keyOf, ownerOf} from '../../../src/kernel/reservation-key.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 const app = '[app#1]\nscript = /opt/web\nstart = yes\nstop = yes\ncheck = yes\n';
 const service = (section: string, defaults = ''): string =>
@@ -146,9 +147,7 @@ describe('a file system with scsireserv', () => {
 
   test('but no disk is told, and refused where no section has one', () => {
     const written = parse(services(`${head}${app}${fs('scsireserv = yes\n', '/srv/a.img')}`));
-    expect(render(written.findings)).toContain(
-      'scsireserv has no effect, because [fs#1] does not name any disk',
-    );
+    expect(render(written.findings)).toEqual(naming(/HA_CONF_\w+\n +scsireserv .*\[fs#1\]/));
     const outcome = parse(services(`${head}scsireserv = yes\n${app}`));
     expect(outcome.config).toBeNull();
     expect(render(outcome.findings)).toContain('error HA_CONF_NOT_SUPPORTED');

@@ -4,6 +4,7 @@ import {describe, expect, test} from 'vitest';
 import {namedPaths} from '../../../src/config/parse.ts';
 import type {IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
 import {filesOf, parse, render, twoLinks} from '../support.ts';
+import {naming} from '../../naming.ts';
 
 const ends = 'dev = /dev/zvol/tank/lun0\niqn = iqn.2026-01.net.example:lun0\nclients = ALL\n';
 
@@ -61,9 +62,8 @@ describe('[share#N] with iscsi', () => {
       return render(parse(texts, facts).findings);
     };
     expect(missing('tgtadm')).not.toContain('PROGRAM_MISSING');
-    expect(missing('tgtadm', 'modprobe')).toContain(
-      'share#1 needs one of the programs tgtadm, modprobe, but none of them can run:\n  ' +
-        'tgtadm: no such program',
+    expect(missing('tgtadm', 'modprobe')).toEqual(
+      naming('share#1', 'tgtadm, modprobe', 'tgtadm: '),
     );
   });
 

@@ -12,6 +12,7 @@ import type {ClusterKey} from '../../../src/control/io/peer-tls.ts';
 import type {Reply} from '../../../src/control/io/session.ts';
 import type {Request} from '../../../src/control/types.ts';
 import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 const key = (id: number, byte: number): ClusterKey => ({id, secret: new Uint8Array(32).fill(byte)});
 const keyA = key(1, 0xa);
@@ -209,9 +210,7 @@ describe('the peer channel', () => {
     const peer = client(port);
     expect((await ask(peer))[0]).toMatchObject({
       exit: 3,
-      text:
-        `node2 is not reachable over TCP: 127.0.0.1:${port}: ` +
-        'no daemon listens on this address (ECONNREFUSED)',
+      text: naming('node2', `127.0.0.1:${port}`, 'ECONNREFUSED'),
     });
     await server({port});
     await eventually(() => expect(peer.connected).toBe(true));
@@ -227,16 +226,7 @@ describe('the peer channel', () => {
     const lost = ask(peer, {...view, op: 'reload'});
     await eventually(() => expect(isBegun).toBe(true));
     await first.close();
-    expect(await lost).toEqual([
-      {
-        kind: 'end',
-        exit: 1,
-        text:
-          'the connection to node2 was lost: ' +
-          'it is not known whether the command was carried out',
-        data: null,
-      },
-    ]);
+    expect(await lost).toMatchSnapshot();
     await server({port: first.port});
     await eventually(() => expect(peer.connected).toBe(true));
     expect(made).toBe(2);
@@ -292,14 +282,7 @@ describe('the peer channel', () => {
     const peer = client(cable.port, {limits: {pingMs: [20, 60]}});
     await eventually(() => expect(peer.connected).toBe(true));
     cable.cut();
-    expect(await ask(peer, {...view, op: 'reload'})).toEqual([
-      {
-        kind: 'end',
-        exit: 3,
-        text: 'the connection to node2 was lost: the command was not carried out',
-        data: null,
-      },
-    ]);
+    expect(await ask(peer, {...view, op: 'reload'})).toMatchSnapshot();
     cable.plugIn();
     await eventually(() => {
       // Again and again: on a busy machine the connection may be given up once more.

@@ -13,6 +13,7 @@ import type {UnixServer} from '../../../src/control/io/unix-server.ts';
 import {lineBytesMax} from '../../../src/control/types.ts';
 import type {ReplyLine, Request} from '../../../src/control/types.ts';
 import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 let directory = '';
 let path = '';
@@ -106,7 +107,7 @@ describe('the control socket', () => {
     const client = raw();
     client.socket.write(Buffer.alloc(2 * 1_024 * 1_024, 'x'));
     await eventually(() => expect(client.closed).toBe(true));
-    expect(client.text).toContain('the request is too long: the limit is 65536 bytes');
+    expect(client.text).toEqual(naming('"exit":2', '65536 bytes'));
   });
 
   test('ends a line that comes byte by byte and never ends', async () => {
@@ -115,7 +116,7 @@ describe('the control socket', () => {
     const drip = setInterval(() => client.socket.write('{'), 5);
     await eventually(() => expect(client.closed).toBe(true));
     clearInterval(drip);
-    expect(client.text).toContain('the request line was not complete within 60 ms');
+    expect(client.text).toEqual(naming('"exit":2', '60 ms'));
   });
 
   test('closes a connection that asks nothing, but not one that waits for its answer', async () => {
@@ -187,7 +188,7 @@ describe('the control socket', () => {
     await eventually(() => expect(client.text.trim().split('\n')).toHaveLength(2));
     const lines = client.text.trim().split('\n');
     expect(lines[0]).toContain('request 1 is still open');
-    expect(lines[1]).toContain('2 requests are open on this connection');
+    expect(lines[1]).toEqual(naming('"exit":109', '2 requests'));
   });
 
   test.each([
@@ -209,7 +210,7 @@ describe('the control socket', () => {
     const lines = client.text.split('\n').filter((line) => line !== '');
     expect(lines.map((line) => (JSON.parse(line) as ReplyLine).kind)).toEqual(kinds);
     // All that a client of 0.1 takes from it.
-    if (more > 0) expect(lines.at(-1)).toContain('"exit":1,"text":"the response has more than');
+    if (more > 0) expect(lines.at(-1)).toEqual(naming('"exit":1', '2097152 bytes'));
   });
 
   test('serves some of 500 clients, refuses the others with a sentence, and lives on', async () => {

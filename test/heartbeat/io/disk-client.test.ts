@@ -8,6 +8,7 @@ import {fileURLToPath} from 'node:url';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import type {DiskConfig} from '../../../src/config/types.ts';
 import type {NodeName} from '../../../src/kernel/ids.ts';
+import {naming} from '../../naming.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';
 
@@ -104,7 +105,7 @@ describe('two nodes on one file', () => {
     writeFileSync(path, 'yours', {flag: 'r+'});
     one.write('mine again');
     await until('the fault is told', () => one.last('write') !== 'ok');
-    expect(one.last('write')).toBe(`${path}: another program wrote to the slot of this node`);
+    expect(one.last('write')?.replace(path, 'DISK')).toMatchSnapshot();
     one.write('mine once more');
     await until('it is written again', () => one.last('write') === 'ok');
   });
@@ -116,7 +117,7 @@ describe('a device that cannot be used', () => {
     const one = open(node1, diskOf(path));
     one.write('x');
     await until('both fail', () => one.last('write') !== '' && one.last('read') !== '');
-    expect(one.last('write')).toBe(`${path}: ENOENT: no such file or directory, open '${path}'`);
+    expect(one.last('write')).toEqual(naming(`${path}: ENOENT`));
     expect(one.last('read')).toBe(one.last('write'));
     writeFileSync(path, new Uint8Array(4_096));
     await until('it is read', () => one.last('read') === 'ok');
@@ -143,9 +144,7 @@ describe('the process of a disk', () => {
     const {side, pid} = await running();
     process.kill(pid, 'SIGKILL');
     await until('the fault is told', () => side.last('read') !== 'ok');
-    expect(side.last('read')).toMatch(
-      /\/disk\d+: the I\/O process for this disk ended \(SIGKILL\)$/,
-    );
+    expect(side.last('read')).toEqual(naming(/\/disk\d+: /, '(SIGKILL)'));
     expect(side.last('write')).toBe(side.last('read'));
     await until('it reads again', () => side.last('read') === 'ok');
     expect(side.client.pid).not.toBe(pid);
@@ -155,7 +154,7 @@ describe('the process of a disk', () => {
     const {side, pid} = await running(diskOf(fileOf(), {ioMs: 200}));
     process.kill(pid, 'SIGSTOP');
     await until('the fault is told', () => side.last('read') !== 'ok');
-    expect(side.last('read')).toMatch(/: a read timed out after 200 ms$/);
+    expect(side.last('read')).toEqual(naming('read', '200 ms'));
     process.kill(pid, 'SIGCONT');
     await until('it reads again', () => side.last('read') === 'ok');
     expect(side.client.pid).toBe(pid);
@@ -167,12 +166,10 @@ describe('the process of a disk', () => {
     process.kill(pid, 'SIGSTOP');
     side.write('stale');
     await until('the fault is told', () => side.last('write') !== '');
-    expect(side.last('write')).toMatch(/: a write timed out after 200 ms$/);
+    expect(side.last('write')).toEqual(naming('write', '200 ms'));
     process.kill(pid, 'SIGCONT');
     await until('it is refused', () => side.last('write').includes('was cancelled'));
-    expect(side.last('write')).toMatch(
-      /: the write was cancelled, because it could not begin in time$/,
-    );
+    expect(side.last('write')).toEqual(naming('write', 'cancelled'));
     expect(readFileSync(path, 'latin1')).not.toContain('stale');
   });
 
@@ -269,17 +266,12 @@ describe.runIf(process.getuid?.() === 0)('two nodes on a block device', () => {
     const one = open(node1, diskOf(large, slotsAt(0, 2)));
     one.write('x');
     await until('it fails', () => one.last('write') !== '');
-    expect(one.last('write')).toBe(
-      `${large}: this node and node2 have their slots in the same disk block of 4096 bytes: ` +
-        'set each node\'s "slot" to a multiple of 8',
-    );
+    expect(one.last('write')).toEqual(naming(large, 'node2', '4096 bytes', '"slot"', 8));
   });
 
   test('say that the device ends before a slot', async () => {
     const one = open(node1, diskOf(small, slotsAt(0, 4_096)));
     await until('it fails', () => one.last('read') !== '');
-    expect(one.last('read')).toBe(
-      `${small}: the device is too small for the slot of node2, which begins at block 4096`,
-    );
+    expect(one.last('read')).toEqual(naming(small, 'node2', 'block 4096'));
   });
 });

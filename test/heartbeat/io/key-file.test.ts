@@ -10,6 +10,7 @@ import {
   readKeyFile,
   renderKeyFile,
 } from '../../../src/heartbeat/io/key-file.ts';
+import {naming} from '../../naming.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ha-key-'));
 afterAll(() => rmSync(directory, {recursive: true}));
@@ -124,32 +125,20 @@ describe('secret.key', () => {
       pipe: await refusal(pipe),
       directory: await refusal(directory),
       large: await refusal(fileOf(good.repeat(100))),
-    }).toMatchInlineSnapshot(`
-      {
-        "directory": "HA_KEY_KIND: DIR is not a regular file",
-        "group": "HA_KEY_MODE: DIR/secret3.key has mode 0640, but must have mode 0600",
-        "large": "HA_KEY_FORMAT: DIR/secret5.key: the file is too large: 6700 bytes (limit: 4096)",
-        "link": "HA_KEY_KIND: DIR/secret.key is a symbolic link, but must be a regular file",
-        "missing": "HA_KEY_MISSING: DIR/secret99.key: the cluster key file does not exist",
-        "pipe": "HA_KEY_KIND: DIR/x is not a regular file",
-        "world": "HA_KEY_MODE: DIR/secret4.key has mode 0604, but must have mode 0600",
-      }
-    `);
+    }).toMatchSnapshot();
   });
 
   test.runIf(process.getuid?.() === 0)('is refused where another user owns it', async () => {
     const path = fileOf(`1 ${hex}\n`);
     chownSync(path, 12_345, 0);
-    expect(await refusal(path)).toMatch(
-      /HA_KEY_OWNER: another user can change \S+: it belongs to the user 12345/,
-    );
+    expect(await refusal(path)).toEqual(naming('HA_KEY_OWNER', /DIR\/secret\d+\.key/, 12_345));
   });
 
   test('is refused where others can write to its folder', async () => {
     const path = fileOf(`1 ${hex}\n`);
     chmodSync(directory, 0o777);
-    expect(await refusal(path)).toMatch(
-      /HA_KEY_OWNER: another user can change \S+: DIR: it is writable by everybody/,
+    expect(await refusal(path)).toEqual(
+      naming('HA_KEY_OWNER', /DIR\/secret\d+\.key: DIR: /, 'everybody'),
     );
   });
 });

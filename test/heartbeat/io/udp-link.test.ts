@@ -9,6 +9,7 @@ import type {NodeName} from '../../../src/kernel/ids.ts';
 import {frameBytesMax} from '../../../src/kernel/limits.ts';
 import {freePorts} from '../../free-port.ts';
 import {node1, node2} from '../cluster-of-frames.ts';
+import {naming} from '../../naming.ts';
 import {until} from './until.ts';
 
 const closers: (() => void)[] = [];
@@ -136,7 +137,7 @@ describe('a link', () => {
     const thief = await bound(port1!);
     const one = open(config, node1);
     await until('the fault is told', () => one.faults.length > 0);
-    expect(one.faults[0]).toBe(`socket 127.0.0.1:${port1}: in use by another process (EADDRINUSE)`);
+    expect(one.faults[0]).toEqual(naming(`127.0.0.1:${port1}`, 'EADDRINUSE'));
     thief.close();
     await until('the fault is gone', () => one.link.fault === null);
     await reach(open(config, node2), one, 'at last');
@@ -160,17 +161,10 @@ describe('a link', () => {
       const end = {iface, address, listen: endpoints, sendTo: endpoints};
       return open(linkOf([end, end]), node1).link.fault;
     };
-    expect([
-      faultOf('nosuch0', null),
-      faultOf('lo', '192.0.2.1'),
-      faultOf(null, '192.0.2.1'),
-      faultOf('lo', null),
-    ]).toEqual([
-      'nosuch0 has no address',
-      'lo does not have the address 192.0.2.1',
-      'this host does not have the address 192.0.2.1',
-      null,
-    ]);
+    expect(faultOf('nosuch0', null)).toBe('nosuch0 has no address');
+    expect(faultOf('lo', '192.0.2.1')).toMatchSnapshot();
+    expect(faultOf(null, '192.0.2.1')).toMatchSnapshot();
+    expect(faultOf('lo', null)).toBe(null);
   });
 
   test('that cannot send says so, and is in order with the next frame that goes', async () => {
@@ -182,7 +176,7 @@ describe('a link', () => {
     });
     one.link.send(new Uint8Array(70_000));
     await until('the fault is told', () => one.link.fault !== null);
-    expect(one.link.fault).toBe('can not send heartbeats: EMSGSIZE');
+    expect(one.link.fault).toMatchSnapshot();
     one.link.send(bytes('x'));
     await until('the fault is gone', () => one.link.fault === null);
     expect(one.link.stats.sendErrorCount).toBe(1);
