@@ -261,11 +261,11 @@ describe('two machines under the name of a peer', () => {
       expect(receive(view, life, beat * 1_000 + 100)).toBe('older-life');
     }
     const seen = view.health(given.node2, given.net1, 20_200);
-expect(seen).toMatchObject({
+    expect(seen).toMatchObject({
       state: 'auth',
       authFailing: true,
     });
-expect(seen.fault).toMatchSnapshot();
+    expect(seen.fault).toMatchSnapshot();
   });
 
   test('the last frames of a life that ended are only late', () => {

@@ -240,8 +240,8 @@ describe('a slot that must not be believed is down, with the reason, and never a
     const view = given.viewOf();
     read(view, new Uint8Array(1_024).fill(0xe5), 1_000);
     const seen = health(view, 1_000);
-expect(seen).toMatchObject({state: 'down'});
-expect(seen.fault).toMatchSnapshot();
+    expect(seen).toMatchObject({state: 'down'});
+    expect(seen.fault).toMatchSnapshot();
   });
 
   test('any single flipped bit of the record', () => {

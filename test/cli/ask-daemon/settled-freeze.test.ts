@@ -30,7 +30,9 @@ test('a freeze in the middle of a takeover says that it keeps the service down',
 test('a freeze of what runs says nothing of that', async () => {
   const place = new Place();
   await serve(place, healthy());
-  expect((await place.ha(['freeze', '--all', '--yes'])).stdout).not.toContain('stays down');
+  expect((await place.ha(['freeze', '--all', '--yes'])).stdout).not.toContain(
+    'ha freeze web --settled',
+  );
 });
 
 test('--settled freezes once the takeover has ended', async () => {
@@ -38,7 +40,7 @@ test('--settled freezes once the takeover has ended', async () => {
   const daemon = await serve(place, arriving(3));
   const {exit, stdout} = await place.ha(['freeze', 'web', '--settled']);
   expect(exit).toBe(0);
-  expect(stdout).not.toContain('stays down');
+  expect(stdout).not.toContain('ha freeze web --settled');
   const operations = daemon.requests.map(({op}) => op);
   expect(operations).toEqual(['view', 'view', 'view', 'view', 'command', 'command']);
 });

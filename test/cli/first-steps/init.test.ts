@@ -69,7 +69,7 @@ describe('the questions of ha init', () => {
     const sight = {interfaces, disks: [disk('shared')]};
     const {flags, shown} = await ask(['', 'none', 'eth1', 'none'], sight);
     expect(flags).toEqual({nodes: 'node1', iface: 'eth1'});
-    expect(shown).toMatchSnapshot();
+    expect(shown.replace(sight.disks[0]!, 'DISK')).toMatchSnapshot();
   });
 
   it('end where the input ends, and after five wrong answers', async () => {

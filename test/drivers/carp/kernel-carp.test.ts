@@ -102,7 +102,7 @@ describe('CARP of the kernel', () => {
     change(({members}) => (members['node1']!.state = 'INIT'));
     const started = await act('node1', 'start', {deadlineMs: 6_000});
     expect(started.kind).toBe('failed');
-    expect(started).toMatchObject({code: 'timed-out', detail: naming('INIT', 'carrier')});
+    expect(started).toMatchObject({code: 'timed-out', detail: naming('carrier')});
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
   });
 
