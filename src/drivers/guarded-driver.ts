@@ -8,6 +8,8 @@ import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
 import {attempt, settled} from './host/faults.ts';
 
+const code = 'defect';
+
 export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driver {
   const what = (action: string): string => `the ${action} of ${rid} (driver ${type})`;
   const act =
@@ -17,12 +19,7 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       return settled<StepOutcome>(
         what(action),
         async () => driver[action](resource, context),
-        (detail) => ({
-          kind: 'unknown',
-          code: 'defect',
-          detail,
-          durationMs: performance.now() - sinceMs,
-        }),
+        (detail) => ({kind: 'unknown', code, detail, durationMs: performance.now() - sinceMs}),
       );
     };
   return {
@@ -43,7 +40,7 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       settled(
         what('probe'),
         async () => driver.probe(resource, context),
-        (detail) => ({state: 'unknown', code: 'defect', verifiable: true, detail}),
+        (detail) => ({state: 'unknown', code, verifiable: true, detail}),
       ),
     start: act('start'),
     stop: act('stop'),
