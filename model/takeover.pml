@@ -2,7 +2,7 @@
  * Two nodes, one service of class exclusive (or data, with -DWATCHDOG), links that may fail one way,
  * and a shared disk with a lease: who runs it, and when? Searched in full by test/model; what is
  * left out, and why, is in docs/model.md. The rules are those of src/arbitration and
- * src/engine/{may-start,rights,services}.ts, and carry their names.
+ * src/ownership, and carry their names.
  *
  * Time is a tick, in which every healthy node takes exactly one turn, in either order. So two
  * clocks never differ by more than a tick, which is what MARGIN is for. Ages are ticks since
@@ -196,7 +196,7 @@ inline useDisk(n, other) {
 #define isOut(n) (silent[n] >= PROMISE && diskProves(n))
 #endif
 
-/* src/engine/service/may-start.ts: alive, hears us, does not run it and does not go first. */
+/* src/ownership/petition.ts: alive, hears us, does not run it and does not go first. */
 #define isAlive(n) (silent[n] < DEAD && echo[n] < DEAD)
 #ifdef ASK_NOBODY     /* planted: two that are ready both go on, and nobody is asked */
 #define goesFirst(n) true

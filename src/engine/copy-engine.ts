@@ -9,6 +9,7 @@ import type {ServiceActor} from '../fsm/service-machine.ts';
 import type {ServiceIntent} from '../fsm/types.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import type {Engine} from './state/state.ts';
+import {startActor} from './service/machine.ts';
 
 export function copyEngine(engine: Engine): Engine {
   const copy = copyOf(engine, new Map()) as Engine;
@@ -27,10 +28,7 @@ function copyActor(service: ServiceRuntime, from: ServiceActor, intents: Service
   const make = (): ServiceActor => {
     const snapshot = from.getPersistedSnapshot();
     const actor = createActor(serviceMachine, {snapshot, input: {frozen: null, failed: null}});
-    actor.on('start', (intent) => intents.push(intent));
-    actor.on('stop', (intent) => intents.push(intent));
-    actor.start();
-    return actor;
+    return startActor(actor, intents);
   };
   Object.defineProperty(service, 'actor', {
     get: () => (made ??= make()),

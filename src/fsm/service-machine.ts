@@ -1,7 +1,8 @@
 /**
- * The state machine of one service on one node (docs/states.md). It has no timers and makes no
- * decisions: the engine decides, and sends the result as an event. Its only output is
- * `emit(intent)`.
+ * The state machine of one service on one node (docs/states.md). It decides every start, and so
+ * every takeover: the engine proposes, and the guards below name the rules that must hold. Only a
+ * transition that emits `start` leads to a permit, and no resource starts without one. The machine
+ * has no timers, and its only output is `emit(intent)`.
  *
  * If an event does not fit the current state, it is ignored, and the snapshot stays the same
  * object. The engine uses this to see whether something has changed.
@@ -10,7 +11,7 @@
 import {assign, emit, setup} from 'xstate';
 import type {ActorRefFrom, SnapshotFrom} from 'xstate';
 import type {ServiceState} from '../kernel/words.ts';
-import type {ServiceEvent, ServiceIntent} from './types.ts';
+import type {PermitScope, Proposal, Rule, ServiceEvent, ServiceIntent} from './types.ts';
 
 /**
  * The state that the previous daemon saved for the service: its freeze and its failure. Each is
@@ -33,14 +34,43 @@ interface ServiceContext extends ServiceInput {
 
 const stopped = {frozen: null, failed: null, next: 'rest'} as const;
 
+/** A guard that checks the rules in this order. The first one that fails is the reason. */
+const passes = (...rules: readonly Rule[]) => ({type: 'passes', params: rules}) as const;
+const permit = (scope: PermitScope) => ({type: 'permit', params: scope}) as const;
+
+/**
+ * The conditions of a start (docs/safety.md). `first` comes last: the other nodes wait for the
+ * preferred node, so that node must find its own obstacles and report them.
+ */
+const startRules: readonly Rule[] = [
+  'allowed',
+  'wanted',
+  'probed',
+  'fits',
+  'peersOut',
+  'awake',
+  'copyWhole',
+  'entitled',
+  'steady',
+  'undamped',
+  'first',
+];
+
+const startPart = {
+  guard: passes('configured', 'alone', 'vouched', 'entitled'),
+  actions: permit('part'),
+} as const;
+
 export const serviceMachine = setup({
   types: {
     context: {} as ServiceContext,
-    events: {} as ServiceEvent,
+    events: {} as ServiceEvent | Proposal,
     emitted: {} as ServiceIntent,
     input: {} as ServiceInput,
   },
   guards: {
+    passes: ({event}, rules: readonly Rule[]) =>
+      'petition' in event && rules.every((rule) => event.petition.passes(rule)),
     frozen: ({context}) => context.frozen !== null,
     frozenStart: ({context}) => context.frozen === 'start',
     startFailed: ({context}) => context.failed === 'start',
@@ -55,8 +85,8 @@ export const serviceMachine = setup({
     stopAsFailed: ({event}) => event.type === 'stop' && event.failed,
   },
   actions: {
-    start: emit(({event}) => ({type: 'start', cause: event.cause}) as const),
-    stop: emit(({event}) => ({type: 'stop', cause: event.cause}) as const),
+    permit: emit((_, scope: PermitScope) => ({type: 'start', scope}) as const),
+    stop: emit({type: 'stop'}),
     rest: assign(stopped),
     frozenAsStopped: assign({frozen: 'stop', failed: null, next: 'rest'}),
     frozenAsStarted: assign({frozen: 'start', failed: null, next: 'rest'}),
@@ -72,6 +102,8 @@ export const serviceMachine = setup({
   id: 'service',
   initial: 'UNKNOWN',
   context: ({input}) => ({frozen: input.frozen, failed: input.failed, next: 'rest'}),
+  // Standby resources may be up on every node, so they need no ownership.
+  on: {'start.standby': {guard: passes('configured'), actions: permit('standby')}},
   states: {
     /**
      * The state from the start of the daemon until the first probe. If the probe gives no clear
@@ -123,7 +155,7 @@ export const serviceMachine = setup({
     },
     STOPPED: {
       on: {
-        'ready': {target: 'START_READY'},
+        'propose': {guard: passes(...startRules), target: 'START_READY'},
         'probe.done': {guard: 'probedUp', target: 'STARTED'},
         'freeze': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'freeze.stop': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
@@ -132,7 +164,16 @@ export const serviceMachine = setup({
     },
     START_READY: {
       on: {
-        'go': {target: 'STARTING', actions: 'start'},
+        'propose': [
+          {
+            guard: passes(...startRules, 'acknowledged', 'armed'),
+            target: 'STARTING',
+            actions: permit('service'),
+          },
+          // Only an acknowledgement or the watchdog is missing. There is no timeout for these.
+          {guard: passes(...startRules)},
+          {target: 'STOPPED'},
+        ],
         'yield': {target: 'STOPPED'},
         'stop': {target: 'STOPPED'},
         'freeze': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
@@ -166,6 +207,19 @@ export const serviceMachine = setup({
     },
     STARTED: {
       on: {
+        'repair': {
+          guard: passes(
+            'configured',
+            'unfrozen',
+            'alone',
+            'peersProbed',
+            'vouched',
+            'entitled',
+            'due',
+          ),
+          actions: permit('repair'),
+        },
+        'start.part': startPart,
         'stop': [
           {guard: 'stopAsFailed', target: 'STOPPING', actions: ['thenFail', 'stop']},
           {target: 'STOPPING', actions: 'stop'},
@@ -264,6 +318,7 @@ export const serviceMachine = setup({
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
         'probe.done': {guard: 'probedDown', target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'declare': [{guard: 'declaredUp'}, {target: 'FROZEN_STOP', actions: 'frozenAsStopped'}],
+        'start.part': startPart,
       },
     },
   },

@@ -2,11 +2,46 @@
 
 import type {Cause, ProbeState} from '../kernel/words.ts';
 
+/** The conditions for starting resources. `ownership/petition.ts` says what each of them checks. */
+export type Rule =
+  | 'configured'
+  | 'allowed'
+  | 'unfrozen'
+  | 'probed'
+  | 'peersOut'
+  | 'alone'
+  | 'peersProbed'
+  | 'vouched'
+  | 'awake'
+  | 'copyWhole'
+  | 'entitled'
+  | 'steady'
+  | 'acknowledged'
+  | 'armed'
+  | Preference;
+
+/** Conditions of placement and pace. They can hold a start back, but never permit one. */
+export type Preference = 'wanted' | 'fits' | 'undamped' | 'first' | 'due';
+
+/** A request to start resources. The machine asks it for one rule after the other. */
+export interface Proposal {
+  /**
+   * - `propose`: start the service.
+   * - `repair`: restart its failed resources.
+   * - `start.part`: start some resources of the running service, by order.
+   * - `start.standby`: start resources that may be up on every node.
+   */
+  readonly type: 'propose' | 'repair' | 'start.part' | 'start.standby';
+  readonly petition: {passes(rule: Rule): boolean};
+}
+
+/** What a permit allows to start. */
+export type PermitScope = 'service' | 'repair' | 'part' | 'standby';
+
+/** Something that has happened, or that was ordered. */
 export type ServiceEvent =
   | {readonly type: 'probe.done'; readonly probed: ProbeState; readonly cause: Cause}
-  | {readonly type: 'ready'; readonly cause: Cause}
   | {readonly type: 'yield'; readonly cause: Cause}
-  | {readonly type: 'go'; readonly epoch: number; readonly cause: Cause}
   /**
    * Stops the service. `failed` is true if the reason is that resources have failed while the
    * service was running. After the stop, the service then goes to START_FAILED, so that another
@@ -29,4 +64,5 @@ export type ServiceEvent =
   | {readonly type: 'declare'; readonly running: boolean; readonly cause: Cause};
 
 /** The action that the state machine requests. The engine carries it out. */
-export type ServiceIntent = {readonly type: 'start' | 'stop'; readonly cause: Cause};
+export type ServiceIntent =
+  {readonly type: 'start'; readonly scope: PermitScope} | {readonly type: 'stop'};

@@ -1,4 +1,4 @@
-/** The answer to the question whether this node may start a service now. */
+/** Why this node may not start a service now, and the proofs on which it may. */
 
 import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
 import {exitCodes} from '../kernel/exit-codes.ts';
@@ -25,9 +25,6 @@ export interface Refusal {
   /** True if the reason concerns only this node. The other nodes then do not wait for this node. */
   readonly isOurs?: true;
 }
-
-export type MayStart =
-  {readonly ok: true; readonly cause: Cause; readonly over: readonly Over[]} | Refusal;
 
 export function ours(refusal: Refusal): Refusal {
   return {...refusal, isOurs: true};

@@ -37,9 +37,10 @@ const endsOf = ({to}: Arrow): readonly string[] =>
 /** Events of the picture in plain words. */
 const words: Readonly<Record<string, string>> = {
   'probe.done': 'probe',
-  'ready': 'may start here',
-  'go': 'acknowledged',
-  'yield': 'another node is better',
+  'propose to START_READY': 'may start here',
+  'propose to STARTING': 'acknowledged',
+  'propose to STOPPED': 'a rule fails',
+  'yield': 'probe',
   'stop': 'stop',
   'clear': 'ha clear',
   'plan.done': 'done',
@@ -59,7 +60,10 @@ function picture(): string {
   for (const {from, to, event} of edges.filter((edge) => edge.to !== edge.from)) {
     if (!isShown(to)) continue;
     const edge = `${from} --> ${to}`;
-    labels.set(edge, (labels.get(edge) ?? new Set()).add(words[event] ?? '?'));
+    labels.set(
+      edge,
+      (labels.get(edge) ?? new Set()).add(words[event] ?? words[`${event} to ${to}`] ?? '?'),
+    );
   }
   const lines = [...labels].map(([edge, events]) => `  ${edge}: ${[...events].join(', ')}\n`);
   return `stateDiagram-v2\n  [*] --> UNKNOWN\n${lines.join('')}`;

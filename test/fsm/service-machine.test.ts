@@ -3,20 +3,29 @@ import {createActor, initialTransition, transition} from 'xstate';
 import {getShortestPaths} from 'xstate/graph';
 import {serviceMachine, stateOf} from '../../src/fsm/service-machine.ts';
 import type {ServiceInput, ServiceSnapshot} from '../../src/fsm/service-machine.ts';
-import type {ServiceEvent} from '../../src/fsm/types.ts';
+import type {Proposal, Rule, ServiceEvent} from '../../src/fsm/types.ts';
 import {serviceStates} from '../../src/kernel/words.ts';
 import type {Cause, ServiceState} from '../../src/kernel/words.ts';
 
 const why: Cause = {reason: 'operator-order', detail: 'a test'};
+
+/** A proposal that passes every rule but this one. */
+const proposal = (type: Proposal['type'], failing?: Rule): Proposal => ({
+  type,
+  petition: {passes: (rule) => rule !== failing},
+});
 
 /** Events by a short name, so that a path reads as a sentence. */
 const events = {
   'up': {type: 'probe.done', probed: 'up', cause: why},
   'down': {type: 'probe.done', probed: 'down', cause: why},
   'mixed': {type: 'probe.done', probed: 'unknown', cause: why},
-  'ready': {type: 'ready', cause: why},
+  'ready': proposal('propose', 'acknowledged'),
+  'refused': proposal('propose', 'peersOut'),
   'yield': {type: 'yield', cause: why},
-  'go': {type: 'go', epoch: 1, cause: why},
+  'go': proposal('propose'),
+  'repair': proposal('repair'),
+  'part': proposal('start.part'),
   'stop': {type: 'stop', failed: false, cause: why},
   'die': {type: 'stop', failed: true, cause: why},
   'done': {type: 'plan.done', cause: why},
@@ -32,7 +41,7 @@ const events = {
   'clear-confirmed': {type: 'clear', confirmStopped: true, cause: why},
   'declare-up': {type: 'declare', running: true, cause: why},
   'declare-down': {type: 'declare', running: false, cause: why},
-} as const satisfies Record<string, ServiceEvent>;
+} as const satisfies Record<string, ServiceEvent | Proposal>;
 type Name = keyof typeof events;
 
 const fresh: ServiceInput = {frozen: null, failed: null};
@@ -119,6 +128,7 @@ const arrows: Readonly<Record<ServiceState, Partial<Record<Name, ServiceState>>>
   },
   STOPPED: {
     'ready': 'START_READY',
+    'go': 'START_READY',
     'up': 'STARTED',
     'freeze': 'FROZEN_STOP',
     'freeze.stop': 'FROZEN_STOP',
@@ -126,6 +136,7 @@ const arrows: Readonly<Record<ServiceState, Partial<Record<Name, ServiceState>>>
   },
   START_READY: {
     'go': 'STARTING',
+    'refused': 'STOPPED',
     'yield': 'STOPPED',
     'stop': 'STOPPED',
     'die': 'STOPPED',
@@ -310,6 +321,34 @@ describe('the service machine', () => {
     const before = actor.getSnapshot();
     actor.send(events.done);
     expect(actor.getSnapshot()).toBe(before);
+  });
+
+  const toStart = [
+    'allowed',
+    'wanted',
+    'probed',
+    'fits',
+    'peersOut',
+    'awake',
+    'copyWhole',
+  ] as const;
+  const ready = [...toStart, 'entitled', 'steady', 'undamped', 'first'] as const;
+  const ofPart = ['configured', 'alone', 'vouched', 'entitled'] as const;
+
+  it.each([
+    ['START_READY', 'propose', 'service', [...ready, 'acknowledged', 'armed']],
+    ['STARTED', 'repair', 'repair', [...ofPart, 'unfrozen', 'peersProbed', 'due']],
+    ['STARTED', 'start.part', 'part', ofPart],
+    ['FROZEN_START', 'start.part', 'part', ofPart],
+    ['STOPPED', 'start.standby', 'standby', ['configured']],
+  ] as const)('in %s permits %s only if each rule holds', (state, type, scope, rules) => {
+    const {snapshot} = walk(ways[state]);
+    const emitted = (failing?: Rule): readonly unknown[] =>
+      transition(serviceMachine, snapshot, proposal(type, failing))[1].map(
+        ({params}) => (params as {event?: unknown}).event,
+      );
+    expect(emitted()).toEqual([{type: 'start', scope}]);
+    expect(rules.filter((rule) => emitted(rule).length > 0)).toEqual([]);
   });
 
   it('takes each step as it was reviewed', async () => {

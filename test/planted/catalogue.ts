@@ -2,6 +2,7 @@
 
 import {clients} from './clients.ts';
 import type {Defect} from './defect.ts';
+import {endings} from './endings.ts';
 import {fencing} from './fencing.ts';
 import {memory} from './memory.ts';
 import {rights} from './rights.ts';
@@ -28,6 +29,7 @@ export const catalogue: readonly Defect[] = [
   ...words,
   ...fencing,
   ...rollback,
+  ...endings,
   ...files,
   ...growth,
   ...healthSlips,

@@ -5,9 +5,9 @@ import type {Defect} from './defect.ts';
 export const memory: readonly Defect[] = [
   {
     name: 'the epoch does not grow with a start',
-    file: 'engine/turn/decide-service.ts',
-    find: 'decision.over) + (unheard ? 2 : 1);',
-    replace: 'decision.over) + (unheard ? 1 : 0);',
+    file: 'ownership/permit.ts',
+    find: 'over) + (unheard ? 2 : 1);',
+    replace: 'over) + (unheard ? 1 : 0);',
     by: {scenario: 'clean-leave'},
     fast: true,
   },
@@ -35,7 +35,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'the verdict is not written down',
-    file: 'engine/turn/decide-service.ts',
+    file: 'ownership/permit.ts',
     find: "    record(engine, {\n      kind: 'verdict',",
     replace: "    if (engine.out === null) record(engine, {\n      kind: 'verdict',",
     by: {scenario: 'kill-with-disk-lease'},
@@ -73,7 +73,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'damping is ignored',
-    file: 'engine/service/may-start.ts',
+    file: 'engine/service/propose-start.ts',
     find: 'if (agoMs >= windowMs) return null;',
     replace: 'if (agoMs >= 0) return null;',
     by: {scenario: 'damping'},

@@ -20,7 +20,7 @@ export const retries: readonly Defect[] = [
   },
   {
     name: 'damping holds back what nobody else has had',
-    file: 'engine/service/may-start.ts',
+    file: 'engine/service/propose-start.ts',
     find: 'if (service.owner) return null;',
     replace: 'if (service.owner && windowMs < 0) return null;',
     by: {scenario: 'taken-over-then-dies'},

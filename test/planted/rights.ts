@@ -5,7 +5,7 @@ import type {Defect} from './defect.ts';
 export const rights: readonly Defect[] = [
   {
     name: 'a right that was lost counts again at once',
-    file: 'engine/service/may-start.ts',
+    file: 'ownership/own-conditions.ts',
     find: 'if (service.rightlessMs === null || service.ordered !== null) return null;',
     replace: 'if (service.ordered !== undefined) return null;',
     by: {scenario: 'right-comes-and-goes'},
@@ -34,7 +34,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'the start does not wait for the watchdog',
-    file: 'engine/proof/watchdog.ts',
+    file: 'ownership/watchdog-rule.ts',
     find: "if (state === 'armed' || state === 'failed') return null;",
     replace: 'if (state !== null) return null;',
     by: {scenario: 'watchdog-pause'},

@@ -35,14 +35,14 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'what was found running is restarted like what was started',
-    file: 'engine/resources/repair.ts',
-    find: 'if (!service.foundRunning) return false;',
-    replace: 'if (service.state === service.state) return false;',
+    file: 'ownership/petition.ts',
+    find: 'petition.service.foundRunning ? peersOut(petition) : null',
+    replace: 'petition.service.dirty === null ? peersOut(petition) : null',
     by: {scenario: 'found-running-dies'},
   },
   {
     name: 'a node starts what it has no right to run',
-    file: 'engine/service/may-start.ts',
+    file: 'ownership/own-conditions.ts',
     find: 'if (!rights.bind(service)) return null;',
     replace: 'if (!rights.bind(service) || engine.config.arbiter === null) return null;',
     by: {scenario: 'partition-one-of-two-disks'},
@@ -116,9 +116,9 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'what died is restarted beside the node that it was moved to',
-    file: 'engine/resources/repair.ts',
-    find: 'if (tried.length > 0 && waitForOthers(engine, service, detail)) return;',
-    replace: 'if (tried.length > 99 && waitForOthers(engine, service, detail)) return;',
+    file: 'fsm/service-machine.ts',
+    find: "'alone',\n            'peersProbed',",
+    replace: "'configured',",
     by: {scenario: 'moved-while-drained'},
   },
   {

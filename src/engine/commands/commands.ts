@@ -16,7 +16,6 @@ import {beginLeave} from './leave.ts';
 import {moveAway} from '../service/companions.ts';
 import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
-import {forbidden} from '../service/may-start.ts';
 import {
   isOneTooMany,
   openOrder,
@@ -38,6 +37,7 @@ import {activeStates, type Answer, type Command, type Asked} from '../state/type
 import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeTitle} from '../../ownership/title.ts';
 import {confirmDead} from './confirm-dead.ts';
+import {forbidden} from '../../ownership/own-conditions.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;

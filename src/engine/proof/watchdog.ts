@@ -6,7 +6,6 @@
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
 import {feedSlackMs, feedsPerTimeout} from '../../config/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
@@ -20,6 +19,7 @@ import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
+import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
 
 const retryAfterMs = 10_000;
 
@@ -60,27 +60,6 @@ export function watchdogDueMs({watchdog, nowMs}: Engine): number {
   return watchdog.state === 'failed' ? Math.min(dueMs, watchdog.retryMs) : dueMs;
 }
 
-/**
- * Returns the reason why the start of the service must wait for the watchdog, or null if it need
- * not wait. A service of class `data` waits until the watchdog is either armed or has failed.
- */
-export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
-  if (!needsP3(service) || configOf(engine) === null) return null;
-  const {state} = engine.watchdog;
-  if (state === 'armed' || state === 'failed') return null;
-  return cause('watchdog-arming', 'the watchdog of this node is not armed yet');
-}
-
-/**
- * Refuses the start if the watchdog has `mode = required` but is not armed. Returns the reason, or
- * null if the start is allowed.
- */
-export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
-  if (!needsP3(service) || configOf(engine)?.mode !== 'required') return null;
-  if (engine.watchdog.state === 'armed') return null;
-  return cause('watchdog-required', `the watchdog is not armed: ${engine.watchdog.detail}`);
-}
-
 /** Arms, feeds or disarms the watchdog. Called once per turn, before the heartbeats are sent. */
 export function tendWatchdog(
   engine: Engine,
@@ -88,7 +67,7 @@ export function tendWatchdog(
   beat: boolean,
 ): void {
   const {watchdog, nowMs} = engine;
-  const config = configOf(engine);
+  const config = watchdogOf(engine);
   const mayForfeit = engine.config.quorum?.policy === 'self-fence';
   if (config === null && watchdog.state === 'off' && !mayForfeit) return;
   const isWanted = watchdog.isLeft || isNeeded(engine);
@@ -272,7 +251,7 @@ function fence(engine: Engine, service: ServiceRuntime, endMs: number): void {
     `${service.config.name} is still ${service.state}, but this node should have stopped it ` +
       `${overMs} ms ago`,
   );
-  const method = (engine.watchdog.config ?? configOf(engine))?.selfFence ?? 'watchdog';
+  const method = (engine.watchdog.config ?? watchdogOf(engine))?.selfFence ?? 'watchdog';
   endNode(engine, service, {why, method, data: {overMs}});
 }
 
@@ -298,15 +277,6 @@ export function endNode(
     cause: why,
     data: {method, ...data},
   });
-}
-
-function configOf(engine: Engine): WatchdogConfig | null {
-  return engine.config.watchdogs.get(engine.node) ?? null;
-}
-
-function needsP3(service: ServiceRuntime): boolean {
-  const {serviceClass, nodes} = service.config;
-  return nodes.length > 1 && proofRank(proofNeeded[serviceClass]) >= proofRank('P3');
 }
 
 /** True if a service that needs the watchdog runs, may run, or is about to start. */

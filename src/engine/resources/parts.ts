@@ -14,11 +14,15 @@ import type {Cause} from '../../kernel/words.ts';
 import {answer, cause, notice} from '../state/emit.ts';
 import {openOrder} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';
-import {beginSide, closeOrder, endSide} from './resource-plans.ts';
+import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import {unmetStop} from '../service/stop-conditions.ts';
 import type {ServiceRuntime, SidePlan} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {Answer, Command} from '../state/types.ts';
+import {Petition} from '../../ownership/petition.ts';
+import {Reading} from '../../ownership/evidence.ts';
+import {askPermit} from '../service/machine.ts';
+import type {Permit} from '../../ownership/permit.ts';
 
 export type PartCommand = Extract<Command, {readonly verb: 'start' | 'stop' | 'restart'}>;
 
@@ -44,10 +48,6 @@ export function orderPart(
   asked: Asked,
 ): PartOutcome {
   const {select: selection, verb, force} = command;
-  if (verb !== 'stop' && service.config.removed === true) {
-    const text = `${service.config.name} is not configured any more, and can only be stopped`;
-    return refused(exitCodes.failed, text);
-  }
   const kind = verb === 'start' ? 'start' : 'stop';
   const {epoch} = service;
   const part = selection === undefined ? {rids: service.held} : {selection};
@@ -67,7 +67,13 @@ export function orderPart(
         `${service.state} on this node`,
     );
   }
-  begin(engine, service, {kind, rids, verb, asked});
+  // A restart asks now too, so that it stops nothing that it could not start again.
+  const answered = verb === 'stop' ? null : permitFor(engine, service, rids);
+  if (answered?.ok === false) {
+    return refused(answered.exit, `${service.config.name}: ${answered.cause.detail}`);
+  }
+  const permit = kind === 'start' ? answered?.permit : undefined;
+  begin(engine, service, {kind, rids, verb, asked, permit});
   return {kind: 'taken'};
 }
 
@@ -78,6 +84,16 @@ export function isOfStandby({config}: ServiceRuntime, {select}: PartCommand): bo
   return plan.ok && plan.value.steps.every(({standby}) => standby);
 }
 
+function permitFor(
+  engine: Engine,
+  service: ServiceRuntime,
+  rids: readonly ResourceId[],
+): ReturnType<typeof askPermit> {
+  const standby = standbyOf(service);
+  const type = rids.every((rid) => standby.includes(rid)) ? 'start.standby' : 'start.part';
+  return askPermit(type, new Petition(engine, service, new Reading(engine)));
+}
+
 function begin(
   engine: Engine,
   service: ServiceRuntime,
@@ -86,9 +102,11 @@ function begin(
     readonly rids: readonly ResourceId[];
     readonly verb: string;
     readonly asked: Asked;
+    readonly permit: Permit | undefined;
   },
 ): void {
-  const {kind, rids, verb, asked} = order;
+  const {verb, asked, ...side} = order;
+  const {kind, rids} = side;
   openOrder(engine, service, {...asked, verb: 'part', target: engine.node});
   if (!engine.orders.has(asked.id)) return;
   abortSide(engine, service);
@@ -96,7 +114,7 @@ function begin(
   const why = cause('part-ordered', `${verb} of ${rids.join(', ')} by ${asked.actor}`);
   notice(engine, 'info', service, why);
   const next = verb === 'restart' ? 'start' : null;
-  const error = beginSide(engine, service, {kind, purpose: 'part', rids, order: asked, next, why});
+  const error = beginSide(engine, service, {...side, purpose: 'part', order: asked, next, why});
   if (error !== null) closeOrder(engine, asked, answer(exitCodes.failed, textOf(error)));
 }
 
@@ -138,13 +156,14 @@ export function partEnded(
   endSide(engine, service, {side, outcome, why});
   service.waiting = heldCause(service) ?? service.waiting;
   if (isDone && side.next === 'start' && !side.aborted) {
-    if (service.config.removed === true) {
-      const text = `${rids.join(', ')} stays down, because the service is not configured any more`;
+    const answered = permitFor(engine, service, rids);
+    if (!answered.ok) {
+      const text = `${rids.join(', ')} stays down: ${answered.cause.detail}`;
       closeOrder(engine, order, answer(exitCodes.failed, text));
       return;
     }
     const second = {kind: 'start', purpose: 'part', rids, order, next: null, why} as const;
-    const error = beginSide(engine, service, second);
+    const error = beginSide(engine, service, {...second, permit: answered.permit});
     if (error === null) return;
     closeOrder(engine, order, answer(exitCodes.failed, textOf(error)));
     return;

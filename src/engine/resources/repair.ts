@@ -11,12 +11,10 @@ import {resourceId} from '../../kernel/ids.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
 import type {ReasonCode} from '../../kernel/reasons.ts';
 import type {Cause} from '../../kernel/words.ts';
-import {claimsToRun} from '../state/claims.ts';
 import {cause, notice, persistChanged} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
-import {sendEvent} from '../service/machine.ts';
+import {sendEvent, askPermit} from '../service/machine.ts';
 import {isCandidate} from '../placement/candidates.ts';
-import {passPeers} from '../../ownership/pass-peers.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf} from '../state/state.ts';
@@ -25,8 +23,9 @@ import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isUnfit, deadIn} from './dead-resources.ts';
-import {awaitedLook} from '../../ownership/fresh-probe.ts';
 import {setFreeze} from '../../ownership/title.ts';
+import {Petition} from '../../ownership/petition.ts';
+import {no} from '../../ownership/refusal.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -105,66 +104,58 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     return;
   }
   const tried = dead.filter(({left}) => left > 0);
-  if (tried.length > 0 && waitForOthers(engine, service, detail)) return;
-  if (tried.length === 0 || leaveFound(engine, service, {probe, detail})) return;
-  restart(engine, service, {tried, detail});
+  if (tried.length > 0) restart(engine, service, {tried, probe, detail});
 }
 
-/**
- * Returns true if the restart of a failed resource must wait, because somebody may have moved the
- * service to another node by hand. There are two cases:
- * - Another living node reports that it runs the service.
- * - A freeze has ended, and another living node has not probed the service since.
- */
-function waitForOthers(engine: Engine, service: ServiceRuntime, detail: string): boolean {
-  for (const node of service.config.nodes) {
-    const peer = engine.peers.get(node);
-    if (peer === undefined || !isAlive(peer)) continue;
-    const why = claimsToRun(service, peer)
-      ? cause('peer-runs-it', `the service runs on ${peer.name}`)
-      : awaitedLook(engine, service, peer)?.cause;
-    if (why === undefined) continue;
-    waitFor(engine, service, cause(why.reason, `${detail}; ${why.detail}`));
-    service.nextProbeMs = engine.nowMs + otherMs;
-    return true;
-  }
-  return false;
+interface Failure {
+  readonly tried: readonly Dead[];
+  readonly probe: ServiceProbe;
+  readonly detail: string;
 }
 
-/**
- * Handles a failed resource of a service that this daemon found running and did not start. Nobody
- * checked at its start that it runs nowhere else, so it may also be running on a silent node.
- * Returns true if the resource must not be restarted now. If every peer is alive and does not run
- * the service, the restart is allowed. Otherwise:
- * - If the whole service is down, it is stopped, and the usual rules decide where it starts.
- * - If only some resources are down, their restart waits until it is certain that no other node
- *   runs the service.
- */
-function leaveFound(
-  engine: Engine,
-  service: ServiceRuntime,
-  {probe, detail}: {readonly probe: ServiceProbe; readonly detail: string},
-): boolean {
-  if (!service.foundRunning) return false;
-  const passed = passPeers(engine, service, new Reading(engine));
-  if (passed.ok && passed.over.length === 0) return false;
-  const how =
-    'this daemon found the service already running, and can not rule out that it also runs on ' +
-    'another node';
-  const found = `${detail}; ${how}`;
-  const isDown = probe.state === 'down';
-  if (isDown) {
-    sendEvent(engine, service, {
-      type: 'stop',
-      failed: false,
-      cause: cause('resource-failed', found),
-    });
-  } else if (!passed.ok) {
-    const text = `${found}; not restarted: ${passed.cause.detail}`;
-    waitFor(engine, service, cause(passed.cause.reason, text));
+/** Proposes the restart of the failed resources to the state machine. */
+function restart(engine: Engine, service: ServiceRuntime, failure: Failure): void {
+  const {tried, probe, detail} = failure;
+  // A service that this daemon only found running has no recorded proof. If it is down as a whole
+  // and needs one, it is stopped, and the usual rules decide where it starts.
+  const isUnproven = service.foundRunning && probe.state === 'down';
+  const waitMs = Math.max(...tried.map((one) => one.dueMs)) - engine.nowMs;
+  const early = no(
+    'restarting-resource',
+    'waiting for restart_delay to pass before the restart on this node',
+  );
+  const petition = new Petition(engine, service, new Reading(engine), {
+    due: () => (waitMs > 0 ? {...early, waitMs} : null),
+  });
+  const answered = askPermit('repair', petition);
+  const isDoubted = petition.refusal?.rule === 'vouched';
+  if (isUnproven && (isDoubted || petition.over.length > 0)) {
+    const why = cause('resource-failed', `${detail}; ${foundText}`);
+    sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+  } else if (answered.ok) {
+    service.waiting = null;
+    for (const {rid} of tried) countRestart(engine, service, rid);
+    const left = Math.min(...tried.map((one) => one.left - 1));
+    const why = cause('restarting-resource', `${detail}; ${left} restarts left`);
+    notice(engine, 'warning', service, why);
+    startPlan(engine, service, {type: 'start', cause: why, permit: answered.permit});
+  } else {
+    const doubt = isDoubted ? `${foundText}; not restarted: ` : '';
+    waitFor(
+      engine,
+      service,
+      cause(answered.cause.reason, `${detail}; ${doubt}${answered.cause.detail}`),
+    );
+    const isEarly = petition.refusal?.rule === 'due';
+    const againMs = engine.nowMs + (isEarly ? waitMs : otherMs);
+    if (isEarly) service.waitUntilMs = againMs;
+    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
   }
-  return isDown || !passed.ok;
 }
+
+const foundText =
+  'this daemon found the service already running, and can not rule out that it also runs on ' +
+  'another node';
 
 function deadOf(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): readonly Dead[] {
   const dead = deadIn(service, probe);
@@ -201,27 +192,6 @@ function countOf(
   const memoryMs = service.config.failureMemoryMs;
   const isForgotten = memoryMs > 0 && engine.nowMs - known.atMs >= memoryMs;
   return isForgotten ? {count: 0, atMs: 0} : known;
-}
-
-function restart(
-  engine: Engine,
-  service: ServiceRuntime,
-  {tried, detail}: {readonly tried: readonly Dead[]; readonly detail: string},
-): void {
-  const dueMs = Math.max(...tried.map((one) => one.dueMs));
-  if (engine.nowMs < dueMs) {
-    const text = `${detail}; waiting for restart_delay to pass before the restart on this node`;
-    waitFor(engine, service, cause('restarting-resource', text));
-    service.waitUntilMs = dueMs;
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, dueMs);
-    return;
-  }
-  service.waiting = null;
-  for (const {rid} of tried) countRestart(engine, service, rid);
-  const left = Math.min(...tried.map((one) => one.left - 1));
-  const why = cause('restarting-resource', `${detail}; ${left} restarts left`);
-  notice(engine, 'warning', service, why);
-  startPlan(engine, service, {type: 'start', cause: why}, true);
 }
 
 /**

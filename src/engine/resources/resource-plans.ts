@@ -16,9 +16,12 @@ import type {ServiceRuntime, SidePlan} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {Answer} from '../state/types.ts';
+import type {Permit} from '../../ownership/permit.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
+  /** Needed for a start. */
+  readonly permit?: Permit | undefined;
   /**
    * Only for a stop: true if another node writes data that does not reach this node. The stop then
    * marks the local replica as outdated.
@@ -36,7 +39,7 @@ export function beginSide(
   service: ServiceRuntime,
   order: SideOrder,
 ): HaError | null {
-  const {why, stale = false, ...side} = order;
+  const {why, permit, stale = false, ...side} = order;
   service.planCount += 1;
   const built = buildPlan(service.config, {
     kind: side.kind,
@@ -55,7 +58,7 @@ export function beginSide(
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
   service.side = {...side, ...running};
   persistChanged(engine, service);
-  runPlan(engine, service, {plan, why, data: {purpose: side.purpose}});
+  runPlan(engine, service, {plan, permit, why, data: {purpose: side.purpose}});
   return null;
 }
 

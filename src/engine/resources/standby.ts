@@ -13,7 +13,6 @@ import type {PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
 import {answer, cause, notice} from '../state/emit.ts';
-import {forbidden} from '../service/may-start.ts';
 import {runnerOf} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../state/service.ts';
@@ -22,6 +21,10 @@ import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import {isDead} from './dead-resources.ts';
+import {forbidden} from '../../ownership/own-conditions.ts';
+import {Petition} from '../../ownership/petition.ts';
+import {Reading} from '../../ownership/evidence.ts';
+import {askPermit} from '../service/machine.ts';
 
 /** Once a standby resource has stayed up for this many ms, its count of start attempts is reset. */
 const wellMs = 60_000;
@@ -68,12 +71,14 @@ function followActive(
 }
 
 function startStandby(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
+  const answered = askPermit('start.standby', new Petition(engine, service, new Reading(engine)));
+  if (!answered.ok) return;
   for (const rid of rids) countRestart(engine, service, rid);
   const text = `starting ${rids.join(', ')}, because standby resources must be up on every node`;
   const why = cause('standby-started', text);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'standby', rids, order: null, next: null, why} as const;
-  const error = beginSide(engine, service, order);
+  const error = beginSide(engine, service, {...order, permit: answered.permit});
   if (error !== null) notice(engine, 'alarm', service, cause('standby-failed', error.message));
 }
 

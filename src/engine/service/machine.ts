@@ -7,7 +7,7 @@
 import {createActor} from 'xstate';
 import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
-import type {ServiceEvent, ServiceIntent} from '../../fsm/types.ts';
+import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm/types.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {announceService} from '../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../state/emit.ts';
@@ -19,9 +19,17 @@ import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {Petition} from '../../ownership/petition.ts';
+import type {Refusal} from '../../ownership/refusal.ts';
+import {issuePermit, type Permit} from '../../ownership/permit.ts';
+import {no} from '../../ownership/refusal.ts';
 
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
-  const actor = createActor(serviceMachine, {input});
+  return startActor(createActor(serviceMachine, {input}), intents);
+}
+
+/** Starts a state machine whose requests are collected in `intents`. */
+export function startActor(actor: ServiceActor, intents: ServiceIntent[]): ServiceActor {
   actor.on('start', (intent) => intents.push(intent));
   actor.on('stop', (intent) => intents.push(intent));
   actor.start();
@@ -41,12 +49,50 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
   }
   const to = stateOf(after);
   if (to !== from) enter(engine, service, {from, to, cause: event.cause});
-  const intents = engine.intents.splice(0);
-  for (const intent of intents) startPlan(engine, service, intent);
-  // If an action was started, `startPlan` has already saved the service's state.
-  if (intents.length === 0) persistChanged(engine, service);
+  // Only a proposal can lead to a start, so the intent is a stop. `startPlan` saves the state.
+  if (engine.intents.splice(0).length === 0) persistChanged(engine, service);
+  else startPlan(engine, service, {type: 'stop', cause: event.cause});
   markDirty(engine, service);
   return true;
+}
+
+/**
+ * Proposes the start of the whole service, and carries out what the state machine decides.
+ * `reasonFor` words the step to START_READY or STARTING.
+ */
+export function sendProposal(petition: Petition, reasonFor: (to: ServiceState) => Cause): void {
+  const {engine, service} = petition;
+  const from = service.state;
+  const scope = decide('propose', petition);
+  const to = stateOf(service.actor.getSnapshot());
+  if (to === from) return;
+  const why = to === 'STOPPED' ? petition.refusal!.cause : reasonFor(to);
+  const permit = scope === null ? null : issuePermit(petition, scope);
+  enter(engine, service, {from, to, cause: why});
+  if (permit === null) persistChanged(engine, service);
+  else startPlan(engine, service, {type: 'start', cause: why, permit});
+  markDirty(engine, service);
+}
+
+/** Asks the state machine for a permit to start some resources. The state does not change. */
+export function askPermit(
+  type: Exclude<Proposal['type'], 'propose'>,
+  petition: Petition,
+): {readonly ok: true; readonly permit: Permit} | Refusal {
+  const scope = decide(type, petition);
+  if (scope !== null) return {ok: true, permit: issuePermit(petition, scope)};
+  return petition.refusal ?? no('part-failed', `the service is ${petition.service.state} here`);
+}
+
+/** Returns what the state machine permits to start, or null. */
+function decide(type: Proposal['type'], petition: Petition): PermitScope | null {
+  const {engine, service} = petition;
+  service.actor.send({type, petition});
+  const {status, error} = service.actor.getSnapshot();
+  // XState catches the exception of a guard. A defect in a rule must end the daemon like any other.
+  if (status === 'error') throw error;
+  const [intent] = engine.intents.splice(0);
+  return intent?.type === 'start' ? intent.scope : null;
 }
 
 function enter(

@@ -6,21 +6,23 @@
 import {buildPlan, type PlanIntent} from '../../failover/plan.ts';
 import {groundsOf} from '../../failover/grounds.ts';
 import type {ActionPlan} from '../../failover/types.ts';
-import type {ServiceIntent} from '../../fsm/types.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {cause, persistChanged, record} from '../state/emit.ts';
 import type {Engine} from '../state/state.ts';
-import {lacksWatchdog} from '../proof/watchdog.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
+import {assert} from '../../kernel/assert.ts';
+import type {Permit} from '../../ownership/permit.ts';
 
-/** Starts the requested action. `repair` restarts failed resources on this node. */
-export function startPlan(
-  engine: Engine,
-  service: ServiceRuntime,
-  intent: ServiceIntent,
-  repair = false,
-): void {
+type Action =
+  | {readonly type: 'start'; readonly cause: Cause; readonly permit: Permit}
+  | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
+
+/** Starts or stops the service. With a permit for a repair, it restarts the failed resources. */
+export function startPlan(engine: Engine, service: ServiceRuntime, intent: Action): void {
+  const {permit} = intent;
+  const repair = permit?.scope === 'repair';
   service.planCount += 1;
   const grounds = intent.type === 'start' && !repair ? service.startGrounds : {};
   const unguarded = intent.type === 'start' && !repair ? lacksWatchdog(engine, service) : null;
@@ -62,14 +64,14 @@ export function startPlan(
   service.lastAction = 'started';
   service.bootId = engine.bootId;
   persistChanged(engine, service);
-  runPlan(engine, service, {plan, why: intent.cause, data: {repair}});
+  runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair}});
 }
 
 /**
  * True if this is a start that an operator ordered with `--force`. The option applies only to that
  * one start, not to a later repair or automatic start.
  */
-function isForced(service: ServiceRuntime, {type}: ServiceIntent, repair: boolean): boolean {
+function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boolean {
   return type === 'start' && !repair && service.ordered === 'start' && service.startForced;
 }
 
@@ -95,12 +97,22 @@ function extentOf(
   return held.size === 0 ? {} : {rids: new Set(all.filter((rid) => !held.has(rid)))};
 }
 
-/** Runs an action. Its record is on disk BEFORE it begins. */
+interface Run {
+  readonly plan: ActionPlan;
+  /** Undefined for a stop. */
+  readonly permit: Permit | undefined;
+  readonly why: Cause;
+  readonly data: object;
+}
+
+/** Runs an action. Every plan leaves the engine here. Its record is on disk BEFORE it begins. */
 export function runPlan(
   engine: Engine,
   service: ServiceRuntime,
-  {plan, why, data}: {readonly plan: ActionPlan; readonly why: Cause; readonly data: object},
+  {plan, permit, why, data}: Run,
 ): void {
+  assert(plan.kind === 'stop' || permit !== undefined, 'a start without a permit');
+  permit?.spend(plan);
   record(engine, {
     kind: 'plan',
     service: service.config.name,

@@ -14,11 +14,11 @@ import type {Obstacle, ServiceRuntime} from '../state/service.ts';
 import {countOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
 import {isAlive} from '../state/peer.ts';
-import {forbidden} from './may-start.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {forbidden} from '../../ownership/own-conditions.ts';
 
 /** The time between two checks of an obstacle, ms. */
 const lookMs = 5_000;

@@ -4,14 +4,11 @@
  * further change.
  */
 
-import {keepQuestion} from '../../arbitration/question.ts';
 import {isAcross} from '../../config/sites.ts';
-import type {Grounds} from '../../failover/grounds.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
-import {hasHeard} from '../state/claims.ts';
 import {keepAffinity} from '../service/affinity.ts';
 import {resolveConflict} from '../service/conflict.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import {cause, notice, persistChanged} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {waitsForLeftover} from '../service/leftovers.ts';
 import {followClients} from '../service/follow-clients.ts';
@@ -19,10 +16,6 @@ import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
 import {lookDueMs, noteLift, tendLook} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
-import {epochsUnheard} from '../../ownership/other-site.ts';
-import {isCandidate} from '../placement/candidates.ts';
-import {hasOlderCopy, mayStart, weakest} from '../service/may-start.ts';
-import type {Over} from '../../ownership/refusal.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
 import {abortPlan, requestProbe} from '../service/plans.ts';
@@ -35,21 +28,17 @@ import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, dateOf, markDirty} from '../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
 import type {Engine} from '../state/state.ts';
-import {awaitsWatchdog} from '../proof/watchdog.ts';
-import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
+import {isAlive, isShut} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {markOf} from '../../ownership/arbiter-right.ts';
-import {handedBy, setFreeze, takeTitle} from '../../ownership/title.ts';
-
-/**
- * A takeover may use an etcd revision as the new epoch of the service. Revisions above this limit
- * are ignored, because a heartbeat has only 32 bits for the epoch.
- */
-const epochMax = 0xffff_fff0;
+import {setFreeze} from '../../ownership/title.ts';
+import {proposeStart} from '../service/propose-start.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {rightLost} = service;
   service.rightLost = false;
+  // A wait that has run out must not wake the engine again. A stopped service renews its own.
+  const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
+  if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   keepHolders(engine, service);
   tendLook(engine, service);
   leaveMoved(engine, service);
@@ -124,132 +113,23 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
   if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
-  const answer = mayStart(engine, service, reading);
-  if (answer.ok || answer.isOurs !== true) service.unableSinceMs = null;
-  else service.unableSinceMs ??= engine.nowMs;
-  if (!answer.ok) {
-    // Another node runs the service, so the wait for a preferred node is over. Reset its timer for
-    // the next time.
-    if (answer.cause.reason === 'peer-runs-it') service.deferredMs = null;
-    const untilMs = answer.waitMs === null ? null : engine.nowMs + answer.waitMs;
-    const isOver = untilMs === null && service.waitUntilMs !== null;
-    if (isOver && answer.cause.reason === 'disk-wait') engine.readsAgain = true;
-    wait(service, answer.cause, untilMs);
-    return;
-  }
-  sendEvent(engine, service, {type: 'ready', cause: answer.cause});
+  const refusal = proposeStart(engine, service, reading);
+  if (refusal?.isOurs === true) service.unableSinceMs ??= engine.nowMs;
+  else service.unableSinceMs = null;
+  if (refusal === null) return;
+  // Another node runs the service, so the wait for a preferred node is over. Reset its timer for
+  // the next time.
+  if (refusal.cause.reason === 'peer-runs-it') service.deferredMs = null;
+  const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
+  const isOver = untilMs === null && service.waitUntilMs !== null;
+  if (isOver && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
+  wait(service, refusal.cause, untilMs);
 }
 
-/**
- * Handles a service in START_READY, the state in which this node announces that it is about to
- * start the service. The start begins when every living peer has acknowledged the announcement.
- * There is no timeout: without these acknowledgements, the service does not start.
- */
+/** In START_READY this node announces that it is about to start the service. */
 function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  const answer = mayStart(engine, service, reading);
-  if (!answer.ok) {
-    sendEvent(engine, service, {type: 'yield', cause: answer.cause});
-    return;
-  }
-  const agreed = agreement(engine, service);
-  if (!agreed.ok) {
-    wait(service, agreed.cause, null);
-    return;
-  }
-  const unguarded = awaitsWatchdog(engine, service);
-  if (unguarded !== null) {
-    wait(service, unguarded, null);
-    return;
-  }
-  const why = answer.over.length === 0 && service.ordered === null ? agreed.cause : answer.cause;
-  go(engine, service, {why, over: answer.over});
-}
-
-/**
- * Checks that every living node has acknowledged that this node is about to start the service.
- * Frozen nodes must acknowledge too, because they could be unfrozen at any moment. Silent nodes are
- * not asked: for them, `mayStart` requires proof that they do not run the service.
- */
-function agreement(
-  engine: Engine,
-  service: ServiceRuntime,
-): {readonly ok: boolean; readonly cause: Cause} {
-  const alive = [...engine.peers.values()].filter(
-    (peer) => service.config.nodes.includes(peer.name) && isAlive(peer),
-  );
-  const yes = (why: Cause): {ok: true; cause: Cause} => ({ok: true, cause: why});
-  if (alive.length === 0) {
-    return yes(cause('no-other-candidate', 'no other node that could run the service is alive'));
-  }
-  const sequence = service.readySequence;
-  const late = alive.filter((peer) => !hasHeard(engine, peer, sequence));
-  if (late.length > 0) {
-    const who = `${names(late)} ${late.length === 1 ? 'has' : 'have'}`;
-    const detail = `${who} not yet acknowledged that this node will start the service`;
-    return {ok: false, cause: cause('unacknowledged', detail)};
-  }
-  if (handedBy(engine, service) !== null)
-    return yes(
-      cause('handed-over', 'the previous node stopped the service and handed it over to this node'),
-    );
-  if (!alive.some((peer) => isCandidate(engine, service, peer))) {
-    return yes(cause('no-other-candidate', `${names(alive)} can not run the service`));
-  }
-  return yes(
-    cause('acknowledged', `${names(alive)} acknowledged that this node will start the service`),
-  );
-}
-
-function names(peers: readonly PeerRuntime[]): string {
-  return peers.map((peer) => peer.name).join(', ');
-}
-
-/**
- * Begins the start. The new epoch and all verdicts are on disk BEFORE the first resource is
- * started.
- */
-function go(
-  engine: Engine,
-  service: ServiceRuntime,
-  decision: {readonly why: Cause; readonly over: readonly Over[]},
-): void {
-  // The new epoch must be higher than any that a silent node has used. That node may have started
-  // the service once more after its last heartbeat, so add 2 instead of 1.
-  const unheard = decision.over.some(({peer}) => !peer.left);
-  const mayBeBehind = hasOlderCopy(engine, service);
-  const leap = epochsUnheard(engine, service, decision.over) + (unheard ? 2 : 1);
-  takeTitle(service, Math.max(service.epoch + leap, revisionOf(engine, decision.over)));
-  const behind = mayBeBehind ? {behind: true} : {};
-  service.startGrounds = {...groundsFor(decision.over), ...behind};
-  service.rightlessMs = service.deferredMs = null;
-  for (const {peer, verdict, question} of decision.over) {
-    record(engine, {
-      kind: 'verdict',
-      service: service.config.name,
-      cause: verdict.cause,
-      data: {
-        decision: verdict.decision,
-        over: peer.name,
-        epoch: service.epoch,
-        proof: verdict.proof,
-        class: service.config.serviceClass,
-        clauses: verdict.clauses,
-        evidence: verdict.evidence,
-        question: keepQuestion({...question, service: service.config.name}),
-      },
-    });
-  }
-  sendEvent(engine, service, {type: 'go', epoch: service.epoch, cause: decision.why});
-}
-
-/**
- * Returns the proof on which the start is based. `over` lists the peers that are silent or have
- * shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty, the
- * peers themselves have reported that they do not run the service. That counts as P4, the strongest
- * proof.
- */
-function groundsFor(over: readonly Over[]): Grounds {
-  return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
+  const refusal = proposeStart(engine, service, reading);
+  if (refusal !== null && service.state === 'START_READY') wait(service, refusal.cause, null);
 }
 
 /**
@@ -264,17 +144,6 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   service.freezeAfterStart = null;
   const why = cause('frozen-by-operator', `frozen by ${freeze.by}`);
   sendEvent(engine, service, {type: 'freeze', cause: why});
-}
-
-/**
- * Returns a lower bound for the service's new epoch after a takeover. Before a takeover with an
- * arbiter, we write a mark to etcd for each silent node (`over`), which declares that node dead.
- * The bound is the highest etcd revision of these marks, because that revision is higher than the
- * epoch of every earlier start on those nodes. Returns 0 if there is no mark.
- */
-function revisionOf(engine: Engine, over: readonly Over[]): number {
-  const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
-  return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
 
 /**

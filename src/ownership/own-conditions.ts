@@ -1,0 +1,97 @@
+/** The conditions of a start that concern this node alone. Each returns a refusal, or null. */
+
+import type {Cause} from '../kernel/words.ts';
+import type {Engine} from '../engine/state/state.ts';
+import type {Refusal} from './refusal.ts';
+import {Rights} from './rights.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {cause} from '../engine/state/emit.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import {no, ours} from './refusal.ts';
+
+export const removed = no(
+  'service-removed',
+  'the service is not configured any more, and can only be stopped',
+);
+
+/**
+ * Checks condition 1, and returns the refusal or null. The condition has four parts:
+ * - The service, this node and the cluster are not frozen.
+ * - This node is in the service's `nodes`.
+ * - No other machine uses this node's name.
+ * - The state directory can be written.
+ */
+export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | null {
+  const {facts} = engine;
+  if (engine.leaving !== 'no') return no('node-leaving', 'this daemon is shutting down');
+  if (service.config.removed === true) return removed;
+  if (!service.listed.includes(engine.node)) {
+    return no('not-a-member', `${engine.node} is not in the node list of ${service.config.name}`);
+  }
+  const freeze = frozenBy(engine, service);
+  if (freeze !== null) return freeze;
+  if (facts.drained !== null)
+    return frozen('node-drained', `this node is drained by ${facts.drained.by}`);
+  if (engine.storageFault !== null) return no('journal-refused', engine.storageFault);
+  if (engine.duplicateNode) {
+    return no('duplicate-node', `another machine uses the name ${engine.node}`);
+  }
+  return null;
+}
+
+/** Refuses if an operator has frozen the service, the cluster or this node. */
+export function frozenBy({facts}: Engine, service: ServiceRuntime): Refusal | null {
+  if (service.freeze !== null) return frozen('frozen', `frozen by ${service.freeze.by}`);
+  if (facts.clusterFrozen !== null)
+    return frozen('cluster-frozen', `the cluster is frozen by ${facts.clusterFrozen.by}`);
+  if (facts.frozen !== null)
+    return frozen('node-frozen', `this node is frozen by ${facts.frozen.by}`);
+  return null;
+}
+
+function frozen(reason: Cause['reason'], detail: string): Refusal {
+  return {ok: false, cause: cause(reason, detail), waitMs: null, exit: exitCodes.frozen};
+}
+
+/**
+ * Refuses if this node has neither a lease nor acknowledgements from all peers, because the service
+ * would have to stop again at once.
+ */
+export function withoutRight(
+  engine: Engine,
+  service: ServiceRuntime,
+  rights: Rights,
+): Refusal | null {
+  if (!service.rightLost && !rights.isOver(service)) return null;
+  if (service.rightlessMs !== null) service.rightlessMs = engine.nowMs;
+  const others = `at least one other node does not acknowledge ${engine.node}'s heartbeats`;
+  const detail =
+    `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
+    `${engine.node} needs either a lease or acknowledgements from all other nodes`;
+  return ours(no('no-right', detail));
+}
+
+/**
+ * How long this node waits before it restarts a service, as a multiple of the dead time. The wait
+ * begins once the node has regained its lease or its contact with the other nodes.
+ */
+const steadyDeads = 4;
+
+/**
+ * If the service was stopped for lack of a right, an automatic start waits until the right has been
+ * back for `steadyDeads` dead times. This keeps the service from flapping.
+ */
+export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights): Refusal | null {
+  const {nowMs, config} = engine;
+  if (!rights.bind(service)) return null;
+  if (service.rightlessMs === null || service.ordered !== null) return null;
+  const restMs = service.rightlessMs + steadyDeads * config.timing.deadMs - nowMs;
+  if (restMs <= 0) return null;
+  const detail =
+    'this node recently lost its lease or its contact with the other nodes, so the start is ' +
+    'delayed until the lease or contact is stable';
+  // Only `withoutRight` notices a break. So check again when the delay ends, or earlier if the right
+  // would expire before that.
+  const waitMs = Math.min(restMs, rights.stopBeginsMs(service) - nowMs);
+  return ours({...no('no-right', detail), waitMs});
+}

@@ -1,0 +1,134 @@
+/**
+ * Nothing starts a resource without a permit, and only this file makes permits. It makes one for a
+ * transition of the service's state machine, whose guards the petition has passed.
+ */
+
+import type {ActionPlan} from '../failover/types.ts';
+import type {Engine} from '../engine/state/state.ts';
+import type {Grounds} from '../failover/grounds.ts';
+import type {Over} from './refusal.ts';
+import type {PermitScope} from '../fsm/types.ts';
+import {Petition} from './petition.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {Verdict} from '../arbitration/types.ts';
+import {assert} from '../kernel/assert.ts';
+import {epochsUnheard} from './other-site.ts';
+import {isAlive} from '../engine/state/peer.ts';
+import {keepQuestion} from '../arbitration/question.ts';
+import {lastOwner, takeTitle} from './title.ts';
+import {markOf} from './arbiter-right.ts';
+import {proofRank} from '../kernel/proof.ts';
+import {record} from '../engine/state/emit.ts';
+
+/**
+ * The right to run one plan that starts resources. The private field keeps it from being forged.
+ */
+class Permit {
+  readonly scope: PermitScope;
+  readonly #service: ServiceRuntime;
+  readonly #epoch: number;
+  #isUsed = false;
+
+  constructor(service: ServiceRuntime, scope: PermitScope) {
+    this.scope = scope;
+    this.#service = service;
+    this.#epoch = service.epoch;
+  }
+
+  /** Uses the permit up. A plan that it does not cover is a defect, and ends the daemon. */
+  spend(plan: ActionPlan): void {
+    const isOwn = plan.service === this.#service.config.name && plan.epoch === this.#epoch;
+    const fits = this.scope !== 'standby' || plan.steps.every(({standby}) => standby);
+    assert(!this.#isUsed && isOwn && fits, 'a plan starts what its permit does not cover');
+    this.#isUsed = true;
+  }
+}
+
+export type {Permit};
+
+/** A permit for the whole service makes this node its owner. */
+export function issuePermit(petition: Petition, scope: PermitScope): Permit {
+  assert(petition.refusal === null, 'a refused petition gets no permit');
+  if (scope === 'service') takeOver(petition);
+  return new Permit(petition.service, scope);
+}
+
+/** The new epoch and all verdicts are on disk BEFORE the first resource is started. */
+function takeOver({engine, service, over}: Petition): void {
+  // The new epoch must be higher than any that a silent node has used. That node may have started
+  // the service once more after its last heartbeat, so add 2 instead of 1.
+  const unheard = over.some(({peer}) => !peer.left);
+  const mayBeBehind = hasOlderCopy(engine, service);
+  const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
+  takeTitle(service, Math.max(service.epoch + leap, revisionOf(engine, over)));
+  const behind = mayBeBehind ? {behind: true} : {};
+  service.startGrounds = {...groundsFor(over), ...behind};
+  service.rightlessMs = service.deferredMs = null;
+  for (const {peer, verdict, question} of over) {
+    record(engine, {
+      kind: 'verdict',
+      service: service.config.name,
+      cause: verdict.cause,
+      data: {
+        decision: verdict.decision,
+        over: peer.name,
+        epoch: service.epoch,
+        proof: verdict.proof,
+        class: service.config.serviceClass,
+        clauses: verdict.clauses,
+        evidence: verdict.evidence,
+        question: keepQuestion({...question, service: service.config.name}),
+      },
+    });
+  }
+}
+
+/**
+ * Returns the proof on which the start is based. `over` lists the peers that are silent or have
+ * shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty, the
+ * peers themselves have reported that they do not run the service. That counts as P4, the strongest
+ * proof.
+ */
+function groundsFor(over: readonly Over[]): Grounds {
+  return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
+}
+
+/**
+ * A takeover may use an etcd revision as the new epoch of the service. Revisions above this limit
+ * are ignored, because a heartbeat has only 32 bits for the epoch.
+ */
+const epochMax = 0xffff_fff0;
+
+/**
+ * Returns a lower bound for the service's new epoch after a takeover. Before a takeover with an
+ * arbiter, we write a mark to etcd for each silent node (`over`), which declares that node dead.
+ * The bound is the highest etcd revision of these marks, because that revision is higher than the
+ * epoch of every earlier start on those nodes. Returns 0 if there is no mark.
+ */
+function revisionOf(engine: Engine, over: readonly Over[]): number {
+  const revisions = over.map(({peer}) => markOf(engine, peer.name)?.revision ?? 0);
+  return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
+}
+
+/**
+ * True if the local replica may lack the latest writes. This is assumed whenever the service last
+ * ran on another node that is still alive, even if no replication fault is known. The reason:
+ * replication can fail unnoticed, for example while that node was stopping the service.
+ */
+function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
+  const last = service.ahead ?? lastOwner(engine, service);
+  const peer = last === null ? undefined : engine.peers.get(last);
+  return peer !== undefined && isAlive(peer);
+}
+
+/**
+ * Returns the verdict with the weakest proof among the nodes in `over`, or null if there are none.
+ * A takeover from several nodes is recorded with that proof.
+ */
+export function weakest(over: readonly Over[]): Verdict | null {
+  let least: Verdict | null = null;
+  for (const {verdict} of over) {
+    if (least === null || proofRank(verdict.proof) < proofRank(least.proof)) least = verdict;
+  }
+  return least;
+}

@@ -1,0 +1,149 @@
+/**
+ * A request to start resources, with the rules that it may have to pass. The state machine of the
+ * service says which rules apply, and in which order (fsm/service-machine.ts). Each rule is checked
+ * when the machine asks for it, and at most once.
+ */
+
+import type {Engine} from '../engine/state/state.ts';
+import type {Over, Refusal} from './refusal.ts';
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {Preference, Rule} from '../fsm/types.ts';
+import {Reading} from './evidence.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {awaitedLook, owedLook} from './fresh-probe.ts';
+import {awaitsWatchdog} from './watchdog-rule.ts';
+import {claimsToRun, hasHeard} from '../engine/state/claims.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import {forbidden, frozenBy, removed, unsteady, withoutRight} from './own-conditions.ts';
+import {isAlive} from '../engine/state/peer.ts';
+import {no, ours, stalled} from './refusal.ts';
+import {passPeers} from './pass-peers.ts';
+import {staleCopy} from './copies.ts';
+
+/** The proposer's own conditions. One that is not given has no objection. */
+export type Preferences = {
+  readonly [Name in Preference]?: (petition: Petition) => Refusal | null;
+};
+
+type Check = (petition: Petition) => Refusal | null;
+
+const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
+  configured: ({service}) => (service.config.removed === true ? removed : null),
+  allowed: ({engine, service}) => forbidden(engine, service),
+  unfrozen: ({engine, service}) => frozenBy(engine, service),
+  probed: ({service}) => owedLook(service),
+  peersOut,
+  alone,
+  peersProbed: ({engine, service}) =>
+    firstOfLiving(engine, service, (peer) => awaitedLook(engine, service, peer)),
+  vouched,
+  awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
+  copyWhole,
+  entitled: ({engine, service, reading}) => withoutRight(engine, service, reading.rights),
+  steady: ({engine, service, reading}) => unsteady(engine, service, reading.rights),
+  acknowledged,
+  armed,
+};
+
+export class Petition {
+  readonly engine: Engine;
+  readonly service: ServiceRuntime;
+  readonly reading: Reading;
+  /** The nodes that were passed on a proof. Known once `peersOut` has passed. */
+  over: readonly Over[] = [];
+  readonly #checks: Preferences & typeof rules;
+  readonly #passed = new Set<Rule>();
+  #refusal: (Refusal & {readonly rule: Rule}) | null = null;
+
+  constructor(
+    engine: Engine,
+    service: ServiceRuntime,
+    reading: Reading,
+    preferences: Preferences = {},
+  ) {
+    this.engine = engine;
+    this.service = service;
+    this.reading = reading;
+    this.#checks = {...preferences, ...rules};
+  }
+
+  /** The rule that has failed, with its reason. Null if none has. */
+  get refusal(): (Refusal & {readonly rule: Rule}) | null {
+    return this.#refusal;
+  }
+
+  passes(rule: Rule): boolean {
+    if (this.#passed.has(rule)) return true;
+    if (this.#refusal !== null) return false;
+    const refusal = this.#checks[rule]?.(this) ?? null;
+    if (refusal === null) this.#passed.add(rule);
+    else this.#refusal = {...refusal, rule};
+    return refusal === null;
+  }
+}
+
+/** Each other node is alive and does not run the service, or is out with a proof. */
+function peersOut(petition: Petition): Refusal | null {
+  const passed = passPeers(petition.engine, petition.service, petition.reading);
+  if (!passed.ok) return passed;
+  petition.over = passed.over;
+  return null;
+}
+
+/** No living node reports that it runs the service. Somebody may have moved it there by hand. */
+function alone({engine, service}: Petition): Refusal | null {
+  return firstOfLiving(engine, service, (peer) =>
+    claimsToRun(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
+  );
+}
+
+/**
+ * Nobody has checked the start of a service that this daemon found running, so it may also run on a
+ * silent node. Its resources start only if that is ruled out.
+ */
+function vouched(petition: Petition): Refusal | null {
+  return petition.service.foundRunning ? peersOut(petition) : null;
+}
+
+function copyWhole({service, over}: Petition): Refusal | null {
+  const why = staleCopy(
+    service,
+    over.map(({peer}) => peer),
+  );
+  return why === null ? null : ours({ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe});
+}
+
+/**
+ * Every living node has acknowledged that this node is about to start the service. Frozen nodes
+ * must acknowledge too, because they could be unfrozen at any moment.
+ */
+function acknowledged({engine, service}: Petition): Refusal | null {
+  const late = livingPeers(engine, service).filter(
+    (peer) => !hasHeard(engine, peer, service.readySequence),
+  );
+  if (late.length === 0) return null;
+  const who = `${late.map(({name}) => name).join(', ')} ${late.length === 1 ? 'has' : 'have'}`;
+  return no('unacknowledged', `${who} not yet acknowledged that this node will start the service`);
+}
+
+function armed({engine, service}: Petition): Refusal | null {
+  const why = awaitsWatchdog(engine, service);
+  return why === null ? null : no(why.reason, why.detail);
+}
+
+/** The other nodes of the service that are alive. */
+export function livingPeers({peers}: Engine, {config}: ServiceRuntime): readonly PeerRuntime[] {
+  return [...peers.values()].filter((peer) => config.nodes.includes(peer.name) && isAlive(peer));
+}
+
+function firstOfLiving(
+  engine: Engine,
+  service: ServiceRuntime,
+  check: (peer: PeerRuntime) => Refusal | null,
+): Refusal | null {
+  return (
+    livingPeers(engine, service)
+      .map(check)
+      .find((refusal) => refusal !== null) ?? null
+  );
+}

@@ -1,0 +1,38 @@
+/** A service of class `data` starts only when the watchdog is armed, or is known to have failed. */
+
+import type {Cause} from '../kernel/words.ts';
+import type {Engine} from '../engine/state/state.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {WatchdogConfig} from '../config/types.ts';
+import {cause} from '../engine/state/emit.ts';
+import {proofNeeded, proofRank} from '../kernel/proof.ts';
+
+/**
+ * Returns the reason why the start of the service must wait for the watchdog, or null if it need
+ * not wait. A service of class `data` waits until the watchdog is either armed or has failed.
+ */
+export function awaitsWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
+  if (!needsP3(service) || watchdogOf(engine) === null) return null;
+  const {state} = engine.watchdog;
+  if (state === 'armed' || state === 'failed') return null;
+  return cause('watchdog-arming', 'the watchdog of this node is not armed yet');
+}
+
+/**
+ * Refuses the start if the watchdog has `mode = required` but is not armed. Returns the reason, or
+ * null if the start is allowed.
+ */
+export function lacksWatchdog(engine: Engine, service: ServiceRuntime): Cause | null {
+  if (!needsP3(service) || watchdogOf(engine)?.mode !== 'required') return null;
+  if (engine.watchdog.state === 'armed') return null;
+  return cause('watchdog-required', `the watchdog is not armed: ${engine.watchdog.detail}`);
+}
+
+export function watchdogOf(engine: Engine): WatchdogConfig | null {
+  return engine.config.watchdogs.get(engine.node) ?? null;
+}
+
+export function needsP3(service: ServiceRuntime): boolean {
+  const {serviceClass, nodes} = service.config;
+  return nodes.length > 1 && proofRank(proofNeeded[serviceClass]) >= proofRank('P3');
+}

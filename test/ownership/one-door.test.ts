@@ -1,0 +1,87 @@
+/** There is one way to start a resource, and little enough of it for one person to read. */
+
+import {describe, expect, it} from 'vitest';
+import {buildPlan} from '../../src/failover/plan.ts';
+import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {Reading} from '../../src/ownership/evidence.ts';
+import {issuePermit} from '../../src/ownership/permit.ts';
+import {Petition} from '../../src/ownership/petition.ts';
+import {clusterConfig, Desk, freeze, node2, run, web} from '../engine/rig.ts';
+import {codeOnly} from '../tidy/code-only.ts';
+import {readFiles} from '../tidy/files.ts';
+
+const sources = ['engine', 'ownership', 'fsm'].flatMap((room) => readFiles(`src/${room}`));
+const filesWith = (pattern: RegExp): readonly string[] =>
+  sources.filter(({text}) => pattern.test(text)).map(({path}) => path);
+
+describe('the source', () => {
+  it('has one place each that makes, asks for and spends a permit', () => {
+    expect(filesWith(/new Permit\(/)).toEqual(['src/ownership/permit.ts']);
+    expect(filesWith(/import \{[^}]*issuePermit/)).toEqual(['src/engine/service/machine.ts']);
+    expect(filesWith(/\(\{type: 'run-plan'/)).toEqual(['src/engine/service/plans.ts']);
+  });
+
+  it('has one file that writes epoch, owner and freeze', () => {
+    expect(filesWith(/\.(?:epoch|owner|freeze|facts) (?:\+|\?\?)?= /)).toEqual([
+      'src/ownership/title.ts',
+    ]);
+  });
+
+  it('of ownership and the state machine has at most 3,000 lines of code', () => {
+    const lines = sources
+      .filter(({path}) => !path.startsWith('src/engine/'))
+      .flatMap(({text}) => codeOnly(text).split('\n'))
+      .filter((line) => line.trim() !== '');
+    expect(lines.length).toBeGreaterThan(1_000);
+    expect(lines.length).toBeLessThanOrEqual(3_000);
+  });
+});
+
+describe('a permit', () => {
+  const {engine} = new Desk(clusterConfig({}));
+  const service = engine.services[0]!;
+  const petition = (): Petition => new Petition(engine, service, new Reading(engine));
+  const planOf = (epoch: number) => {
+    const built = buildPlan(service.config, {kind: 'start', epoch, count: 1});
+    if (!built.ok) throw new Error(built.error.message);
+    return built.value;
+  };
+
+  it('covers one plan of its epoch', () => {
+    const permit = issuePermit(petition(), 'repair');
+    expect(() => permit.spend(planOf(service.epoch + 1))).toThrow(/permit/);
+    permit.spend(planOf(service.epoch));
+    expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
+  });
+
+  it('for standby resources covers no others', () => {
+    const permit = issuePermit(petition(), 'standby');
+    expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
+  });
+
+  it('is not made for a petition that a rule has refused', () => {
+    const refused = petition();
+    expect(refused.passes('peersOut')).toBe(false);
+    expect(() => issuePermit(refused, 'service')).toThrow(/permit/);
+  });
+});
+
+describe('the start of a part', () => {
+  const select = {rid: 'script', subset: null, tags: null, upto: null, downto: null};
+
+  it.each(['start', 'restart'] as const)('by %s is refused beside another owner', (verb) => {
+    const config = clusterConfig({serviceClass: 'data'});
+    const desks = [new Desk(config), new Desk(config, {node: node2})] as const;
+    for (const desk of desks) {
+      desk.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
+      desk.probe('up');
+    }
+    run(desks, 6_000);
+    const [one] = desks;
+    one.take();
+    one.command({verb, service: web, select});
+    const done = one.effects.filter(({type}) => type === 'reply' || type === 'run-plan');
+    expect(done).toMatchObject([{type: 'reply', answer: {exit: exitCodes.failed}}]);
+    expect(one.state()).toBe('FROZEN_START');
+  });
+});
