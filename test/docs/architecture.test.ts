@@ -75,7 +75,7 @@ interface Station {
 
 /** The file that declares the function or class. */
 function fileOf({module, name}: Station): string {
-  const declared = new RegExp(`^export (?:async )?(?:function|class|const) ${name}\\b`, 'm');
+  const declared = new RegExp(`^export (?:async )?(?:function\\*?|class|const) ${name}\\b`, 'm');
   const files = sources
     .filter((file) => module === '' || moduleOf(file.path) === module)
     .filter((file) => declared.test(file.text));

@@ -36,7 +36,7 @@ const isComment = (line: string | undefined): boolean => /^ *(?:\/\*\*|\*|\/\/)/
 /** The lines of a declaration or of an entry of a table, with its comment; null: there is none. */
 function partOf(lines: readonly string[], name: string): readonly string[] | null {
   const words = '(?:(?:export|async|static|readonly|function\\*?|const|class|interface|type) )*';
-  const declared = new RegExp(`^ *${words}['#]?${name}'?(?:[<(:;? ]|$)`);
+  const declared = new RegExp(`^ *${words}\\*?['#]?${name}'?(?:[<(:;? ]|$)`);
   const isCall = (line: string): boolean => line.endsWith(');') && !line.includes('const ');
   // The outermost one: the function `start`, not the field `start` of an object above it.
   const [outermost] = lines

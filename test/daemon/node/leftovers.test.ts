@@ -77,7 +77,7 @@ test(
     await node1.up();
     await node1.reaches('web', 'STARTED');
     expect(isAlive(pid)).toBe(false);
-    expect(site.calls()).toEqual(['start', 'start']);
+    expect(site.calls()).toEqual(['start', 'stop', 'start']);
     const reasons = (await node1.records()).map((record) => record.cause.reason);
     expect(reasons).toContain('left-running');
   },
