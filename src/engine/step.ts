@@ -25,7 +25,7 @@ import {onLeftover} from './service/leftovers.ts';
 import {outliveLater} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
 import {wakeOverdue} from './service/orders.ts';
-import {onPacket, onSlot, refreshPeer} from './turn/peers.ts';
+import {onPacket, onSlot, refreshPeer, refreshDuplicate} from './turn/peers.ts';
 import {onPinged} from './proof/ping.ts';
 import {onPlanProgress, onPlanResult} from './turn/plan-results.ts';
 import {onPower} from './proof/power-check.ts';
@@ -140,7 +140,7 @@ function act(engine: Engine): void {
   const beat = nowMs >= engine.nextBeatMs;
   if (beat || nowMs >= engine.peerDueMs) {
     for (const peer of engine.peers.values()) refreshPeer(engine, peer);
-    engine.duplicateNode = engine.peerView.isDuplicate(nowMs);
+    refreshDuplicate(engine);
   }
   if (beat) {
     outliveLater(engine);

@@ -75,6 +75,7 @@ export class PeerView {
       later: new LaterLife(this.#silenceMs),
       incarnation: options.incarnation,
       duplicateMs: never,
+      twin: null,
     };
     const mediumHashes = media.map((medium) => hashName(medium.id));
     this.#receiver = new Receiver({own: this.#own, peers: this.#peers, mediumHashes, auth});
@@ -122,7 +123,10 @@ export class PeerView {
       const isHeard = nowMs - peer.committedMs < this.#silenceMs;
       peer.echo(nowMs < peer.youngUntilMs || (isHeard && this.hasStranger(peer.node, nowMs)));
     }
-    return this.#heard;
+    const {twin, duplicateMs} = this.#own;
+    return twin !== null && nowMs - duplicateMs < this.#silenceMs
+      ? [...this.#heard, twin]
+      : this.#heard;
   }
 
   /** The links and disks of a node, in the order of `media`. */

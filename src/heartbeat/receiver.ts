@@ -21,7 +21,7 @@ import type {Dropped, ReceiveOptions, Received, ReceivedSlot} from './received.t
 import {never, type SentRing} from './sent-ring.ts';
 import {slotFault} from './slot.ts';
 import {dropReasons} from './types.ts';
-import type {Authenticator, DropReason, Frame} from './types.ts';
+import type {Authenticator, DropReason, Frame, Heard} from './types.ts';
 
 /** The state of this node against which heartbeats are checked. */
 export interface OwnTrack extends OwnLife {
@@ -32,6 +32,8 @@ export interface OwnTrack extends OwnLife {
   incarnation: number;
   /** When another machine last used our name. */
   duplicateMs: number;
+  /** The last heartbeat of that machine. We acknowledge it, so that it learns of us. */
+  twin: Heard | null;
 }
 
 interface ReceiverOptions {
@@ -217,7 +219,11 @@ export class Receiver {
     const verified = verifyTag(bytes, header, this.#auth);
     const frame = verified === 'ok' ? readFrame(header) : verified;
     if (typeof frame === 'string') return this.#drop(frame, self);
-    if (header.incarnation > incarnation) this.#own.later.noteAlive(nowMs);
+    if (header.incarnation > incarnation) {
+      const {sender: peer, medium, sequence} = header;
+      this.#own.twin = {peer, medium, incarnation: header.incarnation, sequence};
+      this.#own.later.noteAlive(nowMs);
+    }
     // Decide whether a second machine uses our name. A heartbeat with our incarnation or a higher
     // one shows that it does. A heartbeat with a lower incarnation may just be a replay from our
     // previous daemon, so it only counts if it was provably sent after this daemon started.
@@ -228,11 +234,13 @@ export class Receiver {
   }
 
   /**
-   * True if `frame` was certainly sent after this daemon started. The proof is indirect. A peer's
-   * heartbeats with a sequence number of `provenSequence` or higher are known to have been sent
-   * after our start. If `frame` acknowledges such a heartbeat, `frame` was sent even later.
+   * True if `frame` was certainly sent after this daemon started. That is so if it acknowledges one
+   * of our heartbeats. The other proof is indirect. A peer's heartbeats with a sequence number of
+   * `provenSequence` or higher are known to have been sent after our start. If `frame` acknowledges
+   * such a heartbeat, `frame` was sent even later.
    */
   #isOfOurTime(frame: Frame): boolean {
+    if (this.#readEchoes(frame, null) !== never) return true;
     return frame.heard.some((entry) => {
       const peer = this.#peerByHash.get(entry.peer);
       if (peer === undefined || peer.provenSequence === 0) return false;
@@ -256,6 +264,9 @@ export class Receiver {
       if (sameLife) track.noteUnreadable(nowMs);
       return this.#drop(sameLife ? frame : 'older-life', peer.node);
     }
+    // The sender may in turn discard our heartbeats, because it has heard a clone of this node. Its
+    // acknowledgements are then the only hint that our incarnation is too low.
+    this.#own.later.hear(frame, this.#own, nowMs);
     if (sameLife || this.#isStillRunning(seat, frame)) {
       peer.noteStranger(header.nonce, nowMs);
       track.noteUnreadable(nowMs);

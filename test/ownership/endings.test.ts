@@ -53,3 +53,38 @@ describe('the goodbye of a clone', () => {
     expect(site.other.desk.state()).toBe('STOPPED');
   });
 });
+
+describe('a clone', () => {
+  it('learns of the original, and takes nothing over by the lease on its copy of the disk', () => {
+    const site = new Site('exclusive');
+    const clone = site.boot('node1', {incarnation: 2, disk: new Map(site.original.disk)});
+    site.run(3_000);
+    site.end(site.other);
+    site.run(120_000);
+    expect([clone.desk.state(), clone.desk.waiting()]).toEqual(['STOPPED', 'duplicate-node']);
+  });
+
+  it('of each node leaves a cluster that finds together again', () => {
+    const site = new Site('exclusive');
+    const disk = new Map(site.original.disk);
+    const clones = ['node1', 'node2'].map((name) => site.boot(name, {incarnation: 2, disk}));
+    site.run(20_000);
+    for (const clone of clones) site.end(clone);
+    site.run(120_000);
+    const desks = [site.original.desk, site.other.desk];
+    expect(desks.map((desk) => desk.state())).toEqual(['STARTED', 'STOPPED']);
+    expect(desks.flatMap((desk) => desk.alarms())).toEqual([]);
+  });
+
+  it('that is gone lets the original start again without any other event', () => {
+    const site = new Site('none');
+    site.end(site.original);
+    const clone = site.boot('node2', {incarnation: 2, disk: null});
+    site.run(20_000);
+    site.end(clone);
+    site.run(30_000);
+    expect(site.other.desk.waiting()).toBe('duplicate-node');
+    site.run(40_000);
+    expect(site.other.desk.state()).toBe('STARTING');
+  });
+});

@@ -35,7 +35,7 @@ export function onPacket(
   if (!isConfigured(engine, packet.link)) return;
   const options = {draining: engine.draining};
   const got = engine.peerView.receive(packet.link, packet.bytes, engine.nowMs, options);
-  engine.duplicateNode = engine.peerView.isDuplicate(engine.nowMs);
+  refreshDuplicate(engine);
   if (got.kind !== 'accepted') return;
   const peer = engine.peers.get(got.node);
   if (peer === undefined) return;
@@ -60,7 +60,7 @@ export function onSlot(
   if (!isConfigured(engine, slot.disk) || !engine.peers.has(slot.node)) return;
   const options = {draining: engine.draining};
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
-  engine.duplicateNode = engine.peerView.isDuplicate(engine.nowMs);
+  refreshDuplicate(engine);
   const peer = engine.peers.get(slot.node);
   if (got.kind !== 'accepted' || peer === undefined) return;
   const liveness = got.frames[0];
@@ -73,6 +73,13 @@ export function onSlot(
   if (got.fresh || heard > 0) noteCarried(engine, peer, slot.disk);
   for (const frame of got.frames) applyFrame(engine, peer, {frame, heard});
   refreshPeer(engine, peer);
+}
+
+/** Notes whether another machine uses this node's name. A change concerns every service. */
+export function refreshDuplicate(engine: Engine): void {
+  const isDuplicate = engine.peerView.isDuplicate(engine.nowMs);
+  if (isDuplicate !== engine.duplicateNode) markAllDirty(engine);
+  engine.duplicateNode = isDuplicate;
 }
 
 /**
@@ -174,7 +181,7 @@ function noteWitness(engine: Engine, peer: PeerRuntime, heard: readonly Heard[])
   const {nowMs} = engine;
   for (const {peer: hash, incarnation, sequence} of heard) {
     const of = engine.peersByHash.get(hash);
-    if (of === undefined) continue;
+    if (of === undefined || of === peer) continue;
     const known = peer.witness.get(of.name);
     const isFirst = known === undefined || incarnation > known.incarnation;
     if (!isFirst && (incarnation < known.incarnation || sequence <= known.sequence)) continue;
