@@ -90,8 +90,8 @@ export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights
   const detail =
     'this node recently lost its lease or its contact with the other nodes, so the start is ' +
     'delayed until the lease or contact is stable';
-  // Only `withoutRight` notices a break. So check again when the delay ends, or earlier if the right
-  // would expire before that.
+  // Only `withoutRight` notices a break. So check again when the delay ends, or earlier if the
+  // right would expire before that.
   const waitMs = Math.min(restMs, rights.stopBeginsMs(service) - nowMs);
   return ours({...no('no-right', detail), waitMs});
 }
