@@ -143,7 +143,7 @@ bit twoOwners, epochSinks, epochNotHigher;
 #ifdef NEVER_OUTDATED /* planted: an ending is enough, however long ago it was true */
 #define isOutdated false
 #elif defined(NO_LEASE)
-#define isOutdated false
+#define isOutdated (me.ending == SAVED)
 #else
 #define isOutdated (!me.fresh && !isCountedOut(me) && !(holds(me) && it.slot[OLD] <= me.named))
 #endif
@@ -350,7 +350,9 @@ end:
   step(mayStart && byEnding(GOODBYE), start(1, true))
   step(mayStart && byEnding(FENCING), start(LEAP, true))
   step(mayStart && byEnding(CONFIRMATION), start(LEAP, true))
+#if !defined(NO_LEASE) || defined(NEVER_OUTDATED)
   step(mayStart && byEnding(SAVED), start(LEAP, true))
+#endif
 #ifndef NO_LEASE
   step(isOn(me) && isOn(it) && holds(it),
     me.seesLease = 1; me.latest = it.life; weigh())

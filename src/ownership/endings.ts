@@ -122,10 +122,11 @@ export function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
 export function isOutdated(engine: Engine, peer: PeerRuntime, serviceClass: ServiceClass): boolean {
   const {config, nowMs} = engine;
   const leaseCount = leasesOf(config).length;
-  if (leaseCount === 0 || (!peer.left && !isOff(peer))) return false;
+  if (!peer.left && !isOff(peer)) return false;
   if (isCountedOut(engine, peer) || seesLease(engine, peer)) return false;
   const isFenced = peer.fence.state === 'confirmed';
   if (!peer.left && !isFenced) return true;
+  if (leaseCount === 0) return false;
   // A later life takes nothing over before it has listened for a dead time.
   const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
   if (ageMs < promiseMs(config)) return false;

@@ -8,7 +8,7 @@ import {plantedNames, search, spinObstacle} from './spin.ts';
 
 const noLease = ['ENDINGS', 'NO_LEASE'];
 const endings = ['ENDINGS', 'BOOTS=1'];
-const endingsAlone = [...noLease, 'BOOTS=2'];
+const endingsAlone = [...noLease, 'BOOTS=4'];
 const epochs = ['EPOCHS', 'BOOTS=1'];
 const handOver = ['HAND_OVER', 'BOOTS=1'];
 const reload = ['RELOAD', 'BOOTS=0'];
@@ -31,6 +31,7 @@ const planted: readonly (readonly [string, readonly string[], string])[] = [
   ['VETO_PASSES', endings, 'twoOwners'],
   ['ANY_LIFE', endingsAlone, 'twoOwners'],
   ['NEVER_OUTDATED', endings, 'twoOwners'],
+  ['NEVER_OUTDATED', endingsAlone, 'twoOwners'],
   ['QUICK_BOOT', endings, 'twoOwners'],
   ['NO_LEAP', epochs, 'epochNotHigher'],
   ['OWN_EPOCH', epochs, 'epochNotHigher'],
@@ -49,7 +50,6 @@ const limits: readonly (readonly [string, readonly string[], string])[] = [
   ['a class that needs a lease, in a split', [...reload, 'CHANGE=TO_LEASE'], 'twoOwners'],
   ['a class that needs none, in a split', [...reload, 'CHANGE=FROM_LEASE'], 'twoOwners'],
   ['a confirmed node that comes back unheard', [...endings, 'COMES_BACK_UNHEARD'], 'twoOwners'],
-  ['a confirmation from an earlier boot, without a lease', [...noLease, 'BOOTS=3'], 'twoOwners'],
   ['a takeover that was never heard of', [...epochs, 'ALL_EPOCHS'], 'epochNotHigher'],
 ];
 

@@ -91,6 +91,33 @@ describe('a confirmation that replaces the lease', () => {
   });
 });
 
+describe('a confirmation in a cluster without a lease', () => {
+  const alone = () =>
+    running('disks=0', 'data', ['crash node1', 'run 30s', `ha node2 ${confirm}`, 'run 10s']);
+
+  it('must be repeated after a reboot, and then starts the service', () => {
+    const stage = alone();
+    stage.do('crash node2');
+    stage.do('boot node2');
+    stage.run(30_000);
+    expect(stateOn(stage, 'node2')).toBe('STOPPED');
+    expect(stage.order('node2', confirm)?.exit).toBe(exitCodes.done);
+    stage.run(30_000);
+    expect([stateOn(stage, 'node2'), stage.broken]).toEqual(['STARTED', []]);
+  });
+
+  it('starts nothing beside the node that came back while this one was off', () => {
+    const stage = alone();
+    const meanwhile = ['boot node1', 'ha node1 confirm-dead node2', 'cut * *>*'];
+    for (const line of ['crash node2', ...meanwhile, 'boot node2']) {
+      stage.do(line);
+      stage.run(30_000);
+    }
+    expect([stateOn(stage, 'node1'), stateOn(stage, 'node2')]).toEqual(['STARTED', 'STOPPED']);
+    expect(stage.broken).toEqual([]);
+  });
+});
+
 describe('a confirmation is refused for a node that', () => {
   it.each([
     ['holds its lease in etcd', 'disks=0 etcd=yes', ['cut * *>*']],
