@@ -62,7 +62,12 @@ export function outcomeOf(action: string, ending: Ending, durationMs: number): S
     case 'aborted':
       return {kind: 'unknown', detail: `${action}: cancelled`, durationMs};
     case 'timed-out':
-      return {kind: 'unknown', detail: `${action}: timed out and was killed`, durationMs};
+      return {
+        kind: 'unknown',
+        code: 'timed-out',
+        detail: `${action}: timed out and was killed`,
+        durationMs,
+      };
     case 'unended':
       return {
         kind: 'unknown',

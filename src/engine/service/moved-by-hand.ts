@@ -1,13 +1,14 @@
 /**
- * Handles a service that an operator has moved by hand, without the daemon. The daemons do not
- * start or stop anything. They only correct their reports: the new node reports the service as
- * running, and the old one reports it as stopped.
+ * Handles a service that an operator has moved by hand, without the daemon. The daemons start
+ * nothing. The new node reports the service as running, and the old one reports it as stopped,
+ * after the stop that it owes (owed-stop.ts).
  *
  * To find out where the service runs, the daemons probe it again, because an earlier report could
  * be from before the move.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
+import type {Cause} from '../../kernel/words.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {cause, notice} from '../state/emit.ts';
 import {ask} from './probe-freshness.ts';
@@ -59,7 +60,7 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   if (owner === undefined) return;
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
-  sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
+  leaveStopped(engine, service, why);
 }
 
 /**
@@ -75,7 +76,12 @@ export function isFoundStopped(
 ): boolean {
   if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
-  if (owesStop(engine, service)) {
+  return leaveStopped(engine, service, why);
+}
+
+/** Lets a service that was found down count as stopped. Unless frozen, it first gets its stop. */
+function leaveStopped(engine: Engine, service: ServiceRuntime, why: Cause): boolean {
+  if (owesStop(engine, service) && !isHandsOff(engine, service)) {
     return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   }
   return sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});

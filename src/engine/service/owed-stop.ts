@@ -22,3 +22,11 @@ export function owesStop(engine: Engine, service: ServiceRuntime): boolean {
   );
   return mayLive && wasStartedHere(engine, service);
 }
+
+/**
+ * For a service in STOP_FAILED: true if its stop ended without a result, so that only another stop
+ * or an operator can confirm that it has ended.
+ */
+export function isStopUnconfirmed(engine: Engine, service: ServiceRuntime): boolean {
+  return service.cause.reason === 'outcome-unknown' && owesStop(engine, service);
+}

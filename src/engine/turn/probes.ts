@@ -27,7 +27,7 @@ import {requestProbe} from '../service/plans.ts';
 import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
 import {isFoundStopped, isHandsOff, onFoundRunning} from '../service/moved-by-hand.ts';
-import {owesStop} from '../service/owed-stop.ts';
+import {isStopUnconfirmed, owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import {copiesLack} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -141,7 +141,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (probe.verifiable && believed.state === 'up') onFoundRunning(engine, service);
       return;
     case 'STOP_FAILED':
-      if (probe.verifiable && believed.state === 'down') {
+      if (probe.verifiable && believed.state === 'down' && !isStopUnconfirmed(engine, service)) {
         const why = cause('found-stopped', 'a probe found the service stopped');
         sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
       }

@@ -43,7 +43,10 @@ export interface Actor extends Grounds {
   readonly onSettling?: (detail: string) => void;
 }
 
-export type StopLimits = Pick<PlanStep, 'deadlineMs' | 'probeMs'>;
+export interface StopLimits extends Pick<PlanStep, 'deadlineMs' | 'probeMs'> {
+  /** True if the probe said "down" before the stop, so that "down" can not confirm the stop. */
+  readonly wasDown?: boolean;
+}
 
 /** The resources that still have an unkillable process. The keys come from `lingeringKey`. */
 export interface Lingering {
@@ -100,7 +103,8 @@ export function* startOnce(
 /**
  * Stops the resource and probes it. If the probe reports down, the stop has succeeded, whatever the
  * exit code is. For example, `killall` fails if there is nothing to kill. If the resource can not
- * be probed, the exit code counts.
+ * be probed, the exit code counts. A stop that timed out is not confirmed by a probe that said down
+ * all along: the program may hang, and answer neither.
  */
 export function* stopOnce(
   actor: Actor,
@@ -118,7 +122,8 @@ export function* stopOnce(
   const durationMs = actor.runtime.nowMs() - begunMs;
   const detail = `${acted.detail}; ${lookText(seen)}`;
   if (acted.lingering === true) return {...acted, detail, durationMs};
-  if (!tells(actor, seen)) return {...acted, detail, durationMs, seen};
+  const isCut = limits.wasDown === true && acted.code === 'timed-out';
+  if (isCut || !tells(actor, seen)) return {...acted, detail, durationMs, seen};
   if (seen.state === 'down') return {kind: 'done', detail, durationMs, seen};
   const why = acted.kind === 'done' ? `${saidAndSeen(actor, seen)}: ${detail}` : detail;
   return {kind: seen.state === 'up' ? 'failed' : 'unknown', detail: why, durationMs, seen};

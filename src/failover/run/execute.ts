@@ -52,6 +52,8 @@ class PlanRun {
   #stuck: string | null = null;
   /** True if an earlier step of this stop could not stop everything, so something may still run. */
   #stillRuns = false;
+  /** True if a step of this stop has not succeeded although its probe says "down". */
+  #isUnconfirmed = false;
   /**
    * Durations from which the timeouts within a stop are computed, ms.
    * - `#beforeMs`: how long the service's `pre` commands took, such as `pre_stop`.
@@ -112,7 +114,7 @@ class PlanRun {
       const {signal, log} = this.#execution;
       if (signal.aborted) log({rid: null, line: `'stop' action cancelled: ${detail}`});
       else log({rid: null, level: 'error', line: `'stop' action failed: ${detail}`});
-      return {kind: 'failed', clean: false, detail};
+      return {kind: this.#isUnconfirmed ? 'unknown' : 'failed', clean: false, detail};
     }
     const count = plural(steps.length, 'resource');
     return {kind: 'done', clean: true, detail: `${count} stopped`};
@@ -260,7 +262,7 @@ class PlanRun {
    */
   *#clearBroken(actor: Actor, step: PlanStep): Work<StepOutcome | null> {
     actor.log('the probe reports this resource as failed; stopping it first');
-    const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs};
+    const limits = {...step, deadlineMs: actor.resource.stopMs, wasDown: step.owesStop};
     const outcome = yield* stopTwice(actor, limits, this.#execution.signal);
     if (outcome.kind !== 'done') {
       return {
@@ -291,8 +293,9 @@ class PlanRun {
     const isGone = isDown(before) && !step.owesStop;
     const ended = isGone
       ? yield* leaveDown(actor, {plan, step, before, signal})
-      : yield* stopTwice(actor, this.#limitsOf(step), signal);
+      : yield* stopTwice(actor, {...this.#limitsOf(step), wasDown: isDown(before)}, signal);
     const outcome = isGone ? {...ended, durationMs: this.#nowMs() - begunMs} : ended;
+    this.#isUnconfirmed ||= outcome.kind === 'unknown' && outcome.seen?.state === 'down';
     this.#lastMs = this.#nowMs() - begunMs + this.#spentMs(step);
     return this.#reports.close(step, index, {action: 'stop', outcome});
   }

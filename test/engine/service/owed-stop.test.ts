@@ -57,6 +57,17 @@ describe('a stop is owed', () => {
     expect(steps(desk)).toEqual([['stop', true]]);
   });
 
+  it.each([
+    ['unknown', 'STOP_FAILED'],
+    ['failed', 'STOPPED'],
+  ] as const)('and if that ends as %s, a probe that says down leaves %s', (kind, state) => {
+    const desk = deskWith(startedHere);
+    desk.probe('down');
+    desk.finish(kind, false);
+    desk.probe('down');
+    expect(desk.state()).toBe(state);
+  });
+
   it('but waits while the node is frozen', () => {
     const facts = new Map([[web, startedHere]]);
     const nodeFacts = {frozen: freeze, drained: null, clusterFrozen: null, fences: [], peers: []};

@@ -253,6 +253,17 @@ describe('a stop', () => {
     expect(await diary()).toBe(calls);
   });
 
+  test.each([
+    ['hang', 'unknown'],
+    ['fail', 'done'],
+  ])('of what ran here and is down, whose script does %s, is %s', async (what, kind) => {
+    const web = await service(1, {r1: what === 'hang' ? {stopMs: 200} : {}});
+    await how('r1', 'stop', what);
+    const plan = buildPlan(web, {kind: 'stop', epoch: 1, count: 1, ranHere: true});
+    if (!plan.ok) throw new Error(plan.error.code);
+    expect((await rig.give(plan.value, web)).kind).toBe(kind);
+  });
+
   test('calls what can not be asked, and believes its code', async () => {
     const web = await service(1, {r1: {probe: 'none'}});
     expect((await rig.run(web, 'stop')).kind).toBe('done');
