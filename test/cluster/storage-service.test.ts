@@ -143,6 +143,8 @@ describe('a service with an address, a file system and a server', () => {
       expect(unclear.stderr).toContain(
         'node2 has given no clear answer about whether data runs there',
       );
+      // A start that fails on the node that it names leaves the others frozen.
+      await pair.must('node1', 'unfreeze', service, '--node', 'node2');
       await pair.node('node2').must(['ip', 'addr', 'del', `${address}/24`, 'dev', 'eth0']);
       await data.untilState('node2', 'STARTED');
       // The script ends before its server has written the line of this start.
@@ -158,6 +160,7 @@ describe('a service with an address, a file system and a server', () => {
       expect(`${refused.stdout}${refused.stderr}`).toContain(
         `start aborted due to resource ip#0 conflict: ${address} is already up on another host`,
       );
+      await pair.must('node1', 'unfreeze', service, '--node', 'node2');
       await data.untilState('node1', 'START_FAILED');
       expect(await pair.node('node1').must(['cat', '/proc/self/mountinfo'])).not.toContain(
         '/srv/data',
