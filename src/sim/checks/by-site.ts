@@ -31,6 +31,8 @@ export class BySite implements Observer {
    */
   readonly #ordered = new Set<ServiceName>();
   readonly #starts = new Map<number, ServiceName>();
+  /** Switches in progress. If one fails, its services start again on the node that had them. */
+  readonly #switches = new Map<number, {node: NodeName; group: ReadonlySet<ServiceName>}>();
   /** Services whose last start was at the disaster site. */
   readonly #away = new Set<ServiceName>();
   readonly #begun = new Set<string>();
@@ -40,9 +42,12 @@ export class BySite implements Observer {
     this.#report = report;
   }
 
-  onAsked(_node: NodeName, id: number, command: Command): void {
+  onAsked(node: NodeName, id: number, command: Command): void {
     if (!('service' in command) || !startVerbs.has(command.verb)) return;
     for (const name of this.#groupOf(command.service)) this.#ordered.add(name);
+    if (command.verb === 'switch') {
+      this.#switches.set(id, {node, group: this.#groupOf(command.service)});
+    }
     if (command.verb === 'start') this.#starts.set(id, command.service);
   }
 
@@ -67,6 +72,7 @@ export class BySite implements Observer {
   onReply(_node: NodeName, id: number, exit: number): void {
     const service = this.#starts.get(id);
     this.#starts.delete(id);
+    this.#switches.delete(id);
     if (service !== undefined && exit === exitCodes.noProof) this.#ordered.delete(service);
   }
 
@@ -80,7 +86,10 @@ export class BySite implements Observer {
     if (service === undefined || service.drpnodes.length === 0 || isRepair) return;
     const isThere = service.drpnodes.includes(node);
     const needsOrder = isThere || this.#away.has(service.name);
-    if (needsOrder && !this.#ordered.has(service.name)) {
+    const isReturn = [...this.#switches.values()].some(
+      (one) => one.node === node && one.group.has(service.name),
+    );
+    if (needsOrder && !isReturn && !this.#ordered.has(service.name)) {
       const text = isThere
         ? 'the service was started at the disaster site'
         : 'the service was moved back to the main site';

@@ -42,6 +42,8 @@ export class Restless implements Observer {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service, data} = effect.entry;
+      // A failed rollback is a new fault: its node may be fenced, with all its other services.
+      if (data['from'] === 'STARTING' && data['to'] === 'STOP_FAILED') this.#starts.clear();
       const isStart = data['from'] === 'STARTING' && data['to'] === 'STARTED';
       if (data['to'] === 'START_FAILED') this.#failed.add(`${node}/${service}`);
       if (!isStart || service === null || !this.#watched.has(service)) continue;
