@@ -17,7 +17,7 @@ const context = {service: 'SVC', node: 'NODE', peer: 'NODE'};
 const commandsOf = (reason: string): readonly string[] =>
   remediesFor(reason as ReasonCode, context);
 
-const judging = /\/(?:may-start|pass-peers|rank|start-answer|judge|judge-disk)\.ts$/;
+const judging = /\/(?:propose-start|rank|ownership\/[\w-]+)\.ts$/;
 
 /** Reasons that the engine and the judge give for waiting or refusing. */
 function waitingReasons(): readonly string[] {
