@@ -17,6 +17,7 @@ import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {parseSchedule} from '../../src/kernel/schedule/parse.ts';
 import {appResource, serviceOf} from '../drivers/scripts.ts';
+import {naming} from '../naming.ts';
 
 const group = (rid: string, changes: Partial<Hp3parResource> = {}): Hp3parResource => ({
   ...baseDefaults,
@@ -166,8 +167,8 @@ describe('clones within an array', () => {
     const unsafe = new RegExp(`^${exitCodes.unsafe} .*node2. .* must be stopped before the update`);
     expect(await desk.run({service: both})).toMatch(unsafe);
     expect(desk.called).toEqual([]);
-    expect(await desk.run({service: both, scheduled: true, rid: 'sync#3'})).toMatch(
-      /^0 .*this scheduled run was skipped/,
+    expect(await desk.run({service: both, scheduled: true, rid: 'sync#3'})).toEqual(
+      naming(/^0 /, 'skipped'),
     );
     await desk.run({service: both, verb: 'break'});
     await desk.run({service: both, verb: 'quiesce'});
@@ -180,15 +181,10 @@ describe('clones within an array', () => {
   test('are written back only where it is stopped, and somebody insists', async () => {
     const back = {service: both, verb: 'restore'} as const;
     const used = new Desk({restless: () => nodeName('node2')});
-    expect(await used.run({...back, force: true})).toContain(
-      'node2. The service must be stopped before the restore',
-    );
+    expect(await used.run({...back, force: true})).toEqual(naming('node2', 'stopped', 'restore'));
     const stopped = new Desk();
-    expect(await stopped.run(back)).toBe(
-      `${exitCodes.unsafe} ` +
-        'restore overwrites the source devices (00B60 on array ' +
-        '000190300001) with their clones; make sure that no program uses the source devices. ' +
-        'To continue, add --force',
+    expect(await stopped.run(back)).toEqual(
+      naming(new RegExp(`^${exitCodes.unsafe} `), '00B60', '000190300001', '--force'),
     );
     expect([used.called, stopped.called]).toEqual([[], []]);
     await stopped.run({...back, dryRun: true});

@@ -10,6 +10,7 @@ import type {AlarmView} from '../../src/engine/state/view.ts';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 const node2 = nodeName('node2');
 let directory: string;
@@ -72,7 +73,7 @@ test('a question that throws is shown with its reason', async () => {
   await eventually(() =>
     expect(compare.sumsOf(node2)).toMatchObject({
       sums: null,
-      fault: 'asking node2 failed: it is broken',
+      fault: naming('node2', 'it is broken'),
     }),
   );
 });

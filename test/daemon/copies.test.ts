@@ -14,6 +14,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
 import type {SyncVerb} from '../../src/kernel/sync-verbs.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 import {patient, Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';
 
@@ -147,14 +148,7 @@ describe('the files of a service', {timeout: 120_000}, () => {
     put(site.conf, 'app.conf', app('timeout = 7s\n'), 10);
     const refused = await sync(node1);
     expect(refused.exit).toBe(107);
-    expect(refused.text).toBe(
-      [
-        'node2: refused: the files were changed on the receiving node since the last sync',
-        '  app.conf [DEFAULT] timeout: "5s" on node2, "7s" on node1',
-        'To use the files of node2: ha sync nodes app --node node2 --force',
-        'To use the files of node1: ha sync nodes app --node node1 --force',
-      ].join('\n'),
-    );
+    expect(refused.text).toMatchSnapshot();
     expect(there('app.conf')).toBe(app('timeout = 5s\n'));
     expect((await sync(node1, {force: true})).exit).toBe(0);
     expect(there('app.conf')).toBe(app('timeout = 7s\n'));
@@ -166,12 +160,8 @@ describe('the files of a service', {timeout: 120_000}, () => {
     put(conf2, 'old.conf', app().replace('/bin/true', 'bin/nowhere'), 100);
     const refused = await sync(node1);
     expect(refused.exit).toBe(78);
-    expect(refused.text).toContain(
-      'node2: refused: the old files are kept, because the new files have errors:',
-    );
-    expect(refused.text).toContain(
-      'old.conf:7: error: "start" must name its program by an absolute path',
-    );
+    expect(refused.text).toEqual(naming('node2: refused', 'errors'));
+    expect(refused.text).toEqual(naming('old.conf:7: error: "start"'));
     expect(there('app.conf')).toBe(app());
     expect((await node2.view()).services.map(({name}) => name)).toContain('app');
   });
@@ -189,11 +179,7 @@ describe('the files of a service', {timeout: 120_000}, () => {
     put(site.conf, 'app.conf', `${app()}${around}`, 10);
     expect(await sync(node1)).toMatchObject({exit: 0, text: expect.stringMatching(/^node2: upd/)});
     // The files that were sent have the commands of the next copy.
-    expect(await sync(node1)).toEqual({
-      exit: 0,
-      text: 'node2: already has the same files',
-      data: null,
-    });
+    expect(await sync(node1)).toMatchSnapshot({exit: 0});
     expect(readFileSync(diary, 'utf8')).toBe('a sync_nodes\nb sync_nodes\n');
     expect(await sync(node1, {dryRun: true, wait: false})).toMatchObject({exit: 0});
     write(3);

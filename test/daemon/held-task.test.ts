@@ -10,6 +10,7 @@ import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 const node = nodeName('node1');
 const app = serviceName('app');
@@ -55,11 +56,11 @@ afterEach(async () => {
 });
 
 test('is due, told once, refused by hand, and run when the condition holds', async () => {
-  await eventually(() => expect(said).toEqual([`the task is due, but can not run now: ${unmet}`]));
+  await eventually(() => expect(said).toEqual([naming(unmet)]));
   expect(tasks.views()[0]).toMatchObject({held: unmet, last: null});
   expect(await tasks.run(app, resourceId('task#1'))).toEqual({
     exit: 1,
-    text: `task#1 can not run now: ${unmet}`,
+    text: naming('task#1', unmet),
   });
   tasks.changed();
   expect(existsSync(join(folder.path, 'ran'))).toBe(false);

@@ -26,8 +26,6 @@ test('a hint makes the daemon look again at what it concerns', async () => {
     } as const;
     return (await node1.ask(request)).text;
   };
-  expect(await hint(['role', 'disk9', 'init', 'primary'])).toBe(
-    'no service on this node is affected by this event',
-  );
+  expect(await hint(['role', 'disk9', 'init', 'primary'])).toMatchSnapshot();
   expect(await hint(['split-brain', 'disk1'])).toBe('probing disks');
 }, 60_000);

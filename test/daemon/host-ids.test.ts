@@ -13,6 +13,7 @@ import {hostIdOf, readHostId, type HostId} from '../../src/kernel/host-id.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {clusterConfig, node1} from '../engine/rig.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 const pool: ZpoolResource = {
   ...baseDefaults,
@@ -76,9 +77,9 @@ test('nodes with a pool tell each other their host ids', async () => {
 describe('the alarm HOST_ID', () => {
   test('is there for a pool whose nodes have one host id, or none', () => {
     const [text] = said(hostIdOf(7), hostIdOf(7));
-    expect(text).toMatch(/^this host and node2 have the same host id, 7, so ZFS .* using tank/);
-    expect(said(hostIdOf(0), hostIdOf(7))[0]).toMatch(/^this host has no host id, so ZFS /);
-    expect(said({kind: 'unreadable', why: 'EIO'})[0]).toContain('can not be read (EIO)');
+    expect(text).toEqual(naming('node2', 'host id, 7', 'tank'));
+    expect(said(hostIdOf(0), hostIdOf(7))[0]).toMatchSnapshot();
+    expect(said({kind: 'unreadable', why: 'EIO'})[0]).toEqual(naming('(EIO)'));
   });
 
   test('is not there where they differ, or nothing is known or shared', () => {

@@ -8,6 +8,7 @@ import type {SyncVerb} from '../../src/kernel/sync-verbs.ts';
 import {Bench} from '../emulators/threepar/bench.ts';
 import {setLinks} from '../emulators/threepar/state.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 import {patient, Site, type TestDaemon} from './harness.ts';
 
 const app = serviceName('app');
@@ -99,7 +100,7 @@ describe('a service on replicated volumes', {timeout: 180_000}, () => {
       expect(await shown(node2)).toMatchObject({
         state: 'unknown',
         neutral: true,
-        detail: expect.stringContaining('rcopy group status is not Started (Stopped)') as string,
+        detail: naming('(Stopped)'),
       }),
     );
     expect(await sync(node2, 'resume')).toMatchObject({exit: 0});

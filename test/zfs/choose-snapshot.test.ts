@@ -30,5 +30,5 @@ test.each([
 });
 
 test('where there is none, that is said', () => {
-  expect(chooseSnapshot([], null, noonMs)).toEqual({ok: false, error: 'there are no snapshots'});
+  expect(chooseSnapshot([], null, noonMs)).toMatchSnapshot({ok: false});
 });

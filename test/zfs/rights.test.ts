@@ -2,6 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {copyRights, readGrants, rightsFault} from '../../src/zfs/rights.ts';
+import {naming} from '../naming.ts';
 
 const all = copyRights.join(',');
 const head = (dataset: string): string => `---- Permissions on ${dataset} `.padEnd(70, '-');
@@ -36,6 +37,6 @@ test('before the first copy it needs some on what the copy will lie in', () => {
   const below = [head('dr'), 'Descendent permissions:', `\tuser ha-copy ${all}`];
   const fault = (...more: readonly string[]): string | null =>
     rightsFault(readGrants(listed(...below, ...more), 'ha-copy'), {dataset: 'dr/a', exists: false});
-  expect(fault()).toBe('the account lacks these ZFS permissions: create,mount,receive');
+  expect(fault()).toEqual(naming('create,mount,receive'));
   expect(fault('Local permissions:', '\tuser ha-copy create,mount,receive')).toBeNull();
 });

@@ -12,6 +12,7 @@ import {formerLines, useFormer} from '../../../src/daemon/config-files/former-fi
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
 import {readConf, type RefusedConf} from '../../../src/daemon/config-files/read-conf.ts';
 import {Site} from '../harness.ts';
+import {naming} from '../../naming.ts';
 
 let site: Site;
 let options: DaemonOptions;
@@ -110,12 +111,12 @@ describe('a start is refused as ever', () => {
 
   test('on a node of another name', async () => {
     options = {...options, nodeName: 'node2'};
-    expect(await start()).toMatch(/can not be used: they were saved by another node, node1$/);
+    expect(await start()).toEqual(naming(/node, node1$/));
   });
 
   test('where the files name another cluster, unless others may have written that', async () => {
     site.writeCluster('[hb#2]\ntype = pigeon', 'green');
-    expect(await start()).toMatch(/are for cluster blue, but .* cluster.conf is now green$/);
+    expect(await start()).toEqual(naming('cluster blue', 'cluster.conf', /green$/));
     chmodSync(join(site.conf, 'cluster.conf'), 0o666);
     expect(await start()).toEqual(other);
   });

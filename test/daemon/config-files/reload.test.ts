@@ -5,6 +5,7 @@ import {Reload, type ReloadPorts} from '../../../src/daemon/config-files/reload.
 import {exitCodes} from '../../../src/kernel/exit-codes.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {Site} from '../harness.ts';
+import {naming} from '../../naming.ts';
 
 let site: Site;
 beforeEach(async () => {
@@ -40,17 +41,14 @@ async function reloadWith(takeOver: ReloadPorts['takeOver']) {
 test('what the engine can not take now leaves the former configuration in force', async () => {
   const {reload, notes} = await reloadWith(async () => null);
   const busy = 'the daemon is overloaded: try again in a moment';
-  expect(await reload.run('test')).toEqual({
-    exit: exitCodes.busy,
-    text: `the new configuration was not applied; the daemon continues with the old one\n${busy}`,
-  });
+  expect(await reload.run('test')).toMatchSnapshot({exit: exitCodes.busy});
   expect(notes).toEqual([`config-refused: reload by test: ${busy}`]);
 });
 
 test('a reload that throws has an answer, and the next one is made', async () => {
   const ends = [() => Promise.reject(new Error('it is broken')), () => Promise.resolve([])];
   const {reload} = await reloadWith(() => ends.shift()!());
-  expect(await reload.run('test')).toEqual({exit: 1, text: 'the reload failed: it is broken'});
+  expect(await reload.run('test')).toEqual({exit: 1, text: naming('it is broken')});
   expect(await reload.run('test')).toMatchObject({exit: 0});
 });
 

@@ -107,21 +107,12 @@ describe('an effect', () => {
 describe('without its record, an effect', () => {
   test('that starts something is not carried out, and the engine hears so', () => {
     dropEffect(plan('start'), full, ports);
-    expect(done).toEqual([
-      'give {"type":"plan-result","plan":"web/1/start/1","service":"web","outcome":' +
-        '{"kind":"failed","clean":true,"detail":"the start was refused, because it could not be ' +
-        'recorded on disk: no space","durationMs":0}}',
-    ]);
+    expect(done).toMatchSnapshot();
   });
 
   test('that switches a node off is not carried out, and the engine hears that it failed', () => {
     dropEffect({type: 'fence', node: nodeName('node2'), attempt: 3}, full, ports);
-    expect(done).toEqual([
-      'give {"type":"fence-result","node":"node2","attempt":3,"report":{"off":false,' +
-        '"level":null,"detail":"fencing was not started, because the attempt could not be ' +
-        'recorded on disk: no space",' +
-        '"durationMs":0}}',
-    ]);
+    expect(done).toMatchSnapshot();
   });
 
   test('that stops something is carried out all the same', () => {
@@ -139,11 +130,7 @@ describe('without its record, an effect', () => {
   test('that answers somebody says what is in force, and that a restart forgets it', () => {
     const answer = {exit: 0, text: 'web is frozen', askNode: null};
     dropEffect({type: 'reply', id: 1, answer}, {...full, hint: 'Free some space.'}, ports);
-    expect(done).toEqual([
-      'end 1 web is frozen\nThe command has taken effect, but could not be saved: no space\n' +
-        'The change is lost when the daemon restarts, unless a later save succeeds. ' +
-        'Free some space.',
-    ]);
+    expect(done).toMatchSnapshot();
   });
 
   test.each([

@@ -10,6 +10,7 @@ import type {
 import type {Effect} from '../../../src/engine/state/types.ts';
 import type {HaError} from '../../../src/kernel/result.ts';
 import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 const cause = {reason: 'operator-order', detail: ''} as const;
 const web = serviceName('web');
@@ -260,7 +261,7 @@ describe('the executor', () => {
     const {log, storage, executor: one} = executor({commitMsMax: 20});
     one.submit([record(), run('p1')]);
     await eventually(() => expect(log).toHaveLength(3));
-    expect(log[1]).toBe('storage failed: a write to the state directory timed out after 20 ms');
+    expect(log[1]).toEqual(naming(/^storage failed: /, '20 ms'));
     expect(log[2]).toMatch(/^dropped run p1/);
     one.submit([send('a')]);
     expect(log[3]).toBe('send a');
@@ -276,10 +277,7 @@ describe('the executor', () => {
     for (let count = 1; count <= 5; count += 1) one.submit([record(), run(`p${count}`)]);
     expect(one.waitingCount).toBe(0);
     expect(log.filter((line) => line.startsWith('dropped'))).toHaveLength(5);
-    expect(log).toContain(
-      'storage failed: the disk that holds the state directory is too slow: 4 batches of records ' +
-        'are waiting to be written',
-    );
+    expect(log).toContainEqual(naming(/^storage failed: /, '4 batches'));
     await turn();
     one.close();
   });

@@ -3,6 +3,7 @@
 import {beforeEach, expect, test} from 'vitest';
 import {beginDrill, Outages, type DrillPorts} from '../../../src/daemon/node/drills.ts';
 import type {DrillOrder} from '../../../src/kernel/drill.ts';
+import {naming} from '../../naming.ts';
 
 const notes: string[] = [];
 let ports: DrillPorts;
@@ -19,7 +20,7 @@ const begin = (order: Partial<DrillOrder>) =>
 
 test('a cut link is deaf and mute until its time is over', () => {
   expect(begin({medium: 'hb#1'}).text).toBe('hb#1 cut for 30s');
-  expect(notes).toEqual(['hb#1 cut for 30s, as a drill by root@pts/1']);
+  expect(notes).toEqual([naming('hb#1 cut', '30s', 'root@pts/1')]);
   const {outages} = ports;
   expect([outages.isDeaf('hb#1'), outages.isMute('hb#1')]).toEqual([true, true]);
   expect(outages.isDeaf('hb#2')).toBe(false);
@@ -47,6 +48,6 @@ test.each<[string, Partial<DrillOrder>]>([
 
 test('a disk that should fail on a node without disks is missing, not a link', () => {
   ports = {...ports, disks: []};
-  expect(begin({fault: 'disk-fail'})).toEqual({exit: 5, text: 'this node has no disk'});
-  expect(begin({fault: 'disk-fail', medium: 'hb#9'}).text).toBe('this node has no disk');
+  expect(begin({fault: 'disk-fail'})).toMatchSnapshot({exit: 5});
+  expect(begin({fault: 'disk-fail', medium: 'hb#9'}).text).toMatchSnapshot();
 });

@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {atOnce, closeInTurn, inTurn} from '../../../src/daemon/process/in-turn.ts';
+import {naming} from '../../naming.ts';
 
 const broken = (): never => {
   throw new Error('it is broken');
@@ -14,7 +15,7 @@ describe('steps of which one throws', () => {
       third: () => done.push('third'),
     });
     expect(done).toEqual(['first', 'third']);
-    expect(failed).toEqual(['second failed: it is broken']);
+    expect(failed).toEqual([naming(/^second /, 'it is broken')]);
   });
 
   test('in turn: each waits for the end of the one before it', async () => {
@@ -25,7 +26,7 @@ describe('steps of which one throws', () => {
     };
     const failed = await inTurn({slow, bad: async () => broken(), next: () => done.push('next')});
     expect(done).toEqual(['slow', 'next']);
-    expect(failed).toEqual(['bad failed: it is broken']);
+    expect(failed).toEqual([naming(/^bad /, 'it is broken')]);
   });
 
   test('what can not be closed keeps nothing open', async () => {

@@ -11,6 +11,7 @@ import {local, own, service} from '../../status/views.ts';
 import type {Command} from '../../../src/engine/state/types.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
 import type {NodeName} from '../../../src/kernel/ids.ts';
+import {naming} from '../../naming.ts';
 
 const node = nodeName('node1');
 const freeze = {by: '', why: '', since: '', untilMs: null, until: null};
@@ -72,19 +73,14 @@ describe('a dry run of an order for a service', () => {
     const plans = [planOf({...whole, rids: new Set([resourceId('app#2')])})];
     const {exit, text} = await told({verb: 'stop', service: web.name}, {plans});
     expect(exit).toBe(0);
-    expect(text.split('\n')).toEqual([
-      'web is STARTED on node1',
-      expect.stringMatching(/^stop web: epoch 3, 1 step, at most /),
-      expect.stringMatching(/^ {2}1\. stop app#2 within /),
-      '     app#2: /bin/do stop app#2',
-    ]);
+    expect(text.split('\n')).toMatchSnapshot();
   });
 
   it('is refused like the order, with its exit code', async () => {
     const answer = {exit: 8, text: 'web: frozen by root', askNode: null};
     expect(await told({verb: 'restart', service: web.name}, {answer})).toMatchObject({
       exit: 8,
-      text: 'web is STARTED on node1\nrefused: web: frozen by root',
+      text: naming('web', 'STARTED', 'node1', 'web: frozen by root'),
     });
   });
 
@@ -108,7 +104,7 @@ describe('a dry run of an order for a service', () => {
 
   it('of a service that does not exist says so', async () => {
     const answer = await told({verb: 'start', service: serviceName('none')}, {});
-    expect(answer).toMatchObject({exit: 5, text: 'no service is called none'});
+    expect(answer).toMatchObject({exit: 5, text: naming('service', 'none')});
   });
 });
 
@@ -181,23 +177,14 @@ describe('a dry run of an order for a node', () => {
       const {text} = await told(shutdown, {plans: [planOf(whole)], stays, heirs});
       return text.split('\n').filter((line) => !line.startsWith(' '));
     };
-    expect(await heads(nodeName('node2'))).toEqual([
-      'the daemon would exit after these actions:',
-      'web would be stopped here, then node2 could start it',
-      expect.stringContaining('stop web: '),
-      'pg is FROZEN_START on this node and would stay in that state',
-    ]);
+    expect(await heads(nodeName('node2'))).toMatchSnapshot();
     const alone = await heads({refusal: 'node2 is silent'});
-    expect(alone).toContain(
-      'web would be stopped here, and no other node would start it: node2 is silent',
-    );
+    expect(alone).toMatchSnapshot();
   });
 
   it('names what would be started by it', async () => {
     const plans = [planOf({...whole, kind: 'start'})];
     const {text} = await told({verb: 'confirm-dead', node: nodeName('node2')}, {plans});
-    expect(text).toMatch(
-      /^node2 would count as dead until it is heard again\. Then:\nweb would be started here\n/,
-    );
+    expect(text).toMatchSnapshot();
   });
 });

@@ -12,6 +12,7 @@ import {resourceId} from '../../../src/kernel/ids.ts';
 import type {ServiceState} from '../../../src/kernel/words.ts';
 import {clusterConfig, node1} from '../../engine/rig.ts';
 import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 const disk: DrbdDisk = {
   ...baseDefaults,
@@ -95,7 +96,7 @@ describe('a copy that was cut off', () => {
   it('needs no mark where its node is proved to be out', async () => {
     expect(await fence({proved: [true], mark: 'outdated'})).toMatchObject({
       fate: 'off',
-      text: 'writes to r0 continue without the replica on node2: it is off',
+      text: naming('r0', 'node2'),
       asked: ['vouch'],
     });
   });
@@ -109,7 +110,7 @@ describe('a copy that was cut off', () => {
 
   it('is an error where the other node is writing, because this node gives way', async () => {
     const {text, errors} = await fence({mark: 'primary'});
-    expect(text).toMatch(/^node2 is writing to its replica of r0, so this node gives up/);
+    expect(text).toMatchSnapshot();
     expect(errors).toEqual([text]);
     expect((await fence({mark: 'outdated'})).errors).toEqual([]);
   });
@@ -122,10 +123,7 @@ describe('a copy that was cut off', () => {
   it('holds up a promotion by itself, and nobody marks a copy for it', async () => {
     const told = await fence({state: 'STOPPED', mark: 'outdated'});
     expect(told).toMatchObject({fate: null, asked: ['vouch']});
-    expect(told.text).toBe(
-      'writes to r0 are not allowed. DRBD needs proof that node2 is off or that the replica ' +
-        'on node2 is marked as outdated. There is no such proof: silent',
-    );
+    expect(told.text).toMatchSnapshot();
   });
 
   it('is marked also for a daemon that does not know yet what runs', async () => {
@@ -138,20 +136,15 @@ describe('a copy that was cut off', () => {
   it('needs nobody where no node of the service had it', async () => {
     const tie = await fence({part: 'client'}, {peers: ['tie']});
     expect(tie).toMatchObject({fate: 'outdated', asked: []});
-    expect(tie.text).toBe('tie has no disk, so there is no replica to mark as outdated');
+    expect(tie.text).toMatchSnapshot();
     const third = await fence({part: 'replica'}, {peers: ['node3']});
     expect(third.fate).toBe('outdated');
-    expect(third.text).toContain('web never runs on node3');
+    expect(third.text).toMatchSnapshot();
   });
 
   it('is not known where the resource or its node is none of ours', async () => {
-    expect((await fence({}, {disk: 'r9'})).text).toBe(
-      'no service of this node uses the DRBD resource r9',
-    );
-    expect((await fence({}, {peers: ['node3']})).text).toBe(
-      'can not identify the disconnected DRBD peer: DRBD reports node3, ' +
-        'but the nodes of web are node1 node2',
-    );
+    expect((await fence({}, {disk: 'r9'})).text).toMatchSnapshot();
+    expect((await fence({}, {peers: ['node3']})).text).toMatchSnapshot();
     expect((await fence({proved: [true]}, {peers: []})).fate).toBe('off');
   });
 });

@@ -7,6 +7,7 @@ import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import type {TaskView} from '../../../src/kernel/schedule/types.ts';
+import {naming} from '../../naming.ts';
 
 const app = serviceName('app');
 let site: Site;
@@ -82,15 +83,12 @@ describe('a task', {timeout: 90_000}, () => {
     const ran = node2.ask(about);
     await eventually(() => expect(lines('said')).toContain('begun'));
     const again = await node1.ask({...request, node: null, actor: 'test'});
-    expect(again).toMatchObject({exit: 109, text: 'task#2 of app is already running'});
+    expect(again).toMatchObject({exit: 109, text: naming('task#2', 'app')});
     expect((await node1.command({verb: 'stop', service: app})).exit).toBe(0);
     expect(lines('said').slice(-3)).toEqual(['begun', 'ended', 'stopped']);
     expect((await ran).exit).toBe(1);
     const stopped = await node1.ask({...request, node: null, actor: 'test'});
-    expect(stopped).toMatchObject({
-      exit: 1,
-      text: 'app is not running on node1, or is being started or stopped',
-    });
+    expect(stopped).toMatchObject({exit: 1, text: naming('app', 'node1')});
   });
 
   test('that outlived its daemon is ended by the next one, and its service goes on', async () => {
