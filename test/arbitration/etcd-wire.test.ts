@@ -12,6 +12,7 @@ import {
 } from '../../src/arbitration/etcd-wire.ts';
 import type {WireContext} from '../../src/arbitration/etcd-wire.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 
 const node1 = nodeName('node1');
 const node2 = nodeName('node2');
@@ -123,7 +124,7 @@ describe('an answer of etcd', () => {
     expect(readAnswer(context, body)).toEqual({
       ok: false,
       fault: 'unreachable',
-      detail: "the server's response is incomplete, or does not come from etcd",
+      detail: naming('incomplete', 'etcd'),
     });
   });
 

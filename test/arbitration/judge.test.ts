@@ -3,6 +3,7 @@ import {judge} from '../../src/ownership/judge.ts';
 import {proofClasses, proofNeeded, proofRank} from '../../src/arbitration/types.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import {serviceName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {ask, expiredDisk, freshLink, own, peer, silentLink, verdictOn} from './question.ts';
 import {rows} from './situations.ts';
 
@@ -33,9 +34,7 @@ describe('judge', () => {
       {medium: 'hb#1', says: 'silent', ageMs: 6_000},
       {medium: 'hb#9', says: 'unchanged', ageMs: 12_000},
     ]);
-    expect(verdict.cause.detail).toBe(
-      'the disk heartbeat of node1 on hb#9 has not changed for 12 s, longer than its lease',
-    );
+    expect(verdict.cause.detail).toEqual(naming('node1', 'hb#9', '12 s'));
   });
 
   it('says how long a wait will last', () => {

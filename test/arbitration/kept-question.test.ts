@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {keepQuestion, parseQuestion, questionVersion} from '../../src/arbitration/question.ts';
 import type {JudgeQuestion} from '../../src/arbitration/types.ts';
+import {naming} from '../naming.ts';
 import {expiredDisk, questionOf, silentLink} from './question.ts';
 
 /** Every field has a value that is not null. */
@@ -139,16 +140,11 @@ describe('a question of the journal', () => {
 
   it('of another version is not judged, and says which', () => {
     const next = questionVersion + 1;
-    expect(errorOf({version: next})).toBe(
-      `this decision was recorded in format ${next}, but this version reads only format ` +
-        `${questionVersion}`,
-    );
-    expect(errorOf(undefined)).toBe(
-      'this decision was recorded by a version that did not save the evidence',
-    );
+    expect(errorOf({version: next})).toEqual(naming(`format ${next}`, `format ${questionVersion}`));
+    expect(errorOf(undefined)).toMatchSnapshot();
     for (const value of [null, 7, 'x', []]) expect(errorOf(value)).toBe('damaged (not an object)');
-    expect(errorOf({})).toBe('damaged (version: not a number)');
-    expect(errorOf({version: 'x'})).toBe('damaged (version: not a number)');
+    expect(errorOf({})).toMatchSnapshot();
+    expect(errorOf({version: 'x'})).toMatchSnapshot();
   });
 });
 

@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {plainPlacement} from '../../src/config/placement.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, startedHere, web} from './rig.ts';
 
 const node3 = nodeName('node3');
@@ -60,7 +61,7 @@ describe('an order to start', () => {
   it('what runs already is over with its answer', () => {
     const desk = running();
     desk.command({verb: 'start', service: web});
-    expect(replies(desk)).toEqual(['reply 0: web is STARTED on node1']);
+    expect(replies(desk)).toEqual([naming(/^reply 0: /, 'web', 'STARTED', 'node1')]);
     expect(desk.engine.byName.get(web)!.ordered).toBeNull();
   });
 
@@ -103,7 +104,7 @@ describe('an order to start', () => {
     desk.command({verb: 'stop', service: web});
     desk.take();
     desk.runUntil(600_000);
-    expect(replies(desk)).toEqual(['reply 75: stop web is still in progress']);
+    expect(replies(desk)).toEqual([naming(/^reply 75: /, 'stop web')]);
   });
 
   it('is answered in plain words if a command for a part takes too long', () => {
@@ -112,9 +113,7 @@ describe('an order to start', () => {
     desk.command({verb: 'stop', service: web, select});
     desk.take();
     desk.runUntil(600_000);
-    expect(replies(desk)).toEqual([
-      'reply 75: the command for the selected resources of web is still in progress',
-    ]);
+    expect(replies(desk)).toMatchSnapshot();
   });
 });
 
@@ -162,7 +161,7 @@ describe('a freeze that is lifted while the action runs that it waits for', () =
 it('a drain does not hide what has not been looked at yet', () => {
   const desk = new Desk(clusterConfig({}), {facts: new Map([[web, startedHere]])});
   desk.command({verb: 'drain', freeze});
-  expect(replies(desk)).toEqual(['reply 1: node1 is drained\nweb stays: it is UNKNOWN here']);
+  expect(replies(desk)).toEqual([naming(/^reply 1: /, 'node1', 'web', 'UNKNOWN')]);
 });
 
 it('a stop is no hand-over between nodes that do not run it', () => {

@@ -2,6 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {resourceId} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
 import {clusterConfig, Desk, web} from './rig.ts';
 
 test('a refused clear only probes, and a confirmed one resets the counters', () => {
@@ -23,7 +24,7 @@ test('a refused clear only probes, and a confirmed one resets the counters', () 
 
   desk.command({verb: 'clear', service: web, confirmStopped: false});
   const effects = desk.take().join('\n');
-  expect(effects).toMatch(/^reply 107: web failed to stop on node1, and might still run there/m);
+  expect(effects).toEqual(naming(/\nreply 107: .*node1.*ha clear web --confirm-stopped/));
   expect(effects).toMatch(/^probe/m);
   expect(counters()).toEqual([6_000, 1, 0]);
 

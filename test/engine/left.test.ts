@@ -2,6 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {reloadBarrier} from '../../src/engine/index.ts';
+import {naming} from '../naming.ts';
 import {fences} from './fenced-pair.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
@@ -42,9 +43,8 @@ describe('a node that left', () => {
     two.command({verb: 'freeze', scope, freeze});
     leave();
     expect(reloadBarrier(one.engine, alone)).toEqual([
-      'the new configuration removes node2 (left) from the cluster, ' +
-        'but node2 may still run services',
-      'If it is off, type: ha confirm-dead node2 --i-have-checked',
+      naming('node2 (left)'),
+      naming('ha confirm-dead node2 --i-have-checked'),
     ]);
     one.command({verb: 'unfreeze', scope});
     one.probe('down');

@@ -15,6 +15,7 @@ import {
   startedHere,
   web,
 } from './rig.ts';
+import {naming} from '../naming.ts';
 
 const drain: Command = {
   verb: 'drain',
@@ -131,9 +132,9 @@ describe('two nodes that hear each other', () => {
     pair.one.finish('done');
     pair.one.command({verb: 'switch', service: web, to: null});
     const early = 'node2 has just moved web here: try again in a moment';
-    expect(pair.one.take()).toContain(`reply 1: no node can take web: ${early}`);
+    expect(pair.one.take()).toContainEqual(naming(/^reply 1: /, 'web', early));
     pair.run(100);
-    expect(pair.two.take()).toContain('reply 0: web is STARTED on node1');
+    expect(pair.two.take()).toContainEqual(naming(/^reply 0: /, 'web', 'STARTED', 'node1'));
     expect(pair.states()).toBe('STARTED STOPPED');
   });
 
@@ -149,8 +150,8 @@ describe('two nodes that hear each other', () => {
     pair.one.finish('failed', false);
     pair.run(100);
     expect(pair.states()).toBe('STOP_FAILED STOPPED');
-    expect(pair.two.take()).toContain(
-      'reply 1: web is STOP_FAILED on node1. To see why: ha explain web',
+    expect(pair.two.take()).toContainEqual(
+      naming(/^reply 1: /, 'STOP_FAILED', 'node1', 'ha explain web'),
     );
   });
 

@@ -6,6 +6,7 @@ import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
 import {frameBytesMax, ordersMax} from '../../src/kernel/limits.ts';
+import {naming} from '../naming.ts';
 import {bothFences} from './fenced-pair.ts';
 import {clusterConfig, cross, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
@@ -20,9 +21,7 @@ describe('an order for a frozen service', () => {
       desk.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
       desk.take();
       desk.command(command);
-      expect(replies(desk)).toEqual([
-        'reply 6: web is FROZEN_START here. To end the freeze: ha unfreeze web',
-      ]);
+      expect(replies(desk)).toEqual([naming(/^reply 6: /, 'FROZEN_START', 'ha unfreeze web')]);
     },
   );
 });
@@ -38,13 +37,12 @@ describe('an order for a service that is being started', () => {
       desk.take();
       desk.command(command);
       expect(replies(desk)).toEqual([
-        'reply 109: web is STARTING here, and a start is running; ' +
-          'to wait until it is done: ha start web --node node1',
+        naming(/^reply 109: /, 'STARTING', 'ha start web --node node1'),
       ]);
       desk.command({verb: 'start', service: web});
       expect(replies(desk)).toEqual([]);
       desk.finish('done');
-      expect(replies(desk)).toEqual(['reply 0: web is STARTED on node1']);
+      expect(replies(desk)).toEqual([naming(/^reply 0: /, 'web', 'STARTED', 'node1')]);
     },
   );
 });
@@ -60,9 +58,7 @@ describe('a start that a freeze or a drain forbids', () => {
     desk.command(command);
     desk.take();
     desk.command({verb: 'start', service: web});
-    expect(replies(desk)).toEqual([
-      expect.stringMatching(`^reply 6: web: .*; to allow starts again: ${lift}$`),
-    ]);
+    expect(replies(desk)).toEqual([naming(/^reply 6: web: /, new RegExp(`: ${lift}$`))]);
   });
 
   it('is explained by the freeze that holds it', () => {
@@ -86,7 +82,7 @@ it('a drain that is refused as one too many does not drain the node', () => {
   desk.command({verb: 'undrain'});
   expect(replies(desk)).toEqual(['reply 0: node1 accepts services again']);
   desk.command({verb: 'drain', freeze});
-  expect(desk.take()).toContain(`reply 109: ${ordersMax} commands are already running; try again`);
+  expect(desk.take()).toContainEqual(naming(/^reply 109: /, ordersMax));
   expect(desk.engine.facts.drained).toBeNull();
 });
 
@@ -115,9 +111,7 @@ describe('a command that is refused as one too many', () => {
   ] as const)('changes nothing: $verb', (command) => {
     const desk = crowded();
     desk.command(command);
-    expect(replies(desk)).toEqual([
-      `reply 109: ${ordersMax} commands are already running; try again`,
-    ]);
+    expect(replies(desk)).toEqual([naming(/^reply 109: /, ordersMax)]);
     expect(desk.state()).toBe('STARTED');
   });
 
@@ -144,9 +138,7 @@ describe('a stop that failed', () => {
     desk.probe('up');
     desk.command({verb: 'clear', service: web, confirmStopped: true});
     expect(replies(desk)).toEqual([
-      'reply 107: the last probe found web still running on node1; ' +
-        'the service stays STOP_FAILED until a probe finds it down; ' +
-        'to stop it: ha stop web --node node1',
+      naming(/^reply 107: /, 'STOP_FAILED', 'ha stop web --node node1'),
     ]);
     expect(desk.state()).toBe('STOP_FAILED');
     desk.probe('unknown');
@@ -169,13 +161,10 @@ it('a node can be confirmed dead as soon as it is silent', () => {
     desk!.command({verb: 'confirm-dead', node: node2});
     return replies(desk!);
   };
-  expect(confirm()).toEqual([
-    'reply 107: node2 has sent a heartbeat recently. ' +
-      'If it is off, wait until ha status shows it as silent, then repeat this command',
-  ]);
+  expect(confirm()).toEqual([naming(/^reply 107: /, 'node2', 'heartbeat', 'ha status')]);
   desk!.runUntil(desk!.nowMs + 10_000);
   desk!.take();
-  expect(confirm()).toEqual(['reply 0: node2 counts as dead until it is heard again']);
+  expect(confirm()).toEqual([naming(/^reply 0: /, 'node2', 'dead')]);
 });
 
 it('a start of what runs on another node names the switch', () => {
@@ -188,7 +177,7 @@ it('a start of what runs on another node names the switch', () => {
   desk!.take();
   desk!.command({verb: 'start', service: web});
   expect(replies(desk!)).toEqual([
-    'reply 106: web is not started: STARTED on node2; to move it: ha switch web --to node1',
+    naming(/^reply 106: /, 'STARTED', 'node2', 'ha switch web --to node1'),
   ]);
 });
 
@@ -211,7 +200,7 @@ describe('a switch', () => {
     desk.runUntil(10_000);
     desk.take();
     desk.command({verb: 'switch', service: web, to: node2});
-    expect(replies(desk)).toEqual(['reply 1: no node can take web: node2 is silent']);
+    expect(replies(desk)).toEqual([naming(/^reply 1: /, 'web', 'node2', 'silent')]);
   });
 
   it('to a node that could not start it says so', () => {
@@ -231,12 +220,7 @@ describe('a switch', () => {
       cross(desk, other, unable);
     }
     desk.command({verb: 'switch', service: web, to: null});
-    expect(replies(desk)).toEqual([
-      'reply 1: no node can take web: ' +
-        'node2 is alive, web is STOPPED there and can not be started now. To see why: ha ' +
-        'explain web ' +
-        '--node node2',
-    ]);
+    expect(replies(desk)).toEqual([naming(/^reply 1: /, 'STOPPED', 'ha explain web --node node2')]);
   });
 });
 

@@ -5,6 +5,7 @@ import {rehearse} from '../../src/engine/index.ts';
 import type {Effect} from '../../src/engine/index.ts';
 import {parseCommand} from '../../src/sim/command-line.ts';
 import {Stage} from '../sim/stage.ts';
+import {naming} from '../naming.ts';
 
 const pair = 'cluster nodes=2 disks=1\nservice web\nservice db\nboot node1\nboot node2\nrun 20s\n';
 const beside = pair.replace('service web', 'service web affinity=db');
@@ -77,7 +78,7 @@ describe('a rehearsal', () => {
     const stage = new Stage(`${pair}ha node1 freeze-stop web\nha node2 freeze-stop web\nrun 5s\n`);
     const {plans, answer} = ask(stage, 'node1', 'start web');
     expect(plans.map(({kind, service}) => `${kind} ${service}`)).toEqual(['start web']);
-    expect(answer).toMatchObject({exit: 0, text: 'web is STARTED on node1'});
+    expect(answer).toMatchObject({exit: 0, text: naming('web', 'STARTED', 'node1')});
   });
 
   it('does not wait for and a look that is running', () => {

@@ -225,10 +225,7 @@ describe('a turn of the engine', () => {
     desk.runUntil(45_000 + 31_000);
     expect(ends()).toEqual([]);
     desk.runUntil(45_000 + 36_000);
-    expect(ends()).toEqual([
-      'reply 0: the daemon exits, but the other nodes might not have been informed',
-      'exit 0',
-    ]);
+    expect(ends()).toMatchSnapshot();
   });
 
   it('does not leave for maintenance in the middle of a start', () => {

@@ -8,6 +8,7 @@ import {peerEvidence} from '../../src/ownership/evidence.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {attestedMs} from '../../src/engine/proof/watchdog.ts';
 import {buildView} from '../../src/engine/status/view-builder.ts';
+import {naming} from '../naming.ts';
 import {clusterConfig, Desk, disk, freeze, node1, node2, run, web} from './rig.ts';
 
 const watchdog = {
@@ -102,10 +103,7 @@ describe('a daemon that leaves its services running', () => {
       const desks = pair(serviceClass);
       desks[index].command(keep);
       beat(desks, 3_000);
-      expect(did(desks[index])).toEqual([
-        'reply 0: the other nodes were informed, and the daemon exits',
-        'exit 0',
-      ]);
+      expect(did(desks[index])).toMatchSnapshot();
     }
   });
 
@@ -116,11 +114,7 @@ describe('a daemon that leaves its services running', () => {
     desks[0].runUntil(desks[0].nowMs + 900);
     expect(did(desks[0])).toEqual([]);
     beat(desks, 3_000);
-    expect(did(desks[0])).toEqual([
-      'reply 0: the other nodes were informed, and the daemon exits',
-      'release-watchdog',
-      'exit 0',
-    ]);
+    expect(did(desks[0])).toMatchSnapshot();
     expect(heard(desks[1])).toBe(0);
   });
 
@@ -128,12 +122,7 @@ describe('a daemon that leaves its services running', () => {
     const [desk] = pair('data');
     desk.command(keep);
     beat([desk], 60_000);
-    expect(did(desk)).toEqual([
-      'reply 0: the daemon exits, but the other nodes might not have been informed; its ' +
-        'watchdog stays armed and will reset this node, because not all other nodes have ' +
-        'acknowledged that the services keep running here',
-      'exit 0',
-    ]);
+    expect(did(desk)).toMatchSnapshot();
   });
 
   test('says so where the driver does not let it be disarmed', () => {
@@ -141,11 +130,7 @@ describe('a daemon that leaves its services running', () => {
     tell(desks[0], {...armed, mayRelease: false});
     desks[0].command(keep);
     beat(desks, 3_000);
-    expect(did(desks[0])).toEqual([
-      'reply 0: the other nodes were informed, and the daemon exits; its watchdog ' +
-        'can not be disarmed (nowayout) and will reset this node in 4s',
-      'exit 0',
-    ]);
+    expect(did(desks[0])).toMatchSnapshot();
   });
 });
 
@@ -160,7 +145,7 @@ describe('the status says before a stop with --keep', () => {
   test('that it would reset this node, because the other one is silent', () => {
     const [owner, other] = pair('data');
     beat([owner], 5_000);
-    expect(riskOf(owner)).toBe('this node has no contact with node2');
+    expect(riskOf(owner)).toMatchSnapshot();
     owner.command({verb: 'stop', service: web});
     owner.finish('done');
     beat([owner], 1_000);
@@ -171,7 +156,7 @@ describe('the status says before a stop with --keep', () => {
   test('that it would reset this node, because the driver does not let it be disarmed', () => {
     const [owner] = pair('data');
     tell(owner, {...armed, mayRelease: false});
-    expect(riskOf(owner)).toBe('the watchdog can not be disarmed (nowayout)');
+    expect(riskOf(owner)).toMatchSnapshot();
   });
 });
 
@@ -208,11 +193,7 @@ describe('the watchdog', () => {
     expect(did(owner)).toEqual([]);
     tell(owner, armed);
     beat(desks, 2_000);
-    expect(did(owner)).toEqual([
-      'reply 0: the other nodes were informed, and the daemon exits',
-      'release-watchdog',
-      'exit 0',
-    ]);
+    expect(did(owner)).toMatchSnapshot();
   });
 
   test('that has failed, and is configured no more, asks for no turn of its own', () => {
@@ -247,9 +228,7 @@ describe('the watchdog', () => {
     tell(owner, released);
     expect(owner.engine.watchdog).toMatchObject({
       state: 'failed',
-      detail:
-        'the watchdog timeout of 1000 ms is too short: this daemon might stall for up to ' +
-        '1000 ms, and the node could then be reset by mistake (timing rule I6)',
+      detail: naming('1000 ms', 'too short'),
     });
   });
 

@@ -2,6 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {view} from '../../src/engine/index.ts';
+import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node2, web} from './rig.ts';
 
 /** It waits for an order, and may start once the other node has been silent for long enough. */
@@ -22,7 +23,7 @@ describe('a freeze-start', () => {
     expect(desk.state()).toBe('FROZEN_START');
     desk.take();
     desk.command({verb: 'freeze-start', service: web, freeze});
-    expect(replies(desk)).toEqual(['reply 0: web is frozen on node1']);
+    expect(replies(desk)).toEqual([naming(/^reply 0: /, 'web', 'frozen', 'node1')]);
   });
 
   it('of what was never started here, and cannot be asked, does not speak of a reboot', () => {

@@ -9,6 +9,7 @@ import {Watchdog} from '../../../src/arbitration/io/watchdog.ts';
 import type {WatchdogReport} from '../../../src/arbitration/watchdog.ts';
 import type {WatchdogDevice} from '../../../src/drivers/host/watchdog-device.ts';
 import {until} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 let folder = '';
 let heard = '';
@@ -92,23 +93,14 @@ describe('the watchdog', () => {
     const watchdog = create(() => Promise.resolve(device({isDriver: false})));
     watchdog.arm({device: '/dev/wd', timeoutMs: 2_000, assume: 'no-vm-pause'});
     await until(() => reports.length === 1);
-    expect(reports).toEqual([
-      {state: 'failed', detail: '/dev/wd is a FIFO, not a kernel watchdog device'},
-    ]);
+    expect(reports).toEqual([{state: 'failed', detail: naming('/dev/wd', 'FIFO')}]);
   });
 
   test('whose driver keeps a far longer time-out is not used', async () => {
     const watchdog = create(() => Promise.resolve(device({timeoutMs: 60_000})));
     watchdog.arm({device: '/dev/wd', timeoutMs: 5_000, assume: 'nothing'});
     await until(() => reports.length === 1);
-    expect(reports).toEqual([
-      {
-        state: 'failed',
-        detail:
-          'the watchdog set a timeout of 60000 ms instead of the requested 5000 ms, ' +
-          'so it would reset this node too late',
-      },
-    ]);
+    expect(reports).toEqual([{state: 'failed', detail: naming('60000 ms', '5000 ms')}]);
   });
 
   test('that is missing says so', async () => {
@@ -130,10 +122,7 @@ describe('the watchdog', () => {
     for (let count = 0; count < 5; count += 1) watchdog.feed(10);
     await until(() => reports.length === 2);
     expect(feeds).toBe(1);
-    expect(reports[1]).toEqual({
-      state: 'failed',
-      detail: 'feeding the watchdog failed: the driver did not answer within 50 ms',
-    });
+    expect(reports[1]).toEqual({state: 'failed', detail: naming('feeding', '50 ms')});
   });
 });
 

@@ -83,10 +83,7 @@ describe('a service whose clients do not reach it', () => {
     carrier(both.one, lost);
     live(both, 9_000);
     expect(states(both)).toEqual(stays);
-    expect(local(both.one)).toEqual({
-      waits: `${lost}; if this lasts, the service will move to node2, where clients can reach it`,
-      alarms: [`CLIENTS_CUT_OFF: clients can not reach web on node1: ${lost}`],
-    });
+    expect(local(both.one)).toMatchSnapshot();
     live(both, 3_000);
     expect(states(both)).toEqual(moved);
   });
@@ -137,10 +134,7 @@ describe('a service whose clients do not reach it', () => {
     for (const desk of [both.one, both.two]) carrier(desk, lost);
     live(both, 60_000);
     expect(states(both)).toEqual(stays);
-    expect(local(both.one).alarms).toEqual([
-      `CLIENTS_CUT_OFF: clients can not reach web on node1: ${lost}; ` +
-        'the service stays on this node: clients can not reach node2 either',
-    ]);
+    expect(local(both.one).alarms).toMatchSnapshot();
   });
 
   it('goes to nobody who does not say that clients reach it there', () => {

@@ -5,6 +5,7 @@ import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.
 import type {ArbiterConfig} from '../../../src/config/types.ts';
 import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter-right.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const arbiter: ArbiterConfig = {
   id: 'arbitrator#1',
@@ -100,7 +101,7 @@ describe('an arbiter', () => {
     desk.runUntil(desk.nowMs + 3_000);
     answer({revision: 4});
     expect(isHeld(desk.engine)).toBe(false);
-    expect(desk.engine.arbiter.fault?.detail).toContain('etcd has lost data');
+    expect(desk.engine.arbiter.fault).toEqual({kind: 'foreign', detail: naming('revision', 5, 4)});
   });
 
   it('that does not answer leaves the lease to run out by our own clock', () => {
@@ -165,10 +166,7 @@ describe('a node that leaves', () => {
     expect(desk.take().filter((line) => /^(reply|exit)/.test(line))).toEqual([]);
     answer({done: true});
     desk.runUntil(desk.nowMs + 1_000);
-    expect(desk.take().filter((line) => /^(reply|exit|ask)/.test(line))).toEqual([
-      'reply 0: the other nodes were informed, and the daemon exits',
-      'exit 0',
-    ]);
+    expect(desk.take().filter((line) => /^(reply|exit|ask)/.test(line))).toMatchSnapshot();
   });
 
   it('does not wait for an etcd that does not answer', () => {

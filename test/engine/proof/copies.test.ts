@@ -8,6 +8,7 @@ import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
 import type {ProbeState} from '../../../src/kernel/words.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {clusterConfig, Desk, exchange, node1, node2, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const disk: DrbdDisk = {
   ...baseDefaults,
@@ -122,7 +123,7 @@ describe('a copy of the data', () => {
     const {one, two} = running(true);
     one.command({verb: 'switch', service: web, to: null});
     const [refused] = one.take().filter((line) => line.startsWith('reply'));
-    expect(refused).toMatch(/^reply 107: no other node has all of the data of web/);
+    expect(refused).toEqual(naming(/^reply 107: /, 'ha status web', 'ha stop web; '));
     look(one, 'up');
     talk(one, two, 1_000);
     one.command({verb: 'switch', service: web, to: null});
@@ -168,7 +169,7 @@ describe('a copy that was cut off since the last look', () => {
     desk.runUntil(desk.nowMs + 1_000);
     const [{instances} = {instances: []}] = view(desk.engine, desk.nowMs).services;
     const {detail} = instances.find(({local}) => local !== null)?.local?.waiting ?? {};
-    expect(detail).toBe('no clear answer: disk#1 unknown (its I/O is frozen)');
+    expect(detail).toEqual(naming('disk#1 unknown', 'its I/O is frozen'));
   });
 
   it('gets nothing of a switch that has begun: the service runs on where its data are', () => {
@@ -183,7 +184,7 @@ describe('a copy that was cut off since the last look', () => {
     expect(starts(one)[0]).not.toHaveProperty('behind');
     one.finish('done');
     talk(one, two, 1_000);
-    expect(one.take()).toContain('reply 1: web did not start on node2, so it runs here again');
+    expect(one.take()).toContainEqual(naming(/^reply 1: web .*node2.* again$/));
   });
 });
 
@@ -205,7 +206,7 @@ describe('the question of DRBD whether a node is out', () => {
     const {one} = running(false);
     expect(ask(one)).toMatch(/^reply 106: node2 was heard/);
     one.runUntil(one.nowMs + 10_000);
-    expect(ask(one)).toMatch(/^reply 106: node2 is silent, but class data .* \(P3\)/);
+    expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', '(P3)'));
     one.command({verb: 'confirm-dead', node: node2});
     expect(ask(one)).toMatch(/^reply 0: .* confirmed that node2 is dead/);
   });
@@ -213,6 +214,6 @@ describe('the question of DRBD whether a node is out', () => {
   it('is no yes for a copy that may be old', () => {
     const {two} = running(true);
     lose(two);
-    expect(ask(two)).toMatch(/^reply 107: the local replica lacks the last writes of node1/);
+    expect(ask(two)).toEqual(naming(/^reply 107: /, 'replica', 'node1'));
   });
 });

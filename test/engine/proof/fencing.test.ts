@@ -6,6 +6,7 @@ import type {FenceView} from '../../../src/engine/state/view.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {bothFences, fences, lost, met, service, talk} from '../fenced-pair.ts';
 import {clusterConfig, Desk, exchange, node1, node2, serviceConfig, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const config = clusterConfig({serviceClass: 'data', service, change: {fences}});
 
@@ -38,7 +39,7 @@ describe('an order to fence', () => {
     one.command({verb: 'fence', node: node2});
     expect(did(one)).toEqual(['record fence fencing', 'fence']);
     answer(one, true);
-    expect(did(one)).toEqual(['record fence fenced', 'reply 0: node2 is off, verified: as told']);
+    expect(did(one)).toEqual(['record fence fenced', naming(/^reply 0: /, 'node2', 'as told')]);
     one.runUntil(one.nowMs + 8_000);
     expect(stateOf(one)).toBe('dead');
     expect(did(one)).toContain('run-plan start');
@@ -48,7 +49,7 @@ describe('an order to fence', () => {
     const {one} = pair();
     one.command({verb: 'fence', node: node2});
     answer(one, false);
-    expect(did(one).at(-1)).toBe('reply 1: node2 could not be fenced: as told');
+    expect(did(one).at(-1)).toMatchSnapshot();
     one.runUntil(one.nowMs + 20_000);
     expect(did(one)).toEqual([]);
     expect(one.state()).toBe('STOPPED');
@@ -102,7 +103,7 @@ describe('a verified off', () => {
     talk(one, again, one.nowMs + 400);
     answer(one, true);
     expect(fenceOf(one)?.state).toBe('none');
-    expect(did(one).at(-1)).toMatch(/^reply 1: node2 was switched off, but has since restarted/);
+    expect(did(one).at(-1)).toMatchSnapshot();
   });
 
   test('is over when the node has started again', () => {

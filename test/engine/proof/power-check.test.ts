@@ -6,6 +6,7 @@ import type {Effect} from '../../../src/engine/state/types.ts';
 import type {PowerState} from '../../../src/failover/types.ts';
 import {bothFences, lost, talk} from '../fenced-pair.ts';
 import {type Desk, node2} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 type Look = Effect & {readonly type: 'look-power'};
 
@@ -42,10 +43,7 @@ describe('a silent node that is let fire first', () => {
     expect(shots(one)).toBe(0);
     say(one, 'off');
     expect(shots(one)).toBe(1);
-    expect(words(one).at(-1)).toBe(
-      'node2 is silent, and web can not start here until node2 is known to be off; ' +
-        'node2 already has no power, so the fencing delay is skipped: fencing node2 now',
-    );
+    expect(words(one).at(-1)).toMatchSnapshot();
     one.runUntil(one.nowMs + 10_000);
     expect(one.waiting()).toBe('fencing');
     expect(looks(one)).toEqual([]);
@@ -121,9 +119,7 @@ describe('a device', () => {
       talk(one, two, one.nowMs + 60_000 * 2 ** turn + 2_000);
     }
     const told = words(one).filter((text) => text.includes('fence device'));
-    expect(told).toEqual([
-      'node2 sends heartbeats, but its fence device reports "off": check [fence#node2]',
-    ]);
+    expect(told).toEqual([naming('node2', '"off"', '[fence#node2]')]);
   });
 
   test('without a status is asked nothing', () => {

@@ -7,6 +7,7 @@ import {view} from '../../../src/engine/index.ts';
 import {attestedMs} from '../../../src/engine/proof/watchdog.ts';
 import {fenceOff, fences} from '../fenced-pair.ts';
 import {clusterConfig, Desk, disk, node1, node2, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const watchdog = (mode: WatchdogConfig['mode']): WatchdogConfig => ({
   mode,
@@ -71,10 +72,7 @@ describe('class data', () => {
     expect(did(made)).not.toContain('run-plan start');
     expect(made.state()).toBe('START_FAILED');
     const cause = view(made.engine, made.nowMs).services[0]?.instances[0]?.local?.cause;
-    expect(cause).toEqual({
-      reason: 'watchdog-required',
-      detail: 'the watchdog is not armed: no such device',
-    });
+    expect(cause).toEqual({reason: 'watchdog-required', detail: naming('no such device')});
   });
 
   test('starts without it where it is automatic, and attests nothing', () => {

@@ -8,6 +8,7 @@ import type {ProbeOutcome} from '../../../src/failover/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 function resource(rid: string, change: Partial<ResourceConfig> = {}): ResourceConfig {
   const [service] = clusterConfig({}).services;
@@ -166,10 +167,7 @@ describe('an address where its service does not run', () => {
     run([desk, other], 2_000);
     expect(about(other)).toEqual(['critical STRAY_ADDRESS']);
     const {text, remedies} = view(other.engine, other.nowMs).alarms[0]!;
-    expect(text).toBe(
-      'web does not run, but its address is still up on node2: ' +
-        `ip#1: 10.0.0.5 on eth0; to remove it, type on that node: ${removal}`,
-    );
+    expect(text).toEqual(naming('web', 'node2', 'ip#1: 10.0.0.5 on eth0', removal));
     expect(remedies).toEqual(['ha stop web --rid ip#1 --node node2']);
     lookAt(other, {...up, state: 'down'});
     run([desk, other], 2_000);

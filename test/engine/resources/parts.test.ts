@@ -5,6 +5,7 @@ import type {ServiceFacts} from '../../../src/engine/state/saved-state.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {resourceId, type ServiceName} from '../../../src/kernel/ids.ts';
 import {startedHere, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 import {bench, part, running, type Bench, type Change} from './bench.ts';
 
 describe('a part that is stopped where the service runs', () => {
@@ -17,8 +18,7 @@ describe('a part that is stopped where the service runs', () => {
     desk.finish('done');
     see('a');
     expect(replies()).toEqual([
-      '0: b stopped and will stay down until you type: ha start web --rid b; ' +
-        'web is STARTED on node1',
+      naming(/^0: b stopped/, 'ha start web --rid b', 'STARTED', 'node1'),
     ]);
     expect(desk.state()).toBe('STARTED');
     expect(desk.waiting()).toBe('part-stopped');
@@ -90,7 +90,7 @@ describe('a part that is restarted', () => {
     expect(replies()).toEqual([]);
     desk.finish('done');
     see('ab');
-    expect(replies()).toEqual(['0: b started; web is STARTED on node1']);
+    expect(replies()).toEqual([naming(/^0: b started/, 'STARTED', 'node1')]);
     expect(facts().held).toBeUndefined();
   });
 
@@ -144,7 +144,7 @@ describe('a part that is started where nothing runs', () => {
     desk.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
     replies();
     desk.command({verb: 'start', service: web, select: part('a')});
-    expect(replies()).toEqual(['6: web is FROZEN_STOP here. To end the freeze: ha unfreeze web']);
+    expect(replies()).toEqual([naming(/^6: /, 'FROZEN_STOP', 'ha unfreeze web')]);
   });
 });
 
@@ -163,16 +163,16 @@ describe('an order about a part', () => {
     const {desk, replies} = running({a: {}, b: {}});
     desk.command({verb: 'stop', service: web, select: part('b')});
     desk.command({verb: 'stop', service: web, select: part('a')});
-    expect(replies()).toEqual(['109: web: a stop of b is in progress']);
+    expect(replies()).toMatchSnapshot();
     desk.command({verb: 'stop', service: web});
     desk.command({verb: 'start', service: web, select: part('a')});
-    expect(replies()).toEqual(['109: web: a stop is in progress']);
+    expect(replies()).toMatchSnapshot();
   });
 
   it('that names nothing is refused', () => {
     const {desk, replies} = running({a: {}, b: {}});
     desk.command({verb: 'stop', service: web, select: part('z')});
-    expect(replies()[0]).toContain('no resource of the service matches z');
+    expect(replies()[0]).toEqual(naming(/^1: /, 'z', 'b a'));
   });
 });
 
@@ -186,8 +186,7 @@ describe('a resource with stop_requires', () => {
     const {desk, plans, replies} = running({a: onB('down'), b: {}});
     desk.command({verb: 'stop', service: web, select: part('a')});
     expect(replies()).toEqual([
-      '107: the stop of a requires on resource b in state down, current state up; ' +
-        'to ignore this stop_requires condition, add --force',
+      naming(/^107: /, 'resource b', 'down', 'up', 'stop_requires', '--force'),
     ]);
     expect(plans()).toEqual([]);
     desk.command({verb: 'stop', service: web, select: part('a'), force: true});

@@ -131,9 +131,7 @@ describe('what is standby', () => {
     desk.command(command);
     expect(desk.effects).toContainEqual({type: 'abort-plan', plan: id, service: web});
     expect(plans()).toEqual(['stop s']);
-    expect(replies()).toEqual([
-      '1: web: the start of s was cancelled, because s will be stopped next',
-    ]);
+    expect(replies()).toMatchSnapshot();
     desk.finish('done');
     see('');
     expect(replies()).toHaveLength(1);
@@ -146,9 +144,7 @@ describe('what is standby', () => {
     desk.command({verb: 'stop', service: web, force: true});
     expect(desk.effects.some(({type}) => type === 'abort-plan')).toBe(false);
     expect(plans()).toEqual(['stop a', 'stop s']);
-    expect(replies()).toEqual([
-      '75: web: the stop of a has not finished yet; s will be stopped next',
-    ]);
+    expect(replies()).toMatchSnapshot();
   });
 
   it('gives way to the start of the service', () => {

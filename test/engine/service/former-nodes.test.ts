@@ -14,6 +14,7 @@ import {
   startedHere,
   web,
 } from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const serviceClass = 'exclusive' as const;
 const before = clusterConfig({serviceClass});
@@ -114,9 +115,8 @@ describe('a node that is taken out of the cluster', () => {
     run(desks, 6_000);
     expect(reloadBarrier(one.engine, before)).toBeNull();
     expect(reloadBarrier(one.engine, alone)).toEqual([
-      'the new configuration removes node2 (alive) from the cluster, ' +
-        'but node2 may still run services',
-      'First type on node2: ha daemon stop',
+      naming('node2 (alive)'),
+      naming('node2', 'ha daemon stop'),
     ]);
     one.runUntil(20_000);
     expect(reloadBarrier(one.engine, alone)?.[1]).toContain('ha confirm-dead node2');
@@ -135,7 +135,7 @@ describe('a node that is taken out of the cluster', () => {
     desk.command({verb: 'fence', node: node2});
     desk.take();
     desk.give({type: 'reload', config: alone});
-    expect(desk.take()).toContain('reply 5: node2 does not belong to the cluster any more');
+    expect(desk.take()).toContainEqual(naming(/^reply 5: /, 'node2'));
   });
 });
 

@@ -5,6 +5,7 @@ import {quorumOf} from '../../../src/config/quorum.ts';
 import type {ClusterConfig, ServiceClass} from '../../../src/config/types.ts';
 import {nodeName, resourceId, type NodeName} from '../../../src/kernel/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 /** node2 is the disaster site of web. */
 function deskOf(node: NodeName, serviceClass: ServiceClass): Desk {
@@ -121,10 +122,7 @@ describe('a planned move', () => {
     run([one, three], 60_000);
     one.take();
     one.command({verb: 'switch', service: web, to: node3});
-    expect(one.take().join()).toContain(
-      'node2 is silent and belongs to the other site, so a takeover ' +
-        'needs proof that it is off (P4)',
-    );
+    expect(one.take().join()).toEqual(naming(/reply 1: .*node2 .*site.*\(P4\)/));
     expect(one.state()).toBe('STARTED');
     one.command({verb: 'confirm-dead', node: node2});
     one.command({verb: 'switch', service: web, to: node3});

@@ -10,6 +10,7 @@ import type {OcfResource} from '../../../src/config/resources/ocf.ts';
 import {createRegistry} from '../../../src/drivers/registry.ts';
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {makeFolder, serviceOf, until, type Folder} from '../../drivers/scripts.ts';
+import {naming} from '../../naming.ts';
 import {makeRig, type Rig} from './rig.ts';
 
 let folder: Folder;
@@ -196,6 +197,6 @@ describe.skipIf(!isRoot || !existsSync(`${heartbeat}/IPaddr2`))('agents of Debia
     const web = serviceOf([agent('IPaddr2', {ip: '10.9.0.9', nic: 'eth77', cidr_netmask: '24'})]);
     const outcome = await rig.run(web);
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toContain('the configuration of the resource is missing or wrong');
+    expect(outcome.detail).toEqual(naming('IPaddr2 start', 'exit code 6', 'configuration'));
   });
 });

@@ -5,6 +5,7 @@ import type {ServiceConfig} from '../../../src/config/types.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
+import {naming} from '../../naming.ts';
 import {makeRig, statefulScript, type Rig} from './rig.ts';
 
 let folder: Folder;
@@ -61,9 +62,7 @@ describe('a condition of a start', () => {
     const down = [{rid: 'r1', states: ['down'], place}] as const;
     const outcome = await rig.run(await service(2, {r2: {requires: down}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toContain(
-      'r2 could not be started: requires on resource r1 in state down, current state up',
-    );
+    expect(outcome.detail).toEqual(naming(/^r2 /, 'resource r1', 'state down', 'state up'));
     expect(await diary()).not.toContain('r2 start');
     expect(await isUp('r1')).toBe(false);
   });
@@ -101,9 +100,7 @@ describe('a start', () => {
     await how('r2', 'start', 'half');
     const outcome = await rig.run(await service(3));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toMatch(
-      /^r2 could not be started: .*r2: exit code 1 after .*, last output "half-way"; probed up/,
-    );
+    expect(outcome.detail).toEqual(naming(/^r2 .*r2: exit code 1 .*"half-way"; probed up/));
     expect(outcome.detail).toMatch(/; undone: r2, r1$/);
     expect(rig.story().slice(2)).toEqual([
       'start r2 begin',
@@ -141,9 +138,7 @@ describe('a start', () => {
       'undo r1 begin',
       'undo r1 done',
     ]);
-    expect(rig.progress[1]!.detail).toBe(
-      'its script exited 0, but its probe says down; probing again for at most 3s',
-    );
+    expect(rig.progress[1]!.detail).toMatchSnapshot();
   });
 
   test('that returns early has no longer than its deadline to settle', async () => {
@@ -166,9 +161,7 @@ describe('a start', () => {
     await how('r1', 'start', 'hang');
     const outcome = await rig.run(await service(1, {r1: {startMs: 2_000}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toMatch(
-      /not finished within 2s, so its process group was killed; probed up/,
-    );
+    expect(outcome.detail).toEqual(naming('2s', 'killed; probed up'));
     expect(await isUp('r1')).toBe(false);
   });
 

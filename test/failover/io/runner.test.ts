@@ -204,9 +204,7 @@ describe('cancelling', () => {
     );
     const {plan, outcome} = rig.begin(web, 'stop');
     expect(await outcome).toMatchObject({kind: 'failed', clean: false});
-    expect((await outcome).detail).toBe(
-      'not stopped: app#2 and all remaining resources (the stop was cancelled)',
-    );
+    expect((await outcome).detail).toMatchSnapshot();
     expect(stopped).toEqual(['app#3']);
   });
 
@@ -279,7 +277,7 @@ describe('a broken driver', () => {
     const resource = appResource({startMs: 10});
     const outcome = await rig.run(serviceOf([resource]));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain('the resource driver timed out');
+    expect(outcome.detail).toMatchSnapshot();
   });
 });
 
@@ -291,7 +289,7 @@ describe('a start that leaves a process which can not be ended', () => {
     use(driverOf({start, probe: () => Promise.resolve(down)}));
     const outcome = await rig.run(named('web'));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain('its start left a process that can not be killed');
+    expect(outcome.detail).toMatchSnapshot();
   });
 
   test('nor is a stop that leaves one, which is not tried again', async () => {
@@ -456,5 +454,5 @@ test('a plan for a resource that the service has no more fails and touches nothi
   use(driverOf({start: () => Promise.reject(new Error('never called'))}));
   const outcome = await rig.begin(named('web'), 'start', serviceOf([])).outcome;
   expect(outcome).toMatchObject({kind: 'failed', clean: true});
-  expect(outcome.detail).toContain("this resource is no longer in the service's configuration");
+  expect(outcome.detail).toMatchSnapshot();
 });

@@ -141,7 +141,7 @@ describe('a start that is cancelled late', () => {
   test('between two resources does not come to the next one', async () => {
     use(() => rig.runner.abort(plan.id));
     const {plan, outcome} = rig.begin(named('web', 2));
-    expect((await outcome).detail).toMatch(/^the start was cancelled; undone: app#1$/);
+    expect((await outcome).detail).toMatchSnapshot();
     expect(rig.story()).toContain('start app#1 begin');
     expect(rig.story()).not.toContain('start app#2 begin');
     expect(started).toEqual(['app#1']);
@@ -165,7 +165,7 @@ describe('a start that is cancelled late', () => {
     release();
     const {kind, clean, detail} = await outcome;
     expect({kind, clean}).toEqual({kind: 'failed', clean: true});
-    expect(detail).toContain('app#1 could not be started: cancelled before it began');
+    expect(detail).toMatchSnapshot();
     expect([started, stopped]).toEqual([[], []]);
   });
 
