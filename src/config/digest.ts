@@ -30,8 +30,11 @@ export function serviceDigest(
     ...(service.drpnodes.length === 0 ? [] : [`drpnodes ${service.drpnodes.join(' ')}`]),
     `class ${service.serviceClass}`,
     `orchestrate ${service.orchestrate}`,
+    // Version 0.2 has no hand-over, and must compute the same checksum from the same file.
     ...variants.flatMap(({node, resources}) =>
-      resources.map((resource) => `${node} ${resourceLine(resource)}`),
+      resources
+        .filter(({type}) => type !== 'fs.handover')
+        .map((resource) => `${node} ${resourceLine(resource)}`),
     ),
   ];
   return digestText(lines.join('\n'));

@@ -164,9 +164,14 @@ export function stopReserveMs(
   return Math.min(stopBudgetMs(service), leaseMs / 2);
 }
 
-/** The longest time to stop a service. Its resources stop one after the other. */
+/**
+ * The longest time to stop a service. Its resources stop one after the other. The hand-over of
+ * copied folders does not count, because a stop that can not wait leaves it out.
+ */
 export function stopBudgetMs(service: Pick<ServiceConfig, 'resources'>): number {
-  return service.resources.reduce((sumMs, one) => sumMs + (one.disabled ? 0 : one.stopMs), 0);
+  return service.resources
+    .filter(({disabled, type}) => !disabled && type !== 'fs.handover')
+    .reduce((sumMs, one) => sumMs + one.stopMs, 0);
 }
 
 /**

@@ -28,6 +28,7 @@ const operations = [
   'trial',
   'sync-offer',
   'copy-ready',
+  'copy-folder',
   'copy-done',
   'copy-lags',
   'config-sums',
@@ -110,6 +111,7 @@ function readRequest(fields: FieldReader): Request {
     case 'trial':
     case 'sync-offer':
     case 'copy-ready':
+    case 'copy-folder':
     case 'copy-done':
     case 'copy-lags':
     case 'config-sums':

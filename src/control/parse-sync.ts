@@ -1,6 +1,7 @@
 /** Parses and validates the requests for replication, and for exchanging files between nodes. */
 
 import {unreachable} from '../kernel/assert.ts';
+import {roundsMax, type FolderStep} from '../kernel/folder-step.ts';
 import {resourceId, serviceName, type ResourceId, type ServiceName} from '../kernel/ids.ts';
 import {selectorCharsMax} from '../kernel/selection.ts';
 import {syncVerbs} from '../kernel/sync-verbs.ts';
@@ -13,6 +14,7 @@ type SyncOp =
   | 'trial'
   | 'sync-offer'
   | 'copy-ready'
+  | 'copy-folder'
   | 'copy-done'
   | 'copy-lags'
   | 'config-sums'
@@ -28,6 +30,7 @@ type SyncPart = Request extends infer Each
 const snapshotCharsMax = 255;
 /** The number of hexadecimal digits in a checksum. */
 const sumCharsMax = 64;
+const pathCharsMax = 4_096;
 
 export function readSync(op: SyncOp, fields: FieldReader): SyncPart {
   switch (op) {
@@ -62,6 +65,8 @@ export function readSync(op: SyncOp, fields: FieldReader): SyncPart {
       };
     case 'copy-ready':
       return {op, ...readCopy(fields)};
+    case 'copy-folder':
+      return {op, ...readCopy(fields), step: fields.nested('step', readFolderStep)};
     case 'copy-done': {
       const copy = {op, ...readCopy(fields)};
       if (!fields.has('ageMs')) return copy;
@@ -82,6 +87,23 @@ export function readSync(op: SyncOp, fields: FieldReader): SyncPart {
 
 function readCopy(fields: FieldReader): {service: ServiceName; rid: ResourceId} {
   return {service: serviceName(fields.name('service')), rid: resourceId(fields.text('rid', 64))};
+}
+
+function readFolderStep(fields: FieldReader): FolderStep {
+  const kind = fields.choice('kind', ['look', 'open', 'close', 'refused', 'last', 'ran']);
+  const epochIn = (key: string): number => fields.count(key, 0, Number.MAX_SAFE_INTEGER);
+  if (kind === 'ran') return {kind};
+  if (kind === 'last') return {kind, epoch: epochIn('epoch')};
+  if (kind === 'refused') return {kind, text: fields.text('text', pathCharsMax)};
+  const dst = fields.text('dst', pathCharsMax);
+  if (!dst.startsWith('/')) fields.fail('dst: expected an absolute path');
+  if (kind === 'look') {
+    return {kind, dst, names: fields.texts('names', {max: 1_024, charsMax: pathCharsMax})};
+  }
+  const round = fields.text('round', sumCharsMax);
+  if (kind === 'open') return {kind, dst, round};
+  const rounds = fields.texts('rounds', {max: roundsMax, charsMax: sumCharsMax});
+  return {kind, dst, round, rounds, whole: epochIn('whole')};
 }
 
 function readService(fields: FieldReader): ServiceName | null {

@@ -10,6 +10,7 @@
 import type {Command} from '../engine/state/types.ts';
 import type {DrillOrder} from '../kernel/drill.ts';
 import type {Hint} from '../kernel/hint.ts';
+import type {FolderStep} from '../kernel/folder-step.ts';
 import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
 import {limits} from '../kernel/limit-table.ts';
 import type {JobRun} from '../kernel/schedule/types.ts';
@@ -168,6 +169,13 @@ export type Request =
       readonly op: 'copy-ready';
       readonly service: ServiceName;
       readonly rid: ResourceId;
+    })
+  /** A step of a copy with rsync. Only used between daemons. */
+  | (RequestBase & {
+      readonly op: 'copy-folder';
+      readonly service: ServiceName;
+      readonly rid: ResourceId;
+      readonly step: FolderStep;
     })
   /** Tells the receiver that a transfer is complete. */
   | (RequestBase & {

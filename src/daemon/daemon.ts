@@ -115,6 +115,7 @@ export class Daemon {
       wallMs: () => setup.clocks().wallMs,
       config: () => this.#config,
       hostIds: () => this.#copies.hostIds().others,
+      folders: () => this.#copies.folders(),
       give,
     });
     this.#media = new Media({node: this.#node, give, log});

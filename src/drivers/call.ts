@@ -5,8 +5,9 @@
  */
 
 import type {ArrayConfig} from '../config/array.ts';
+import type {RsyncResource} from '../config/resources/sync-rsync.ts';
 import type {ResourceConfig} from '../config/types.ts';
-import type {DriverContext} from '../failover/types.ts';
+import type {DriverContext, StepOutcome} from '../failover/types.ts';
 import type {HostId} from '../kernel/host-id.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import {containerOf, entryFault, wordsInside} from './container/enter.ts';
@@ -46,6 +47,12 @@ export interface DriverHost {
   readonly root?: string;
   /** Host ids of the other nodes, if they are known. Default: none. */
   readonly hostIds?: () => ReadonlyMap<string, HostId>;
+  /** The part of the daemon that moves copied folders with their service. */
+  readonly folders?: () => {
+    takeOver(copy: RsyncResource, context: DriverContext): Promise<Omit<StepOutcome, 'durationMs'>>;
+    /** Returns what became of the last changes. */
+    handOver(copy: RsyncResource, context: DriverContext): Promise<string>;
+  };
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

@@ -40,6 +40,7 @@ import {withTags} from './tagged.ts';
 import {createTaskDriver, type TaskDriver} from './task.ts';
 import {createHp3parDriver, type CopyRun} from './sync/hp3par.ts';
 import type {Copier} from './sync/copier.ts';
+import {createHandOverDriver} from './sync/hand-over.ts';
 import {createRsyncDriver} from './sync/rsync.ts';
 import {createSymcloneDriver} from './sync/symclone.ts';
 import {createSnapshotDriver} from './sync/snapshots.ts';
@@ -131,6 +132,7 @@ export function createRegistry(host: DriverHost): DriverRegistry {
     'fs': createFsDriver(host),
     'fs.origin': createOriginDriver(host),
     'fs.subvolume': createSubvolumeOriginDriver(host),
+    'fs.handover': createHandOverDriver(host),
     'share.nfs': createNfsShareDriver(host),
     'share.iscsi': createIscsiShareDriver(host),
     'container.lxc': createLxcDriver(host),

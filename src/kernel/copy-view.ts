@@ -16,6 +16,14 @@ export interface CopyView {
   readonly lags?: readonly CopyLag[];
 }
 
+/**
+ * Why transfers to a replica need an operator:
+ * - `foreign-data`: they would destroy files that did not come from the source.
+ * - `no-source`: the source is missing or not mounted.
+ * - `last-failed`: the transfer after a stop of the service has failed.
+ */
+export type CopyRefusal = 'foreign-data' | 'no-source' | 'last-failed';
+
 /** The replication lag of one replica. */
 export interface CopyLag {
   readonly node: string;
@@ -25,6 +33,8 @@ export interface CopyLag {
   readonly maxMs: number;
   /** Why the last update of the replica failed. Null if it succeeded. */
   readonly fault: string | null;
+  /** Set if that fault needs an operator, however young the replica is. */
+  readonly refusal?: CopyRefusal;
   /**
    * The age of each dataset in the replica, oldest first. A long list is shortened to the few
    * oldest datasets, followed by the newest dataset. Absent if the replica has only one dataset.

@@ -115,9 +115,9 @@ describe('a request', () => {
       'an unknown operation',
       {...base, op: 'reboot'},
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
-        'sync, trial, sync-offer, copy-ready, copy-done, copy-lags, config-sums, config-files, ' +
-        'config-entries, log-part, ssh-keys, fence-copy, outdate-copy, hint, drill, ' +
-        'alert-notes, reload, ' +
+        'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
+        'config-files, config-entries, log-part, ssh-keys, fence-copy, outdate-copy, hint, ' +
+        'drill, alert-notes, reload, ' +
         'still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],

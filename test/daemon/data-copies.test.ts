@@ -67,6 +67,11 @@ const conf = (lines: string): string =>
   `[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\n[sync#1]\ntype = rsync\n` +
   `src = ${base}/src/\n${lines.includes('dst =') ? '' : `dst = ${base}/dst\n`}${lines}`;
 
+function stateOf(node: string): string {
+  mkdirSync(join(base, node), {recursive: true});
+  return join(base, node);
+}
+
 type DataCopier = ReturnType<DriverRegistry['copierOf']>;
 
 /** The copies of both nodes, each of which asks the other. */
@@ -81,13 +86,16 @@ function pair(
     return {
       node,
       directory: base,
-      state: base,
+      state: stateOf(node),
       wallMs: () => nowMs,
       config: () => config,
       mayRun: () => owner === node,
       isUp: () => owner === node,
       ownerOf: () => owner,
       epochOf: () => 3,
+      reasonOf: () => null,
+      heardNodes: () => [],
+      startedEpoch: () => 3,
       peer: (name) => clientOf(name, both),
       reload: () => Promise.resolve({exit: 0, text: ''}),
       log: (_service, _rid, line) => void log.push(line),
@@ -113,17 +121,18 @@ function pair(
 
 function clientOf(name: NodeName, both: ReadonlyMap<NodeName, DataCopies>): PeerClient {
   const request = (asked: Request, listener: (reply: Reply) => void): void => {
-    const copies = both.get(name)!;
-    const [copy] = copies.all();
     if (silent.includes(name)) {
       listener({kind: 'end', exit: 3, text: `${name} is not reachable`, data: null});
-    } else if (asked.op === 'copy-done') {
-      copies.received(copy!, asked.ageMs);
-      listener({kind: 'end', exit: 0, text: '', data: null});
-    } else {
-      void copies.refusal(copy!).then((text) => {
-        listener({kind: 'end', exit: text === null ? 0 : 107, text: text ?? '', data: null});
-      });
+    } else if (
+      asked.op === 'copy-ready' ||
+      asked.op === 'copy-folder' ||
+      asked.op === 'copy-done'
+    ) {
+      const sender = [...both.keys()].find((one) => one !== name)!;
+      void both
+        .get(name)!
+        .answer(asked, sender)
+        .then((end) => listener({kind: 'end', ...end}));
     }
   };
   return {request} as unknown as PeerClient;
@@ -236,11 +245,11 @@ describe.skipIf(!hasRsync)('a copy of folders', () => {
     expect(again.traces(null)).toEqual([trace]);
   });
 
-  test('of folders has nothing that is rolled back, nor does a start rest on it', () => {
+  test('of folders can be forced on a receiver, and a forced start asks nothing about it', () => {
     const {node1} = pair(toNodes());
     const [copy] = node1.all();
     const verbs = ['resync', 'verify'] as const;
-    expect(verbs.map((verb) => node1.targetsOf(copy!, verb))).toEqual([[], []]);
+    expect(verbs.map((verb) => node1.targetsOf(copy!, verb))).toEqual([['node2'], []]);
   });
 
   test('is made from where the service is up, and from nowhere else', async () => {
@@ -295,9 +304,12 @@ describe.skipIf(!hasRsync)('a copy of folders', () => {
   });
 
   test('deletes there what is not here, but what is excluded', async () => {
-    for (const name of ['old', 'keep']) writeFileSync(join(base, 'dst', name), 'x');
+    writeFileSync(join(base, 'dst/keep'), 'x');
     const {node1} = pair('target = local\nexclude = keep *.tmp\nbwlimit = 100000\n');
-    writeFileSync(join(base, 'src/x.tmp'), 'x');
+    for (const name of ['old', 'x.tmp']) writeFileSync(join(base, 'src', name), 'x');
+    expect(await run(node1)).toMatchObject({exit: 0});
+    expect(existsSync(join(base, 'dst/old'))).toBe(true);
+    rmSync(join(base, 'src/old'));
     expect(await run(node1)).toMatchObject({exit: 0});
     const names = ['old', 'keep', 'x.tmp'].map((name) => existsSync(join(base, 'dst', name)));
     expect(names).toEqual([false, true, false]);

@@ -3,6 +3,7 @@
  * the service runs on this node. When the service stops, a running transfer is ended first.
  */
 
+import {resourceId} from '../../kernel/ids.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {dayMs, hourMs} from '../spans.ts';
 import {splitWords} from '../words.ts';
@@ -72,6 +73,7 @@ export const rsyncKind = defineKind<RsyncResource, typeof rsyncKeys>({
   needs: ({targets, snap}) => ({
     programs: [
       'rsync',
+      'find',
       ...(targets.some((one) => one !== 'local') ? ['ssh'] : []),
       ...(snap ? ['unshare', 'findmnt'] : []),
     ],
@@ -131,7 +133,43 @@ function readRsync(
     bandwidth: values.get('bwlimit') ?? 0,
     snap,
   };
-  return {resource, startOrder: null, stopOrder: null};
+  const draft = {resource, startOrder: null, stopOrder: null};
+  if (targets.every((one) => one === 'local')) return draft;
+  return {...draft, implied: handOverOf(resource, base)};
+}
+
+/**
+ * The resource that is added for folders that go to other nodes. Its stop sends the last changes,
+ * and its start checks that they have arrived.
+ */
+export interface HandOverResource extends ResourceBase {
+  readonly type: 'fs.handover';
+  readonly copy: RsyncResource;
+}
+
+export const handOverKind = defineKind<HandOverResource, Record<string, never>>({
+  type: 'fs.handover',
+  sections: [],
+  holdsData: true,
+  keys: {},
+  read: () => null,
+  needs: () => ({}),
+});
+
+/** The timeouts are those of `base`, because those of `copy` only allow for ending a transfer. */
+function handOverOf(copy: RsyncResource, base: ResourceBase): HandOverResource {
+  return {
+    ...base,
+    type: 'fs.handover',
+    rid: resourceId(`${copy.rid}src`),
+    neutral: true,
+    standby: false,
+    triggers: [],
+    requires: [],
+    stopRequires: [],
+    workRequires: [],
+    copy,
+  };
 }
 
 function plainWords(text: string | null): readonly string[] {

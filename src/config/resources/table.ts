@@ -36,7 +36,7 @@ import {symcloneKind, type SymcloneResource} from './sync-symclone.ts';
 import {symsrdfsKind, type SymsrdfsResource} from './sync-symsrdfs.ts';
 import {iscsiShareKind} from './share-iscsi.ts';
 import {nfsShareKind} from './share-nfs.ts';
-import {rsyncKind, type RsyncResource} from './sync-rsync.ts';
+import {handOverKind, rsyncKind, type RsyncResource} from './sync-rsync.ts';
 import {btrfsCopyKind, subvolumeOriginKind, type BtrfsCopyResource} from './sync-btrfs.ts';
 import {snapshotKind, type SnapshotResource} from './sync-snapshot.ts';
 import {zfsOriginKind} from './zfs-origin.ts';
@@ -69,6 +69,7 @@ export const resourceKinds = {
   'fs': fsKind,
   'fs.origin': zfsOriginKind,
   'fs.subvolume': subvolumeOriginKind,
+  'fs.handover': handOverKind,
   'share.nfs': nfsShareKind,
   'share.iscsi': iscsiShareKind,
   'container.lxc': lxcKind,

@@ -27,6 +27,7 @@ export interface LocalServicesPorts {
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
   readonly hostIds: NonNullable<DriverHost['hostIds']>;
+  readonly folders: NonNullable<DriverHost['folders']>;
   readonly give: (input: Input) => boolean;
 }
 
@@ -62,6 +63,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     actions,
     findArray: arrayIn(config),
     hostIds,
+    folders: ports.folders,
     relabelled: () => {
       labels = null;
     },

@@ -30,6 +30,7 @@ const peerOnly: readonly Request['op'][] = [
   'task-ran',
   'sync-offer',
   'copy-ready',
+  'copy-folder',
   'copy-done',
   'config-sums',
   'config-files',
@@ -147,6 +148,7 @@ export class Requests {
         return this.#ports.copies.serve(request, exchange, origin);
       case 'sync-offer':
       case 'copy-ready':
+      case 'copy-folder':
       case 'copy-done':
       case 'copy-lags':
       case 'config-sums':

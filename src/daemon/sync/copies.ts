@@ -37,6 +37,7 @@ import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import {DataCopies, type DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
+import {isFolderCopy} from './folders/ports.ts';
 import type {End} from './ports.ts';
 import {receiveFiles} from './receive-files.ts';
 import {SyncRecords} from './records.ts';
@@ -52,6 +53,7 @@ export type CopyRequest = Extract<
       | 'trial'
       | 'sync-offer'
       | 'copy-ready'
+      | 'copy-folder'
       | 'copy-done'
       | 'copy-lags'
       | 'config-sums'
@@ -201,6 +203,11 @@ export class Copies {
     return this.#timetable.views();
   }
 
+  /** The part that moves copied folders with their service. */
+  folders(): Pick<DataCopies, 'takeOver' | 'handOver'> {
+    return this.#data;
+  }
+
   hostIds(): KnownHostIds {
     return this.#compare.hostIds();
   }
@@ -240,8 +247,9 @@ export class Copies {
       case 'sync-offer':
         return {...(await this.#offers.run(() => this.#take(peer, request))), data: null};
       case 'copy-ready':
+      case 'copy-folder':
       case 'copy-done':
-        return {...(await this.#answerCopy(request)), data: null};
+        return this.#data.answer(request, peer);
       case 'copy-lags':
         return done(this.#data.traces(request.service));
       case 'config-sums':
@@ -267,23 +275,6 @@ export class Copies {
       return runTrial(service, request, {data: this.#data, ports: this.#ports});
     }
     return {exit: exitCodes.noSuch, text: `no service is called ${request.service}`};
-  }
-
-  async #answerCopy(
-    request: Extract<CopyRequest, {readonly op: 'copy-ready' | 'copy-done'}>,
-  ): Promise<End> {
-    const {service: name, rid} = request;
-    const copy = this.#data
-      .all()
-      .find((one) => one.service.name === name && one.resource.rid === rid);
-    if (copy === undefined)
-      return {exit: exitCodes.noSuch, text: `service ${name} has no ${rid} on the receiving node`};
-    if (request.op === 'copy-done') {
-      this.#data.received(copy, request.ageMs);
-      return {exit: exitCodes.done, text: ''};
-    }
-    const refusal = await this.#data.refusal(copy);
-    return {exit: refusal === null ? exitCodes.done : exitCodes.unsafe, text: refusal ?? ''};
   }
 
   async #take(
@@ -380,7 +371,12 @@ export class Copies {
       isMeant: groupsFor(groups).length > 0,
       run: () => this.#turns.run(() => this.#groups(groups, progress)),
     };
-    const data = this.#data.all().filter((copy) => copy.service.name === service.name);
+    // A resync that is meant for a storage array must not discard files in folders as well.
+    const sparesFolders = verb === 'resync' && arrays.isMeant;
+    const data = this.#data
+      .all()
+      .filter((copy) => copy.service.name === service.name)
+      .filter((copy) => !(sparesFolders && isFolderCopy(copy)));
     return [
       files,
       arrays,

@@ -22,7 +22,7 @@ export function copyTargets(
 ): readonly (NodeName | null)[] {
   const hasOriginal = resource.type === 'task.zfs' || resource.type === 'task.btrfs';
   if (verb === 'verify') return hasOriginal ? [node] : [];
-  const isResync = verb === 'resync' && resource.type === 'task.zfs';
+  const isResync = verb === 'resync' && ['task.zfs', 'task.rsync'].includes(resource.type);
   const all = verb === 'all' || verb === 'update' || isResync;
   const has = (word: 'nodes' | 'drpnodes' | 'local'): boolean => resource.targets.includes(word);
   const words = [

@@ -15,6 +15,7 @@ import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import type {InstanceView} from '../../engine/state/view.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {ServiceState} from '../../kernel/words.ts';
+import {isPresent} from '../../status/model.ts';
 import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {ArrayPorts} from './array-copies.ts';
@@ -34,6 +35,7 @@ export interface CopiesSetup extends Pick<
 
 /** In these states a service certainly does not run on the node. */
 const atRest: readonly ServiceState[] = ['STOPPED', 'FROZEN_STOP', 'START_FAILED'];
+const running: readonly ServiceState[] = ['STARTED', 'FROZEN_START'];
 
 export function createCopies(setup: CopiesSetup): Copies {
   const {options, log, engine, keys, registry, ...ports} = setup;
@@ -61,6 +63,14 @@ export function createCopies(setup: CopiesSetup): Copies {
     state: options.state,
     epochOf: (name: ServiceName) => runningEpoch(engine(), name) ?? 0,
     ownerOf: (name: ServiceName) => runningNode(engine(), name),
+    reasonOf: (name: ServiceName) =>
+      states(name).find(({local}) => local !== null)?.local?.cause.reason ?? null,
+    heardNodes: (name: ServiceName) =>
+      view(engine(), performance.now(), name)
+        .nodes.filter(isPresent)
+        .map((one) => one.name),
+    startedEpoch: (name: ServiceName) =>
+      Math.max(0, ...states(name).map(({state, epoch}) => (running.includes(state) ? epoch : 0))),
     hide: (value: string) => hider(keys())(value),
     skewed: () => skewedPeers(engine()),
     alarms: () => standingViews(engine()),

@@ -4,12 +4,17 @@
  * things:
  * - It is not running the service.
  * - The target file system is mounted. Otherwise the data would fill up the root file system.
+ *
+ * ZFS and btrfs protect the receiver's own data by themselves. For rsync, `Folders` does it.
  */
 
 import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
+import type {RsyncResource} from '../../config/resources/sync-rsync.ts';
 import type {ServiceConfig} from '../../config/types.ts';
+import type {Request} from '../../control/types.ts';
 import {settled} from '../../drivers/host/faults.ts';
-import type {Copier} from '../../drivers/sync/copier.ts';
+import type {Untimed} from '../../drivers/outcome.ts';
+import type {Copier, CopyOutcome} from '../../drivers/sync/copier.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {CopyView} from '../../kernel/copy-view.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -20,17 +25,23 @@ import type {Progress} from '../../kernel/progress.ts';
 import type {SyncVerb} from '../../kernel/sync-verbs.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
 import type {CopyFeed} from '../log/copy-news.ts';
-import {notMounted, sourceAway} from './copy-mounts.ts';
+import {notMounted} from './copy-mounts.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
 import {copyActionOf, copyBetween, partsOf, type WorkPorts} from './copy-work.ts';
-import {askPeer, type End, type SyncPorts} from './ports.ts';
+import {Folders, type Sync} from './folders/folders.ts';
+import type {MovePorts} from './folders/moves.ts';
+import {isFolderCopy, keyOf, type FolderAnswer} from './folders/ports.ts';
+import type {Hindrance} from './folders/sender.ts';
+import {askPeer, unlessEnded, type End, type SyncPorts} from './ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
 
-export interface DataPorts extends SyncPorts, WorkPorts {
+export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
   readonly epochOf: (service: ServiceConfig['name']) => number;
   readonly news: Pick<CopyFeed, 'take'>;
 }
+
+type PeerRequest = Extract<Request, {readonly op: 'copy-ready' | 'copy-folder' | 'copy-done'}>;
 
 interface CopyHow {
   readonly dryRun: boolean;
@@ -42,10 +53,20 @@ interface CopyHow {
 interface CopyPart extends CopyHow {
   readonly part: SyncVerb;
   readonly targets: readonly (NodeName | null)[];
+  /** Null unless folders are copied. */
+  readonly folders: Sync | null;
 }
+
+interface CopyOrder extends Omit<CopyPart, 'part' | 'targets'> {
+  readonly context: DriverContext;
+}
+
+/** The share of its stop's timeout that a last transfer gets. The rest is for cleaning up. */
+const lastShare = 0.8;
 
 /** How long to wait for an answer of the receiver, ms. */
 const readyMs = 10_000;
+const stopping = 'skipped, because the service is being stopped';
 
 export class DataCopies {
   readonly #ports: DataPorts;
@@ -55,6 +76,7 @@ export class DataCopies {
     readonly copies: readonly DataCopy[];
   } | null = null;
   readonly #status: ReplicaStatus;
+  readonly #folders: Folders;
   readonly #running = new Set<string>();
   /** For each sync resource, the service's epoch when `noteUse` last ran. */
   #noted: ReadonlyMap<string, number> = new Map();
@@ -63,6 +85,7 @@ export class DataCopies {
   constructor(ports: DataPorts) {
     this.#ports = ports;
     this.#status = new ReplicaStatus(ports);
+    this.#folders = new Folders(ports, this.#status, this.#closing.signal);
   }
 
   async load(): Promise<void> {
@@ -92,9 +115,10 @@ export class DataCopies {
       .filter(({service, resource}) => !resource.disabled && this.#ports.isUp(service.name))
       .map((copy) => ({...copy, epoch: this.#ports.epochOf(copy.service.name)}));
     const before = this.#noted;
-    const keyOf = ({service, resource}: DataCopy): string => `${service.name}/${resource.rid}`;
     this.#noted = new Map(used.map((one) => [keyOf(one), one.epoch]));
-    for (const one of used.filter((copy) => before.get(keyOf(copy)) !== copy.epoch)) {
+    const begun = used.filter((copy) => before.get(keyOf(copy)) !== copy.epoch);
+    await this.#folders.heard(this.all(), begun);
+    for (const one of begun) {
       const {service, resource, epoch} = one;
       const log = (line: string): void => this.#ports.log(service.name, resource.rid, line);
       const {signal} = this.#closing;
@@ -140,10 +164,15 @@ export class DataCopies {
     this.#running.add(key);
     try {
       const ends: End[] = [];
+      const folders = isFolderCopy(copy) ? this.#folders.sync(copy, 0) : null;
       for (const part of partsOf(verb)) {
         const targets = this.targetsOf(copy, part);
         if (targets.length === 0) continue;
-        const ordered = {dryRun, force: force && part === 'resync'};
+        if (!this.#ports.isUp(service.name)) {
+          ends.push({exit: exitCodes.failed, text: `${resource.rid}: ${stopping}`});
+          break;
+        }
+        const ordered = {dryRun, force: force && part === 'resync', folders};
         const told = tell === undefined ? {} : {tell};
         ends.push(await this.#runPart(copy, {part, targets, ...ordered, ...told}));
       }
@@ -164,12 +193,55 @@ export class DataCopies {
     return notMounted(resource);
   }
 
-  /** Call this when this node has received a complete transfer. `ageMs` is the age of its data. */
-  received({service, resource}: DataCopy, ageMs = 0): void {
-    const nowMs = this.#ports.wallMs();
-    this.#status.note(`${service.name}/${resource.rid}`, {
-      asOfMs: nowMs - ageMs,
-      detail: 'received',
+  /** Answers the node that sends the data. */
+  async answer(request: PeerRequest, sender: NodeName): Promise<FolderAnswer> {
+    const {service: name, rid} = request;
+    const end = (exit: number, text: string): FolderAnswer => ({exit, text, data: null});
+    const copy = this.all().find((one) => one.service.name === name && one.resource.rid === rid);
+    if (copy === undefined) {
+      return end(exitCodes.noSuch, `service ${name} has no ${rid} on the receiving node`);
+    }
+    if (request.op === 'copy-done') {
+      const asOfMs = this.#ports.wallMs() - (request.ageMs ?? 0);
+      this.#status.note(keyOf(copy), {asOfMs, detail: 'received'});
+      this.#status.noteFault(keyOf(copy), null);
+      if (isFolderCopy(copy)) await this.#folders.receiver.received(copy, sender);
+      return end(exitCodes.done, '');
+    }
+    const isBefore = request.op === 'copy-ready' || request.step.kind === 'look';
+    const unready = isBefore ? await this.refusal(copy) : null;
+    if (unready !== null) return end(exitCodes.unsafe, unready);
+    if (request.op === 'copy-folder') {
+      if (isFolderCopy(copy)) return this.#folders.answer(copy, sender, request.step);
+      return end(exitCodes.noSuch, `${rid} of ${name} has another type on the receiving node`);
+    }
+    const why = isFolderCopy(copy) ? await this.#folders.receiver.refuseOlder(copy, sender) : null;
+    return why === null ? end(exitCodes.done, '') : end(exitCodes.unsafe, why);
+  }
+
+  /** A step of the service's start: refuses if a planned move has not brought all data here. */
+  takeOver(resource: RsyncResource, context: DriverContext): Promise<Untimed> {
+    return this.#folders.moves.start({service: context.service, resource}, context);
+  }
+
+  /**
+   * A step of the service's stop: sends the last changes. Triggers and conditions are left out,
+   * because they are written for a service that runs.
+   */
+  handOver(resource: RsyncResource, stop: DriverContext): Promise<string> {
+    const copy = {service: stop.service, resource};
+    const late = AbortSignal.timeout(Math.floor(stop.deadlineMs * lastShare));
+    const context = {...stop, forced: false, signal: AbortSignal.any([stop.signal, late])};
+    const order = {dryRun: false, force: false, folders: this.#folders.sync(copy, stop.epoch)};
+    return this.#folders.moves.stop(copy, context, async (targets) => {
+      let ends: readonly End[] = [];
+      const {detail} = await this.#ports
+        .copierOf(resource)
+        .within(resource, context, async (own) => {
+          ends = await this.#copyToAll(copy, targets, {...order, context: own});
+          return {kind: 'done', detail: '', durationMs: 0};
+        });
+      return ends.length > 0 ? ends : [{exit: exitCodes.failed, text: detail}];
     });
   }
 
@@ -202,6 +274,7 @@ export class DataCopies {
 
   async close(): Promise<void> {
     this.#closing.abort();
+    await this.#folders.close();
     await this.#status.close();
   }
 
@@ -242,19 +315,10 @@ export class DataCopies {
     };
     let exit: number = exitCodes.failed;
     const copier = this.#ports.copierOf(resource);
-    const places = new Places(copier.nodesMax);
     const copyAll = async (within: DriverContext): Promise<StepOutcome> => {
       const begun = dryRun ? undefined : await copier.begin?.(resource, within);
       if (begun !== undefined && begun.kind !== 'done') return begun;
-      const copying = targets.map((node) =>
-        settled(
-          `the copy of ${rid} to ${node ?? 'this node'}`,
-          () => places.within(() => this.#copyTo(copy, node, {...order, context: within})),
-          (text) => this.#failed(copy, node, text),
-        ),
-      );
-      const ends = await Promise.all(copying);
-      if (!dryRun) await copier.end?.(resource, within);
+      const ends = await this.#copyToAll(copy, targets, {...order, context: within});
       exit = Math.max(...ends.map((end) => end.exit));
       const kind = exit === exitCodes.done ? 'done' : 'failed';
       return {kind, detail: ends.map(({text}) => `${rid}: ${text}`).join('\n'), durationMs: 0};
@@ -270,50 +334,77 @@ export class DataCopies {
     return {exit: Math.max(exit, exitCodes.failed), text: isOwn ? detail : `${rid}: ${detail}`};
   }
 
-  #failed({service, resource}: DataCopy, node: NodeName | null, why: string): End {
-    const name = node ?? 'local';
-    this.#status.noteFault(`${service.name}/${resource.rid}@${name}`, why);
-    return {exit: exitCodes.failed, text: `${name}: ${why}`};
+  async #copyToAll(
+    copy: DataCopy,
+    targets: readonly (NodeName | null)[],
+    order: CopyOrder,
+  ): Promise<readonly End[]> {
+    const {resource} = copy;
+    const copier = this.#ports.copierOf(resource);
+    const places = new Places(copier.nodesMax);
+    const copying = targets.map((node) =>
+      settled(
+        `the copy of ${resource.rid} to ${node ?? 'this node'}`,
+        () => places.within(() => this.#copyTo(copy, node, order)),
+        (text) => this.#failed({copy, node, order}, {exit: exitCodes.failed, text}),
+      ),
+    );
+    const ends = await Promise.all(copying);
+    if (!order.dryRun) await copier.end?.(resource, order.context);
+    return ends;
   }
 
-  async #copyTo(
-    copy: DataCopy,
-    node: NodeName | null,
-    {context, dryRun, tell}: CopyHow & {readonly context: DriverContext},
-  ): Promise<End> {
-    const {service, resource} = copy;
+  #failed(
+    {copy, node, order}: {copy: DataCopy; node: NodeName | null; order: CopyOrder},
+    {exit, text, refusal}: Hindrance,
+  ): End {
     const name = node ?? 'local';
-    const key = `${service.name}/${resource.rid}@${name}`;
-    if (!this.#ports.isUp(service.name) || context.signal.aborted) {
-      return {
-        exit: exitCodes.failed,
-        text: `${name}: skipped, because the service is being stopped`,
-      };
+    const kind = refusal ?? (order.folders?.isLast === true ? 'last-failed' : undefined);
+    this.#status.noteFault(`${keyOf(copy)}@${name}`, text, kind);
+    return {exit, text: `${name}: ${exit === exitCodes.unsafe ? 'refused: ' : ''}${text}`};
+  }
+
+  async #copyTo(copy: DataCopy, node: NodeName | null, order: CopyOrder): Promise<End> {
+    const {service, resource} = copy;
+    const {dryRun, folders} = order;
+    const context = {...order.context, deadlineMs: resource.runMs};
+    const name = node ?? 'local';
+    const isWanted = folders?.isLast === true || this.#ports.isUp(service.name);
+    if (!isWanted || context.signal.aborted) {
+      return {exit: exitCodes.failed, text: `${name}: ${stopping}`};
     }
-    const refused =
-      (await sourceAway(copy)) ??
-      (node === null
-        ? await notMounted(resource)
-        : await this.#askReady(copy, node, context.signal));
-    if (refused !== null) {
-      this.#status.noteFault(key, refused);
-      return {exit: exitCodes.unsafe, text: `${name}: refused: ${refused}`};
+    const checked = await folders?.check(node, context, dryRun);
+    if (checked?.ok === false) return this.#failed({copy, node, order}, checked.error);
+    const unready =
+      node === null ? await notMounted(resource) : await this.#askReady(copy, node, context.signal);
+    if (unready !== null) {
+      return this.#failed({copy, node, order}, {exit: exitCodes.unsafe, text: unready});
     }
-    if (dryRun) {
-      const lines = await this.#ports.copierOf(resource).forecast?.(resource, node, context);
-      const more = (lines ?? []).map((line) => `\n  ${line}`).join('');
-      return {exit: exitCodes.done, text: `${name}: would get a copy${more}`};
-    }
+    if (!dryRun) return this.#transfer(copy, node, {...order, context});
+    const lines = await this.#ports.copierOf(resource).forecast?.(resource, node, context);
+    const own = checked?.value ?? [];
+    const more = [...own, ...(lines ?? [])].map((line) => `\n  ${line}`).join('');
+    const what = own.length === 0 ? 'would get a copy' : 'would get a copy only by force';
+    return {exit: exitCodes.done, text: `${name}: ${what}${more}`};
+  }
+
+  async #transfer(copy: DataCopy, node: NodeName | null, order: CopyOrder): Promise<End> {
+    const {service, resource} = copy;
+    const {context, tell, folders} = order;
+    const name = node ?? 'local';
+    const key = `${keyOf(copy)}@${name}`;
     const begunMs = this.#ports.wallMs();
     const about = {service: service.name, rid: resource.rid, to: name};
-    const {kind, detail, asOfMs, datasets} = await this.#ports
-      .copierOf(resource)
-      .copy(resource, node, {...context, deadlineMs: resource.runMs}, ({text, share}) => {
+    const work = (): Promise<CopyOutcome> =>
+      this.#ports.copierOf(resource).copy(resource, node, context, ({text, share}) => {
         this.#status.noteProgress(key, text);
         this.#ports.news.take({...about, text, phase: 'running'});
         tell?.({text: `${resource.rid}: ${name}: ${text}`, share});
-      })
-      .finally(() => this.#status.noteProgress(key, null));
+      });
+    const sending = folders === null ? work() : folders.send(node, context, work);
+    const {kind, detail, asOfMs, datasets} = await sending.finally(() =>
+      this.#status.noteProgress(key, null),
+    );
     this.#ports.news.take({...about, text: detail, phase: kind === 'done' ? 'done' : 'failed'});
     // Record how recent the replica's data is. Do this even after a failed transfer, if the driver
     // reports a time, because some newer data might have arrived before the failure.
@@ -321,7 +412,7 @@ export class DataCopies {
     if (isAsOfMs !== null) this.#status.note(key, {asOfMs: isAsOfMs, detail});
     if (datasets !== undefined) this.#status.noteDatasets(key, datasets);
     if (kind !== 'done') {
-      return this.#failed(copy, node, detail);
+      return this.#failed({copy, node, order}, {exit: exitCodes.failed, text: detail});
     }
     this.#status.noteFault(key, null);
     const ageMs = Math.max(0, this.#ports.wallMs() - isAsOfMs!);
@@ -339,25 +430,5 @@ export class DataCopies {
     const answer = await unlessEnded(askPeer(this.#ports, node, question, readyMs), signal);
     if (answer === null) return 'the service is being stopped';
     return answer.exit === exitCodes.done ? null : answer.text;
-  }
-}
-
-/**
- * Returns the answer of another node. If the transfer is cancelled before the answer arrives,
- * returns null at once, so that a stop of the service does not wait for the other node.
- */
-async function unlessEnded<Answer>(
-  answer: Promise<Answer>,
-  signal: AbortSignal,
-): Promise<Answer | null> {
-  const over = new AbortController();
-  const ended = new Promise<null>((resolve) => {
-    if (signal.aborted) resolve(null);
-    signal.addEventListener('abort', () => resolve(null), {signal: over.signal});
-  });
-  try {
-    return await Promise.race([answer, ended]);
-  } finally {
-    over.abort();
   }
 }

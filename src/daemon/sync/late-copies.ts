@@ -1,7 +1,7 @@
 /**
  * Raises an alarm if a replica is too old, because a failure of the active node would lose
  * everything written since the last transfer. A replica that has never received data raises the
- * alarm only after a transfer has failed.
+ * alarm only after a transfer has failed. A refused transfer raises an alarm of its own at once.
  */
 
 import type {AlarmView} from '../../engine/state/view.ts';
@@ -11,7 +11,10 @@ import {formatAge, formatDuration} from '../../kernel/duration.ts';
 export function lateCopies(copies: readonly CopyView[]): readonly AlarmView[] {
   return copies.flatMap((copy) => {
     if (copy.disabled) return [];
-    return (copy.lags ?? []).filter(isNews).map((lag) => alarmOf(copy, lag));
+    return (copy.lags ?? []).flatMap((lag) => {
+      if (lag.refusal !== undefined) return [refusalOf(copy, lag)];
+      return isNews(lag) ? [alarmOf(copy, lag)] : [];
+    });
   });
 }
 
@@ -41,6 +44,16 @@ function alarmOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
     text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)} (allowed: ${bound})`,
     remedies: [`ha sync update ${service} --rid ${rid}`, `ha status ${service}`],
     ageMs: lag.ageMs === null ? 0 : lag.ageMs - lag.maxMs,
+  });
+}
+
+function refusalOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
+  const sync = lag.refusal === 'foreign-data' ? 'resync' : 'update';
+  const how = sync === 'resync' ? ' --dry-run' : '';
+  return warning('COPY_REFUSED', {
+    text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)}`,
+    remedies: [`ha sync ${sync} ${service} --rid ${rid}${how}`, `ha status ${service}`],
+    ageMs: 0,
   });
 }
 

@@ -79,3 +79,23 @@ export function askPeer(
 export function membersOf({nodes, drpnodes}: ServiceConfig): readonly NodeName[] {
   return [...new Set([...nodes, ...drpnodes])];
 }
+
+/**
+ * Returns the answer of another node. If the transfer is cancelled before the answer arrives,
+ * returns null at once, so that a stop of the service does not wait for the other node.
+ */
+export async function unlessEnded<Answer>(
+  answer: Promise<Answer>,
+  signal: AbortSignal,
+): Promise<Answer | null> {
+  const over = new AbortController();
+  const ended = new Promise<null>((resolve) => {
+    if (signal.aborted) resolve(null);
+    signal.addEventListener('abort', () => resolve(null), {signal: over.signal});
+  });
+  try {
+    return await Promise.race([answer, ended]);
+  } finally {
+    over.abort();
+  }
+}

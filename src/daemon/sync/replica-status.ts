@@ -11,7 +11,7 @@ import type {DataCopyResource} from '../../config/resources/table.ts';
 import {copyReceivers, mainNodes} from '../../config/sites.ts';
 import type {DatasetTime} from '../../drivers/sync/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
-import type {CopyLag, CopyView} from '../../kernel/copy-view.ts';
+import type {CopyLag, CopyRefusal, CopyView} from '../../kernel/copy-view.ts';
 import type {LagTrace} from '../../kernel/lag-trace.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
 import {LagHistory} from './lag-history.ts';
@@ -20,6 +20,8 @@ import type {SyncPorts} from './ports.ts';
 
 const historyName = 'copied.json';
 
+const needsUpdate = (lag: CopyLag): boolean => isLate(lag) || lag.refusal !== undefined;
+
 export class ReplicaStatus {
   readonly #ports: SyncPorts;
   /** The last successful transfers. */
@@ -27,7 +29,7 @@ export class ReplicaStatus {
   /** The replication lag of the last few days. */
   readonly #lags: LagHistory;
   /** Why the last transfer to each node failed. A successful transfer removes the entry. */
-  readonly #faults = new Map<string, string>();
+  readonly #faults = new Map<string, Pick<CopyLag, 'fault' | 'refusal'>>();
   /** For each replica, the timestamps of its datasets after the last transfer from this node. */
   readonly #datasets = new Map<string, readonly DatasetTime[]>();
   /** Progress of each running transfer. */
@@ -61,9 +63,22 @@ export class ReplicaStatus {
   }
 
   /** Records why a transfer failed. Pass null after a successful transfer. */
-  noteFault(key: string, why: string | null): void {
+  noteFault(key: string, why: string | null, refusal?: CopyRefusal): void {
     if (why === null) this.#faults.delete(key);
-    else this.#faults.set(key, why);
+    else this.#faults.set(key, {fault: why, ...(refusal === undefined ? {} : {refusal})});
+  }
+
+  /** The last complete transfer that this node has received, or has sent to `node`. */
+  lastWith(
+    key: string,
+    node: string,
+  ): {readonly isSent: boolean; readonly begunMs: number; readonly endedMs: number} | null {
+    const isOwn = node === this.#ports.node;
+    const sent = this.#history.lastOf(`${key}@${isOwn ? 'local' : node}`);
+    const got = isOwn ? sent : this.#history.lastOf(key);
+    const isSent = sent !== null && (got === null || (sent.endedMs ?? 0) > (got.endedMs ?? 0));
+    const last = isSent ? sent : got;
+    return last === null ? null : {isSent, begunMs: last.begunMs, endedMs: last.endedMs ?? 0};
   }
 
   /** Records the progress of a transfer. Pass null when the transfer has ended. */
@@ -96,7 +111,7 @@ export class ReplicaStatus {
     if (!this.#ports.isUp(service.name)) {
       const [lag] = lags;
       if (lag === undefined) return {state: 'n/a', logs: ['paused, service not up']};
-      return isLate(lag)
+      return needsUpdate(lag)
         ? {state: 'warn', logs: [`passive node needs update (${lagText(lag)})`], lags}
         : {state: 'up', logs: [], lags};
     }
@@ -104,7 +119,7 @@ export class ReplicaStatus {
       const far = this.#progress.get(`${key}@${name}`);
       return far === undefined ? [] : [`${name}: ${far}`];
     });
-    const late = lags.filter(isLate).map((lag) => `${lag.node} need update (${lagText(lag)})`);
+    const late = lags.filter(needsUpdate).map((lag) => `${lag.node} need update (${lagText(lag)})`);
     return {state: late.length === 0 ? 'up' : 'warn', logs: [...progress, ...late], lags};
   }
 
@@ -139,6 +154,6 @@ export class ReplicaStatus {
       ageMs: asOfMs === null ? null : since(asOfMs),
     }));
     const several = datasets.length === 0 ? {} : {datasets};
-    return {node, ageMs, maxMs, fault: this.#faults.get(key) ?? null, ...several};
+    return {node, ageMs, maxMs, fault: null, ...this.#faults.get(key), ...several};
   }
 }

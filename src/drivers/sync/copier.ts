@@ -9,6 +9,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Progress} from '../../kernel/progress.ts';
+import type {Result} from '../../kernel/result.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
 import {Runs} from '../runs.ts';
 import {neutral} from '../verdict.ts';
@@ -31,6 +32,13 @@ export interface DatasetTime {
    * data.
    */
   readonly asOfMs: number | null;
+}
+
+/** The files that a transfer would delete or overwrite, relative to its destination. */
+export interface Replaced {
+  readonly names: readonly string[];
+  /** True if there may be more than these. */
+  readonly isCut: boolean;
 }
 
 /** Called with the progress of a transfer to one node. */
@@ -70,6 +78,12 @@ export interface CopyWays<Config> {
     node: NodeName | null,
     context: DriverContext,
   ): Promise<readonly string[]>;
+  /** Changes nothing. Absent in drivers that protect the receiver's own data by themselves. */
+  replaced?(
+    resource: Config,
+    node: NodeName | null,
+    context: DriverContext,
+  ): Promise<Result<Replaced, string>>;
   /**
    * Describes which data would be lost if the service started on this node. Null if nothing would
    * be lost. Absent in drivers whose start does not depend on the replica.

@@ -1,15 +1,16 @@
 /**
  * `[sync#N]` with `type = rsync`. rsync is run once for each node that receives the folders, over
- * ssh without a password. The caller has already checked that the other node can receive them.
+ * ssh without a password. The caller has already checked that the other node can receive them,
+ * and that no files of its own would be destroyed (daemon/sync/folders).
  */
 
 import type {RsyncResource} from '../../config/resources/sync-rsync.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import type {Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf} from '../outcome.ts';
-import {createCopier, type Copier, type CopyOutcome} from './copier.ts';
+import {createCopier, type Copier, type CopyOutcome, type Replaced} from './copier.ts';
 import type {PlaceJob} from './place.ts';
 import {
   damageOf,
@@ -106,6 +107,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
       resource.snap
         ? foreseeSnapshots(jobOf(resource, context), resource.src, rsyncArguments(resource, node))
         : [],
+    replaced: (resource, node, context) => listReplaced(jobOf(resource, context), resource, node),
     // All transfers read the same disks, so they run one at a time.
     nodesMax: 1,
   });
@@ -171,6 +173,45 @@ async function copyOnce(job: PlaceJob, argv: readonly string[]): Promise<StepOut
     kind: 'done',
     detail: `${outcome.detail} (some source files vanished during the transfer)`,
   };
+}
+
+/** The most of a dry run's output that is read, in bytes. */
+const listedBytesMax = 1_024 * 1_024;
+/**
+ * `--existing` leaves new files out, so each listed item is deleted, gets other content or another
+ * type, or only gets other attributes (it then begins with a dot).
+ */
+const listOptions = ['--dry-run', '--existing', '--stats', '-8', '--out-format=|%i|%n'];
+
+async function listReplaced(
+  {host, context}: PlaceJob,
+  resource: RsyncResource,
+  node: NodeName | null,
+): Promise<Result<Replaced, string>> {
+  const loud = resource.options
+    .map((word) => (/^-[a-zA-Z]+$/.test(word) ? word.replaceAll('q', '') : word))
+    .filter((word) => word !== '-' && word !== '--quiet');
+  const argv = rsyncArguments({...resource, options: [...loud, ...listOptions]}, node);
+  const how = {action: 'status', argv, outputBytesMax: listedBytesMax} as const;
+  const result = await call({host, resource, context, ...how});
+  const {kind, code, stdout, stderr} = result;
+  if (kind !== 'exited' || (code !== 0 && code !== vanished)) {
+    const told = {...result, stderr: causeIn(stderr)};
+    return err(outcomeOf({program: 'rsync', result: told, deadlineMs: context.deadlineMs}).detail);
+  }
+  const names = [...stdout.matchAll(/(?<=^|\n)\|[*<>ch][^|\n]*\|([^\n]*)/g)]
+    .map(([, name]) => unescaped(name!).replace(/\/$/, ''))
+    .filter((name) => name !== '.');
+  // Without the statistics, something has suppressed the output.
+  const isCut = Buffer.byteLength(stdout) >= listedBytesMax || !stdout.includes('Number of files');
+  return ok({names, isCut});
+}
+
+/** rsync prints a control character as `\#` and three octal digits. */
+function unescaped(name: string): string {
+  return name.replaceAll(/\\#([0-7]{3})/g, (_, digits: string) =>
+    String.fromCodePoint(parseInt(digits, 8)),
+  );
 }
 
 /**

@@ -2,7 +2,8 @@
 
 import {describe, expect, test} from 'vitest';
 import type {RsyncResource} from '../../../src/config/resources/sync-rsync.ts';
-import {parse, render, twoLinks} from '../support.ts';
+import {buildPlan} from '../../../src/failover/plan.ts';
+import {accept, parse, render, twoLinks} from '../support.ts';
 
 function read(lines: string, defaults = ''): {text: string; resource: RsyncResource | undefined} {
   const app = '[app#1]\nstart = /bin/true\n';
@@ -50,5 +51,23 @@ describe('[sync#N] with rsync', () => {
     [`${ends}snap = yes\noptions = --copy-unsafe-links\n`, 'follow symlinks out of'],
   ])('refuses %j', (lines, message) => {
     expect(read(lines).text).toContain(message);
+  });
+});
+
+describe('the hand-over of copied folders', () => {
+  const text =
+    '[DEFAULT]\nnodes = node1 node2\n[fs#1]\ntype = ext4\ndev = /dev/a\nmnt = /srv\n' +
+    '[share#1]\npath = /srv/web\nopts = *(rw)\n[app#1]\nstart = /bin/true\n' +
+    '[sync#1]\nsrc = /srv/web/\ndst = /srv/web\ntarget = nodes\n';
+  const service = () => accept({'cluster.conf': twoLinks, 'web.conf': text}).services[0]!;
+
+  it('stops after all that writes, and before the file systems', () => {
+    const plan = buildPlan(service(), {kind: 'stop', epoch: 1, count: 0});
+    const rids = plan.ok ? plan.value.steps.map(({rid}) => rid) : [];
+    expect(rids).toEqual(['sync#1', 'app#1', 'share#1', 'sync#1src', 'fs#1']);
+  });
+
+  it('leaves the checksum as version 0.2 computes it', () => {
+    expect(service().digest).toBe('e30dd8a70e495b29');
   });
 });

@@ -1,0 +1,60 @@
+/** What the parts that watch over copied folders share. */
+
+import type {RsyncResource} from '../../../config/resources/sync-rsync.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import type {FolderStep} from '../../../kernel/folder-step.ts';
+import type {NodeName} from '../../../kernel/ids.ts';
+import type {DataCopy} from '../copy-targets.ts';
+import type {End, SyncPorts} from '../ports.ts';
+import type {ReplicaStatus} from '../replica-status.ts';
+import type {FolderRecords} from './records.ts';
+
+export interface FolderCopy {
+  readonly service: ServiceConfig;
+  readonly resource: RsyncResource;
+}
+
+export function isFolderCopy(copy: DataCopy): copy is FolderCopy {
+  return copy.resource.type === 'task.rsync';
+}
+
+export const keyOf = ({service, resource}: DataCopy): string => `${service.name}/${resource.rid}`;
+
+export interface FolderAnswer extends End {
+  readonly data: unknown;
+}
+
+export interface FolderPorts extends Pick<SyncPorts, 'node' | 'state' | 'wallMs'> {
+  readonly records: FolderRecords;
+  readonly status: ReplicaStatus;
+  /** Fires when the daemon ends. */
+  readonly closing: AbortSignal;
+  /**
+   * Tells a step to a node, or to this one if `node` is null. Never rejects. A daemon before
+   * version 0.3 answers with the exit code `usage`.
+   */
+  readonly tell: (
+    copy: FolderCopy,
+    node: NodeName | null,
+    step: FolderStep,
+    signal: AbortSignal,
+  ) => Promise<FolderAnswer>;
+}
+
+/** The answer to `look`. */
+export interface FolderSeen {
+  /** The round that the folder's files came from. Null if there is no record. */
+  readonly from: string | null;
+  /** What has changed since the last transfer. Null if everything may have. */
+  readonly changed: readonly string[] | null;
+  /**
+   * Before version 0.3 only the times of transfers were recorded. Without a round, this is the age
+   * of the last transfer between the two nodes in ms, or null if there was none.
+   */
+  readonly formerAgeMs: number | null;
+}
+
+/** How often a sender repeats `open`, ms. */
+export const openEveryMs = 5_000;
+/** If the sender falls silent, changes count as its own for this many ms after its last `open`. */
+export const openForMs = 3 * openEveryMs;

@@ -1,0 +1,144 @@
+/**
+ * Remembers where the files in copied folders came from, and when the service used them. The
+ * records are in the state directory, so that no file of ours lies among the service's data. If
+ * they are lost, the origin of each folder is unknown, and nothing in it is overwritten.
+ */
+
+import {randomBytes} from 'node:crypto';
+import {readFile} from 'node:fs/promises';
+import {join} from 'node:path';
+import {replaceDurably} from '../../../drivers/host/durable-file.ts';
+import {servicesMax} from '../../../kernel/limits.ts';
+
+export interface FolderRecord {
+  /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */
+  readonly place: string;
+  /** The newest round of which the folder may have files. */
+  readonly from: string;
+  /** Whatever has changed after this time (ms since 1970) belongs to no round. */
+  readonly cleanMs: number;
+  /** The rounds that the folder has had completely. */
+  readonly rounds: readonly string[];
+  /** The last epoch of which it has received all writes, or 0. */
+  readonly whole: number;
+}
+
+/** What this node knows about one `[sync#N]`. */
+export interface CopyRecord {
+  /** The last epoch in which the service ran here, or 0. */
+  readonly ran: number;
+  /**
+   * How that run ended. `kept`: it has not ended, or its last writes may be only here. `sent`: a
+   * node has received them. `given-up`: the service failed here, and may go on without them.
+   */
+  readonly end: 'kept' | 'sent' | 'given-up';
+  /** No other node has run the service since this time (ms since 1970). */
+  readonly sinceMs: number;
+  /** The epoch whose last transfer another node has announced, or 0. */
+  readonly due: number;
+  /** The time in the name of the last round that this node has sent. */
+  readonly roundMs: number;
+  readonly folders: readonly FolderRecord[];
+}
+
+const fileName = 'folders.json';
+const blank: CopyRecord = {ran: 0, end: 'sent', sinceMs: 0, due: 0, roundMs: 0, folders: []};
+/** Limits on what is remembered. The records that have changed least recently go first. */
+const foldersMax = 8;
+const recordsMax = 4 * servicesMax;
+
+export class FolderRecords {
+  readonly #path: string;
+  readonly #records = new Map<string, CopyRecord>();
+  #id = randomBytes(8).toString('hex');
+  #loading: Promise<void> | null = null;
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(state: string) {
+    this.#path = join(state, fileName);
+  }
+
+  /** Tells this node from every other one, also from an earlier installation with its name. */
+  async id(): Promise<string> {
+    await this.#load();
+    return this.#id;
+  }
+
+  async of(key: string): Promise<CopyRecord> {
+    await this.#load();
+    return this.#records.get(key) ?? blank;
+  }
+
+  async folder(key: string, place: string | null): Promise<FolderRecord | undefined> {
+    return (await this.of(key)).folders.find((one) => one.place === place);
+  }
+
+  /** Resolves when the change is on disk. Rejects if it is only in memory. */
+  async change(key: string, edit: (record: CopyRecord) => Partial<CopyRecord>): Promise<void> {
+    await this.#load();
+    const before = this.#records.get(key) ?? blank;
+    this.#records.delete(key);
+    this.#records.set(key, {...before, ...edit(before)});
+    if (this.#records.size > recordsMax) this.#records.delete(this.#records.keys().next().value!);
+    const written = this.#writing.then(() => {
+      const all = {id: this.#id, copies: Object.fromEntries(this.#records)};
+      return replaceDurably(this.#path, `${JSON.stringify(all)}\n`);
+    });
+    this.#writing = written.catch(() => null);
+    await written;
+  }
+
+  changeFolder(
+    key: string,
+    now: Pick<FolderRecord, 'place' | 'from' | 'cleanMs'> & Partial<FolderRecord>,
+  ): Promise<void> {
+    return this.change(key, ({folders}) => {
+      const before = folders.find(({place}) => place === now.place);
+      const others = folders.filter((one) => one !== before);
+      return {folders: [...others, {rounds: [], whole: 0, ...before, ...now}].slice(-foldersMax)};
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#writing;
+  }
+
+  #load(): Promise<void> {
+    this.#loading ??= this.#read();
+    return this.#loading;
+  }
+
+  async #read(): Promise<void> {
+    try {
+      const {id, copies} = JSON.parse(await readFile(this.#path, 'utf8')) as {
+        id: unknown;
+        copies: object;
+      };
+      if (typeof id === 'string') this.#id = id;
+      for (const [key, record] of Object.entries(copies)) {
+        if (isRecord(record)) this.#records.set(key, record);
+      }
+    } catch {
+      // This is the first start, or the file is damaged. So no origin is known.
+    }
+  }
+}
+
+function isRecord(value: unknown): value is CopyRecord {
+  const {ran, end, sinceMs, due, roundMs, folders} = (value ?? {}) as Record<string, unknown>;
+  return (
+    [ran, sinceMs, due, roundMs].every(Number.isFinite) &&
+    typeof end === 'string' &&
+    Array.isArray(folders) &&
+    folders.every(isFolder)
+  );
+}
+
+function isFolder(value: unknown): boolean {
+  const {place, from, cleanMs, rounds, whole} = (value ?? {}) as Record<string, unknown>;
+  return (
+    [cleanMs, whole].every(Number.isFinite) &&
+    Array.isArray(rounds) &&
+    [place, from, ...(rounds as unknown[])].every((one) => typeof one === 'string')
+  );
+}

@@ -1,0 +1,187 @@
+/**
+ * Three nodes with a folder and a state directory each, the real rsync, and the daemon's own code
+ * for copies. A script stands for ssh, and a function call for the connection between daemons.
+ */
+
+import {mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {dirname, join} from 'node:path';
+import type {PeerClient} from '../../../src/control/io/peer-client.ts';
+import type {Reply} from '../../../src/control/io/session.ts';
+import type {Request} from '../../../src/control/types.ts';
+import {DataCopies} from '../../../src/daemon/sync/data-copies.ts';
+import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';
+import type {End} from '../../../src/daemon/sync/ports.ts';
+import {createRegistry, type DriverRegistry} from '../../../src/drivers/registry.ts';
+import type {Grounds} from '../../../src/failover/grounds.ts';
+import type {StepOutcome} from '../../../src/failover/types.ts';
+import {nodeName} from '../../../src/kernel/ids.ts';
+import type {ReasonCode} from '../../../src/kernel/reasons.ts';
+import {accept} from '../../config/support.ts';
+
+const names = ['node1', 'node2', 'node3'];
+
+export class FolderRig {
+  readonly base = mkdtempSync(join(tmpdir(), 'ha-folders-'));
+  /** The nodes that are off, and those whose daemon knows nothing of origins, like version 0.2. */
+  off: readonly string[] = ['node3'];
+  older: readonly string[] = [];
+  /** Lines for the section, and after it. `HOME` stands for the node's folder. */
+  keys = 'target = nodes';
+  sites = 'nodes = node1 node2 node3';
+  #owner: string | null = null;
+  #epoch = 0;
+  #reason: ReasonCode | null = null;
+  readonly #nodes = new Map<string, {copies: DataCopies; registry: DriverRegistry}>();
+
+  constructor() {
+    for (const name of names) {
+      for (const kind of ['data', 'state'])
+        mkdirSync(join(this.base, kind, name), {recursive: true});
+    }
+    const shell = `#!/bin/sh
+      node=$1; shift; [ ! -e ${this.base}/closed ] || exit 255
+      exec $(echo "$@" | sed "s,/data/node.,/data/$node,")\n`;
+    writeFileSync(join(this.base, 'shell'), shell, {mode: 0o755});
+  }
+
+  folder = (node: string): string => join(this.base, 'data', node);
+
+  write(node: string, files: Readonly<Record<string, string>>): void {
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(this.folder(node), name)), {recursive: true});
+      writeFileSync(join(this.folder(node), name), text);
+    }
+  }
+
+  files(node: string): Record<string, string> {
+    const all = readdirSync(this.folder(node), {recursive: true, withFileTypes: true});
+    const paths = all.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
+    const nameOf = (path: string): string => path.slice(this.folder(node).length + 1);
+    return Object.fromEntries(paths.map((path) => [nameOf(path), readFileSync(path, 'utf8')]));
+  }
+
+  setSsh(state: 'open' | 'closed'): void {
+    if (state === 'closed') writeFileSync(join(this.base, 'closed'), '');
+    else rmSync(join(this.base, 'closed'));
+  }
+
+  async start(node: string, grounds: Grounds = {}): Promise<StepOutcome['kind']> {
+    this.#epoch += 1;
+    const {kind} = await this.#act(node, 'start', grounds);
+    if (kind !== 'done') return kind;
+    this.#owner = node;
+    for (const name of names) if (!this.off.includes(name)) await (await this.#of(name)).noteUse();
+    return kind;
+  }
+
+  async stop(node: string, reason: ReasonCode, grounds: Grounds = {}): Promise<string> {
+    [this.#owner, this.#reason] = [null, reason];
+    return (await this.#act(node, 'stop', grounds)).kind;
+  }
+
+  /** The active node fails, `node` takes over, and the other one comes back. */
+  async takeOver(node: string): Promise<void> {
+    const failed = this.#owner!;
+    await this.reboot(failed);
+    this.#owner = null;
+    const kind = await this.start(node, {gone: [nodeName(failed)]});
+    if (kind !== 'done') throw new Error(`${node} did not take over`);
+  }
+
+  /** The next daemon knows only what is in the state directory, without the file `lost`. */
+  async reboot(node: string, lost?: string): Promise<void> {
+    await this.#nodes.get(node)?.copies.close();
+    this.#nodes.delete(node);
+    if (lost !== undefined) rmSync(join(this.base, 'state', node, lost));
+  }
+
+  async sync(how: 'update' | 'list' | 'force' = 'update'): Promise<End> {
+    const copies = await this.#of(this.#owner!);
+    const verb = how === 'update' ? how : 'resync';
+    return copies.run(copies.all()[0]!, verb, {dryRun: how === 'list', force: how === 'force'});
+  }
+
+  /** The refusals on a node's status, and the remedies of their alarms. */
+  async refusals(node: string): Promise<readonly string[]> {
+    const views = (await this.#of(node)).views();
+    const kinds = views.flatMap(({lags = []}) => lags.flatMap(({refusal}) => refusal ?? []));
+    const alarms = lateCopies(views).filter(({code}) => code === 'COPY_REFUSED');
+    return [...kinds, ...alarms.map(({remedies}) => remedies[0]!)];
+  }
+
+  /** Asks a node as a sender of version 0.2 does. */
+  async askAsOlder(node: string, sender: string): Promise<number> {
+    const copies = await this.#of(node);
+    const {service, resource} = copies.all()[0]!;
+    const base = {v: 1, id: 0, node: null, actor: '', service: service.name} as const;
+    const question = {...base, op: 'copy-ready', rid: resource.rid} as const;
+    return (await copies.answer(question, nodeName(sender))).exit;
+  }
+
+  async remove(): Promise<void> {
+    for (const name of names) await this.reboot(name);
+    rmSync(this.base, {recursive: true, force: true});
+  }
+
+  async #act(node: string, action: 'start' | 'stop', grounds: Grounds): Promise<StepOutcome> {
+    const {service} = (await this.#of(node)).all()[0]!;
+    const resource = service.resources.find(({type}) => type === 'fs.handover')!;
+    const {signal} = new AbortController();
+    const context = {service, epoch: this.#epoch, deadlineMs: 60_000, signal, log: () => undefined};
+    const driver = this.#nodes.get(node)!.registry.driverFor(resource);
+    return driver[action](resource, {...context, ...grounds});
+  }
+
+  async #of(name: string): Promise<DataCopies> {
+    const known = this.#nodes.get(name);
+    if (known !== undefined) return known.copies;
+    const [node, home] = [nodeName(name), this.folder(name)];
+    const text =
+      `[DEFAULT]\n${this.sites}\n[app#1]\nstart = /bin/true\n[sync#1]\nsrc = HOME/\n` +
+      `dst = HOME\noptions = -q -e ${this.base}/shell\n${this.keys}\n`;
+    const cluster = '[cluster]\nnodes = node1 node2 node3\n[hb#1]\ntype = multicast\niface = e0\n';
+    const config = accept({'cluster.conf': cluster, 'web.conf': text.replaceAll('HOME', home)});
+    const registry = createRegistry({node, folders: () => copies});
+    const copies: DataCopies = new DataCopies({
+      ...registry,
+      node,
+      directory: this.base,
+      state: join(this.base, 'state', name),
+      wallMs: () => Date.now(),
+      config: () => config,
+      mayRun: () => this.#owner === name,
+      isUp: () => this.#owner === name,
+      ownerOf: () => (this.#owner === null ? null : nodeName(this.#owner)),
+      epochOf: () => this.#epoch,
+      reasonOf: () => this.#reason,
+      heardNodes: () => names.filter((one) => !this.off.includes(one)).map((one) => nodeName(one)),
+      startedEpoch: () => (this.#owner === null ? 0 : this.#epoch),
+      peer: (other) => (this.off.includes(other) ? null : this.#client(name, other)),
+      reload: async () => ({exit: 0, text: ''}),
+      log: () => undefined,
+      news: {take: () => undefined},
+      look: async () => ({state: 'up', partial: false, verifiable: true, resources: []}),
+    });
+    this.#nodes.set(name, {copies, registry});
+    await copies.load();
+    return copies;
+  }
+
+  #client(from: string, to: string): PeerClient {
+    const answer = async (asked: Request): Promise<End & {readonly data: unknown}> => {
+      const copies = await this.#of(to);
+      const sender = nodeName(from);
+      if (asked.op === 'copy-ready' || asked.op === 'copy-done')
+        return copies.answer(asked, sender);
+      if (asked.op !== 'copy-folder' || this.older.includes(to)) {
+        return {exit: 2, text: 'unknown op', data: null};
+      }
+      const step = 'dst' in asked.step ? {...asked.step, dst: this.folder(to)} : asked.step;
+      return copies.answer({...asked, step}, sender);
+    };
+    const request = (asked: Request, listener: (reply: Reply) => void): void =>
+      void answer(asked).then((end) => listener({kind: 'end', ...end}));
+    return {request} as unknown as PeerClient;
+  }
+}

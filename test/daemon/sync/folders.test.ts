@@ -1,0 +1,237 @@
+/** Copied folders know their origin, and move with their service. */
+
+import {existsSync, mkdirSync, renameSync, rmSync} from 'node:fs';
+import {join} from 'node:path';
+import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {exitCodes} from '../../../src/kernel/exit-codes.ts';
+import {nodeName} from '../../../src/kernel/ids.ts';
+import {FolderRig} from './folder-rig.ts';
+
+const {done, unsafe} = exitCodes;
+const hasRsync = existsSync('/usr/bin/rsync');
+const first = {'a': 'one', 'sub/b': 'two'};
+const foreign = ['foreign-data', 'ha sync resync web --rid sync#1 --dry-run'];
+let rig: FolderRig;
+
+beforeEach(() => {
+  rig = new FolderRig();
+  rig.sites = 'nodes = node1 node2';
+  rig.write('node1', first);
+});
+afterEach(() => rig.remove());
+
+const sync = async (): Promise<number> => (await rig.sync()).exit;
+
+async function copied(): Promise<void> {
+  await rig.start('node1');
+  expect(await sync()).toBe(done);
+  expect(rig.files('node2')).toEqual(first);
+}
+
+describe.skipIf(!hasRsync)('a copy of folders', {timeout: 60_000}, () => {
+  test('replaces and deletes what it has brought, also after both daemons restart', async () => {
+    await copied();
+    await rig.reboot('node1');
+    await rig.reboot('node2');
+    rmSync(join(rig.folder('node1'), 'sub'), {recursive: true});
+    rig.write('node1', {a: 'another'});
+    expect(await sync()).toBe(done);
+    expect(rig.files('node2')).toEqual({a: 'another'});
+  });
+
+  test.each([{}, {skeleton: 'x'}])('spares the original after a takeover on %o', async (own) => {
+    await rig.start('node1');
+    await rig.takeOver('node2');
+    rig.write('node2', own);
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node1')).toEqual(first);
+    expect([await rig.refusals('node1'), await rig.refusals('node2')]).toEqual([foreign, foreign]);
+  });
+
+  test('spares what only the failed node has, lists it, and discards it by force', async () => {
+    await copied();
+    rig.write('node1', {late: 'never copied'});
+    await rig.takeOver('node2');
+    rig.write('node2', {a: 'from node2'});
+    expect(await sync()).toBe(unsafe);
+    const listed = await rig.sync('list');
+    expect(listed.exit).toBe(done);
+    expect(listed.text.match(/^ {4}.*/gm)).toEqual(['    late']);
+    expect(rig.files('node1')).toEqual({...first, late: 'never copied'});
+    expect((await rig.sync('force')).exit).toBe(done);
+    expect(rig.files('node1')).toEqual(rig.files('node2'));
+    expect([await rig.refusals('node1'), await rig.refusals('node2')]).toEqual([[], []]);
+  });
+
+  test('goes back by itself to a failed node that has nothing of its own', async () => {
+    await copied();
+    await rig.takeOver('node2');
+    rig.write('node2', {a: 'from node2'});
+    expect(await sync()).toBe(done);
+    expect(rig.files('node1')).toEqual({...first, a: 'from node2'});
+  });
+
+  test('spares a third node that has a newer copy than the one that took over', async () => {
+    [rig.sites, rig.keys] = ['nodes = node1 node2\ndrpnodes = node3', 'target = nodes drpnodes'];
+    rig.off = [];
+    await copied();
+    rig.off = ['node2'];
+    rig.write('node1', {late: 'not on node2'});
+    await sync();
+    rig.off = [];
+    await rig.takeOver('node2');
+    expect(await sync()).toBe(unsafe);
+    for (const node of ['node1', 'node3']) expect(rig.files(node)).toHaveProperty('late');
+  });
+
+  test.each([
+    ['a new file', {mine: 'x'}],
+    ['a changed file', {a: 'edited'}],
+    ['a file with an odd name', {'sub/ ü|\n\\#101\\': 'x'}],
+    ['a folder in the place of a new file', {'next/mine': 'x'}],
+  ])('spares %s that an operator has put on the receiver', async (_title, mine) => {
+    await copied();
+    rig.write('node2', mine);
+    rig.write('node1', {next: 'x'});
+    expect(await sync()).toBe(unsafe);
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toEqual({...first, ...mine});
+  });
+
+  test('spares another folder that was put in the place of the copy', async () => {
+    rig.write('node3', {older: 'than the copy'});
+    await copied();
+    rmSync(rig.folder('node2'), {recursive: true});
+    renameSync(rig.folder('node3'), rig.folder('node2'));
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toEqual({older: 'than the copy'});
+  });
+
+  test('does not run from a source that is missing or empty', async () => {
+    await copied();
+    rmSync(rig.folder('node1'), {recursive: true});
+    expect(await sync()).toBe(unsafe);
+    expect((await rig.sync('force')).exit).toBe(unsafe);
+    expect(await rig.refusals('node1')).toEqual(['no-source', 'ha sync update web --rid sync#1']);
+    mkdirSync(rig.folder('node1'));
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toEqual(first);
+  });
+
+  test('does not run from a node that was installed anew', async () => {
+    await copied();
+    await rig.reboot('node1', 'folders.json');
+    rmSync(join(rig.folder('node1'), 'a'));
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toEqual(first);
+  });
+});
+
+describe.skipIf(!hasRsync)('copies that version 0.2 has made', {timeout: 60_000}, () => {
+  /** Leaves what version 0.2 leaves: the times of the transfers, and no origins. */
+  async function upgraded(): Promise<void> {
+    await copied();
+    for (const node of ['node1', 'node2']) await rig.reboot(node, 'folders.json');
+  }
+
+  test.each(['node1', 'node2'])('go on from %s', async (node) => {
+    await upgraded();
+    if (node === 'node2') await rig.takeOver(node);
+    rig.write(node, {a: 'another'});
+    expect(await sync()).toBe(done);
+    expect(rig.files('node2')).toEqual(rig.files('node1'));
+  });
+
+  test('do not cover what was written after the last of them', async () => {
+    await upgraded();
+    rig.write('node1', {late: 'never copied'});
+    await rig.takeOver('node2');
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node1')).toHaveProperty('late');
+  });
+
+  test('go on to a node of that version, until the service has run there', async () => {
+    rig.older = ['node2'];
+    await copied();
+    rig.write('node1', {a: 'another'});
+    expect(await sync()).toBe(done);
+    await rig.takeOver('node2');
+    rig.write('node2', {late: 'never copied'});
+    await rig.takeOver('node1');
+    await rig.reboot('node2', 'folders.json');
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toHaveProperty('late');
+  });
+
+  test('are not taken from a node of that version while this one has data of its own', async () => {
+    await rig.start('node1');
+    expect(await rig.askAsOlder('node2', 'node1')).toBe(done);
+    await rig.takeOver('node2');
+    expect(await rig.askAsOlder('node1', 'node2')).toBe(unsafe);
+  });
+});
+
+describe.skipIf(!hasRsync)('a move of a service with copied folders', {timeout: 60_000}, () => {
+  const planned = ['operator-order', 'node-drained', 'shutdown'] as const;
+
+  test.each([...planned, 'resource-failed'] as const)('brings all (%s)', async (reason) => {
+    await copied();
+    rig.write('node1', {late: 'x'});
+    expect(await rig.stop('node1', reason)).toBe('done');
+    expect(await rig.start('node2')).toBe('done');
+    expect(rig.files('node2')).toEqual({...first, late: 'x'});
+    rmSync(join(rig.folder('node2'), 'late'));
+    await rig.stop('node2', reason);
+    expect(await rig.start('node1')).toBe('done');
+    expect(rig.files('node1')).toEqual(first);
+  });
+
+  test.each(planned)('is refused if the last transfer fails (%s)', async (reason) => {
+    await copied();
+    rig.setSsh('closed');
+    expect(await rig.stop('node1', reason)).toBe('done');
+    const gone = reason === 'shutdown' ? [nodeName('node1')] : [];
+    expect(await rig.start('node2', {gone})).toBe('failed');
+    expect(await rig.start('node1')).toBe('done');
+    expect(await rig.refusals('node1')).toContain('last-failed');
+    // The refused move does not stand in the way of a later takeover.
+    await rig.takeOver('node2');
+  });
+
+  test('is refused to a node that was off at the stop, unless it is forced', async () => {
+    await copied();
+    rig.off = ['node2'];
+    await rig.stop('node1', 'operator-order');
+    rig.off = [];
+    expect(await rig.start('node2')).toBe('failed');
+    expect(await rig.start('node2', {forced: true})).toBe('done');
+  });
+
+  test('is not held up by the transfer if the service has failed', async () => {
+    await copied();
+    rig.setSsh('closed');
+    await rig.stop('node1', 'resource-failed');
+    expect(await rig.start('node2')).toBe('done');
+  });
+
+  test('within the main site is not held up by the copy for the disaster site', async () => {
+    [rig.sites, rig.keys] = ['nodes = node1 node2\ndrpnodes = node3', 'target = drpnodes'];
+    rig.off = [];
+    await rig.start('node1');
+    rig.setSsh('closed');
+    await rig.stop('node1', 'operator-order');
+    expect(await rig.start('node3')).toBe('failed');
+    expect(await rig.start('node2')).toBe('done');
+  });
+
+  test.each([
+    ['after a lost lease', 'node1', 'lease-lost', {}],
+    ['while a writer is left', 'node1', 'operator-order', {stillRuns: true}],
+    ['from a passive node', 'node2', 'operator-order', {}],
+  ] as const)('sends nothing %s', async (_title, node, reason, grounds) => {
+    await copied();
+    rig.write(node, {late: 'x'});
+    expect(await rig.stop(node, reason, grounds)).toBe('done');
+    expect(rig.files(node === 'node1' ? 'node2' : 'node1')).toEqual(first);
+  });
+});
