@@ -115,6 +115,18 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(kept).toBe('mine\n');
   });
 
+  test('never deletes what a failed node had not sent, and keeps no other old one', async () => {
+    await drive('node1', 1, [...start, 'copy sync#1 node2']);
+    await pair.at('node1', 'echo two >>srv/web/file');
+    await drive('node2', 2, start, {forced: true});
+    await drive('node2', 2, stop);
+    for (const epoch of [3, 5, 7]) {
+      expect(await drive('node1', epoch, [...start, ...stop])).toMatchObject({kind: 'done'});
+      if (epoch < 7) await drive('node2', epoch + 1, [...start, ...stop]);
+    }
+    expect(await pair.at('node1', 'cat .ha/web.sync.1/former.e*/file')).toBe('one\ntwo\n');
+  });
+
   test('is not final if a part of the service may still write', async () => {
     await drive('node1', 1, start);
     const handed = await drive('node1', 1, stop, {stillRuns: true});

@@ -126,7 +126,7 @@ async function takeUp(job: BtrfsJob, store: Store, copy: CopyPoint | null): Prom
 
 /**
  * Creates the service's subvolume from a received snapshot. The old subvolume is kept as `former`
- * until the next call.
+ * until the next call, or for good if it has anything that exists only there.
  */
 async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<string | null> {
   const {top, folder, subvolumes} = store;
@@ -135,11 +135,17 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
   const made = ['btrfs', 'subvolume', 'snapshot', `${top}/${copy.path}`, `${top}/${fresh}`];
   const parent = `${top}/${path}`.replace(/\/[^/]*$/, '');
   const isThere = subvolumes.has(path);
-  const hasOthers = [...subvolumes].some((one) => one.startsWith(`${former}/`));
+  const hasOthers =
+    (store.isFormerUnsent && subvolumes.has(former)) ||
+    [...subvolumes].some((one) => one.startsWith(`${former}/`));
+  const isSent = [...store.common].some((name) => name.endsWith(`.e${store.run}.final`));
+  const link = `${top}/${folder}/unsent`;
+  const mark = isSent ? ['rm', '-f', link] : ['ln', '-sfn', 'former', link];
   return (
     (isThere && hasOthers ? await keepForeign(job, store, former) : null) ??
     (await drop(job, null, store, isThere && !hasOthers ? [fresh, former] : [fresh])) ??
     (await order(job, null, made)) ??
+    (isThere ? await order(job, null, mark) : null) ??
     (isThere ? await order(job, null, ['mv', '-T', `${top}/${path}`, `${top}/${former}`]) : null) ??
     (await order(job, null, ['mkdir', '-p', parent])) ??
     (await order(job, null, ['mv', '-T', `${top}/${fresh}`, `${top}/${path}`]))
@@ -147,9 +153,9 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
 }
 
 /**
- * Keeps the subvolume `former` under a new name instead of deleting it, because it contains
- * subvolumes of other programs, such as snapper's snapshots. Returns an error message, or null on
- * success.
+ * Keeps the subvolume `former` under a new name instead of deleting it, because it contains writes
+ * that were never sent, or subvolumes of other programs, such as snapper's snapshots. Returns an
+ * error message, or null on success.
  */
 async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise<string | null> {
   const {top, subvolumes} = store;
@@ -162,7 +168,7 @@ async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise
   if (fault !== null) return fault;
   job.context.log(
     `${top}/${free} is an old version of ${job.resource.src.path}. It was not deleted, because ` +
-      'it contains other subvolumes. When you no longer need those subvolumes, ' +
+      'it may have files or subvolumes that exist only there. When you no longer need them, ' +
       'delete the old version by hand',
   );
   return null;

@@ -56,6 +56,8 @@ export interface Store {
    * `to.NODE`). These snapshots are kept, as the base for the next incremental transfer.
    */
   readonly common: ReadonlySet<string>;
+  /** True if `former` may have data that no other node has received (from the link `unsent`). */
+  readonly isFormerUnsent: boolean;
 }
 
 const whole = '.whole';
@@ -118,19 +120,23 @@ export async function lookAt(
     return sentence({program: 'find', result: links, deadlineMs});
   }
   const {subvolumes, points} = readSubvolumes(list.stdout, folder);
-  const {run, common} = readLinks(links.stdout);
+  const {run, ...rest} = readLinks(links.stdout);
   // A start records its epoch in the symlink named `run`. If replication was configured while the
   // service was already running, this symlink can be missing. In that case, use the epoch of the
   // last snapshot that the node has taken itself.
   const sent = points.findLast(({isReceived}) => !isReceived);
-  return {top: mountPoint, folder, subvolumes, points, run: run ?? sent?.epoch ?? null, common};
+  return {top: mountPoint, folder, subvolumes, points, run: run ?? sent?.epoch ?? null, ...rest};
 }
 
-function readLinks(text: string): Pick<Store, 'run' | 'common'> {
+function readLinks(text: string): Pick<Store, 'run' | 'common' | 'isFormerUnsent'> {
   const links = text.split('\n').map((line) => line.split(' '));
   const run = links.find(([name]) => name === 'run')?.[1] ?? '';
   const sent = links.flatMap(([name = '', to = '']) => (name.startsWith('to.') ? [to] : []));
-  return {run: /^\d{1,15}$/.test(run) ? Number(run) : null, common: new Set(sent)};
+  return {
+    run: /^\d{1,15}$/.test(run) ? Number(run) : null,
+    common: new Set(sent),
+    isFormerUnsent: links.some(([name]) => name === 'unsent'),
+  };
 }
 
 function readSubvolumes(text: string, folder: string): Pick<Store, 'subvolumes' | 'points'> {
