@@ -61,13 +61,13 @@ describe('the hand-over of copied folders', () => {
     '[sync#1]\nsrc = /srv/web/\ndst = /srv/web\ntarget = nodes\n';
   const service = () => accept({'cluster.conf': twoLinks, 'web.conf': text}).services[0]!;
 
-  it('stops after all that writes, and before the file systems', () => {
+  test('stops after all that writes, and before the file systems', () => {
     const plan = buildPlan(service(), {kind: 'stop', epoch: 1, count: 0});
     const rids = plan.ok ? plan.value.steps.map(({rid}) => rid) : [];
     expect(rids).toEqual(['sync#1', 'app#1', 'share#1', 'sync#1src', 'fs#1']);
   });
 
-  it('leaves the checksum as version 0.2 computes it', () => {
+  test('leaves the checksum as version 0.2 computes it', () => {
     expect(service().digest).toBe('e30dd8a70e495b29');
   });
 });
