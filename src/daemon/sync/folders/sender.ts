@@ -150,7 +150,7 @@ export class FolderSender {
     let opening = open();
     const unopened = await opening;
     if (unopened !== null) return {kind: 'failed', detail: unopened, durationMs: 0};
-    const timer = setInterval(() => (opening = open()), openEveryMs);
+    const timer = setInterval(() => void (opening = open()), openEveryMs);
     const outcome = await work().finally(() => clearInterval(timer));
     await opening;
     if (outcome.kind === 'unknown') {
