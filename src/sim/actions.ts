@@ -7,6 +7,8 @@
 import type {ArbiterMode} from './arbiter.ts';
 import type {BmcMode} from './bmc.ts';
 import type {PathMode} from './disk.ts';
+import {formatEdit} from './files.ts';
+import type {Edit} from './files.ts';
 import type {Version} from './other-version.ts';
 import type {ProbeMode, ScriptMode} from './resource.ts';
 import type {SkewKind} from './skew.ts';
@@ -95,9 +97,32 @@ export type Action =
   | {readonly verb: 'inject'; readonly kind: ForgeryKind; readonly node: string}
   | {readonly verb: 'skew'; readonly node: string; readonly kind: SkewKind}
   | {readonly verb: 'unskew'; readonly node: string}
-  | {readonly verb: 'ha'; readonly node: string; readonly command: string}
+  | Maintenance
+  /**
+   * A command of the operator. `ha` gives it to the engine of one node. `ha-all` gives it to each
+   * node that this node hears, as a daemon does with `stop`, `freeze` and `unfreeze`.
+   */
+  | {readonly verb: 'ha' | 'ha-all'; readonly node: string; readonly command: string}
   /** Repairs everything, and switches everything on. */
   | {readonly verb: 'repair-all'};
+
+/** What an operator does to the files and machines of the cluster. */
+export type Maintenance =
+  /** Edits the newest files of the cluster, and reloads them on this node alone. */
+  | {readonly verb: 'edit'; readonly node: string; readonly edit: Edit}
+  /**
+   * `reload`: the node gets the newest files, and reloads them. `reinstall`: a node without power
+   * gets an empty state directory and the newest files. `copy-disks`: the node continues on copies
+   * of the shared disks, as after a move of its machine to other storage.
+   */
+  | {readonly verb: 'reload' | 'reinstall' | 'copy-disks'; readonly node: string}
+  /** A node without power gets the state directory and the files that it had `ageMs` ago. */
+  | {readonly verb: 'restore'; readonly node: string; readonly ageMs: number}
+  /**
+   * `clone` boots a copy of the machine, with copies of its state and its shared disks. The clone
+   * ends by a clean shutdown or by a loss of power.
+   */
+  | {readonly verb: 'clone' | 'clone-leaves' | 'clone-crashes'; readonly node: string};
 
 export const pingModes = ['ok', 'none'] as const;
 export type PingMode = (typeof pingModes)[number];
@@ -149,7 +174,10 @@ export function formatAction(action: Action): string {
     case 'load':
       return `load ${action.node} ${action.average}`;
     case 'state-back':
-      return `state-back ${action.node} ${action.ageMs}`;
+    case 'restore':
+      return `${action.verb} ${action.node} ${action.ageMs}`;
+    case 'edit':
+      return `edit ${action.node} ${formatEdit(action.edit)}`;
     case 'speaks':
       return `speaks ${action.node} ${action.version}`;
     case 'skew':
@@ -168,7 +196,8 @@ export function formatAction(action: Action): string {
     case 'inject':
       return `inject ${action.kind} ${action.node}`;
     case 'ha':
-      return `ha ${action.node} ${action.command}`;
+    case 'ha-all':
+      return `${action.verb} ${action.node} ${action.command}`;
     case 'repair-all':
       return action.verb;
     default:

@@ -9,7 +9,8 @@ import {createEngine, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../engine/state/types.ts';
 import {isPlacedByLoad} from '../config/placement.ts';
-import type {LinkId} from '../kernel/ids.ts';
+import type {ServiceConfig} from '../config/types.ts';
+import type {LinkId, ServiceName} from '../kernel/ids.ts';
 import {SimLeftovers} from './leftovers.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import {Roughness} from './rough.ts';
@@ -102,6 +103,10 @@ export class Daemon implements ShellProcess {
   /** The lengths of the daemon's queues. */
   get queueSizes(): {readonly batches: number; readonly plans: number} {
     return {batches: this.#executor.waitingCount, plans: this.#shell.runner.planCount};
+  }
+
+  service(name: ServiceName): ServiceConfig | undefined {
+    return this.engine.byName.get(name)?.config;
   }
 
   nowMs(): number {
@@ -270,7 +275,7 @@ export class Daemon implements ShellProcess {
     this.#executor.submit(effects, done);
     for (const effect of effects) {
       if (effect.type !== 'run-plan') continue;
-      const service = this.#ports.config.services.find((one) => one.name === effect.plan.service);
+      const service = this.service(effect.plan.service);
       if (service !== undefined) this.#shell.runner.lookAhead(effect.plan, service);
     }
   }

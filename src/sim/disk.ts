@@ -26,7 +26,12 @@ export interface SlotImage {
   readonly writtenMs: number | null;
 }
 
+/** The slots on one volume. Nodes that believe they share a disk may use different volumes. */
+type Volume = Map<NodeName, SlotImage>;
+
 interface Path {
+  volume: Volume;
+  isCopy: boolean;
   mode: PathMode;
   /** True if the next write will be incomplete. */
   tearsNext: boolean;
@@ -39,9 +44,10 @@ export class SharedDisk {
   readonly chance: Chance;
   readonly #clock: VirtualClock;
   readonly #chance: Chance;
-  readonly #slots = new Map<NodeName, SlotImage>();
+  /** The volumes that the files have named, by `Files.disks`. */
+  readonly #volumes = new Map<number, Volume>();
   readonly #paths = new Map<NodeName, Path>();
-  readonly #images: {readonly atMs: number; readonly slots: Map<NodeName, SlotImage>}[] = [];
+  readonly #images: {readonly atMs: number; readonly slots: Volume}[] = [];
 
   constructor(config: DiskConfig, clock: VirtualClock, chance: Chance) {
     this.config = config;
@@ -49,12 +55,24 @@ export class SharedDisk {
     this.#chance = chance;
     this.chance = chance.fork();
     for (const node of config.device.keys()) {
-      this.#slots.set(node, {
-        bytes: new Uint8Array(config.slotBlocks * recordBytes),
-        writtenMs: null,
-      });
-      this.#paths.set(node, {mode: 'ok', tearsNext: false, held: []});
+      const volume = this.#volume(0);
+      this.#paths.set(node, {volume, isCopy: false, mode: 'ok', tearsNext: false, held: []});
     }
+  }
+
+  /** From now on the node uses the volume with this number. */
+  attach(node: NodeName, number: number): void {
+    Object.assign(this.#path(node), {volume: this.#volume(number), isCopy: false});
+  }
+
+  /** From now on the node uses a copy of what it sees on `source`. No other node sees the copy. */
+  attachCopy(node: NodeName, source: SharedDisk = this): void {
+    Object.assign(this.#path(node), {volume: new Map(source.#path(node).volume), isCopy: true});
+  }
+
+  /** True if the node uses a copy, and not the volume that its files name. */
+  isCopy(node: NodeName): boolean {
+    return this.#path(node).isCopy;
   }
 
   mode(node: NodeName): PathMode {
@@ -77,11 +95,11 @@ export class SharedDisk {
     const dueMs = this.#clock.nowMs() - ageMs;
     const image = this.#images.findLast((one) => one.atMs <= dueMs) ?? this.#images[0];
     if (image === undefined) return;
-    for (const [node, {bytes}] of image.slots) this.#slots.set(node, {bytes, writtenMs: null});
+    for (const [node, {bytes}] of image.slots) this.#volume(0).set(node, {bytes, writtenMs: null});
   }
 
-  slot(node: NodeName): SlotImage {
-    return this.#slots.get(node)!;
+  slot(node: NodeName, reader: NodeName): SlotImage {
+    return this.#path(reader).volume.get(node)!;
   }
 
   /**
@@ -116,24 +134,33 @@ export class SharedDisk {
     const path = this.#path(node);
     this.#keepImage();
     if (!path.tearsNext) {
-      this.#slots.set(node, {bytes, writtenMs: this.#clock.nowMs()});
+      path.volume.set(node, {bytes, writtenMs: this.#clock.nowMs()});
       return;
     }
     path.tearsNext = false;
-    const torn = Uint8Array.from(this.slot(node).bytes);
+    const torn = Uint8Array.from(this.slot(node, node).bytes);
     torn.set(bytes.subarray(0, this.#chance.between(1, bytes.length - 1)));
     // A slot holds two records, and the heartbeat is the first. So a partial write still shows that
     // the node is alive, provided that the first record was written completely.
     const isAlive = torn.subarray(0, recordBytes).every((byte, at) => byte === bytes[at]);
-    this.#slots.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
+    path.volume.set(node, {bytes: torn, writtenMs: isAlive ? this.#clock.nowMs() : null});
   }
 
   #keepImage(): void {
     const atMs = this.#clock.nowMs();
     const last = this.#images.at(-1);
     if (last !== undefined && atMs - last.atMs < this.config.renewMs) return;
-    this.#images.push({atMs, slots: new Map(this.#slots)});
+    this.#images.push({atMs, slots: new Map(this.#volume(0))});
     if (this.#images.length > imagesMax) this.#images.shift();
+  }
+
+  #volume(number: number): Volume {
+    const {device, slotBlocks} = this.config;
+    const empty = {bytes: new Uint8Array(slotBlocks * recordBytes), writtenMs: null};
+    const volume =
+      this.#volumes.get(number) ?? new Map([...device.keys()].map((node) => [node, empty]));
+    this.#volumes.set(number, volume);
+    return volume;
   }
 
   #path(node: NodeName): Path {

@@ -1,7 +1,10 @@
 import {at} from '../heartbeat/layout.ts';
 
-/** An upper bound for the number of heartbeats that one daemon creates in a simulation. */
-const framesMax = 2 ** 26;
+/**
+ * An upper bound for the number of heartbeats that one daemon creates in a simulation. Multiplied
+ * by an incarnation, which is a date in seconds, it must still be an exact number.
+ */
+const framesMax = 2 ** 21;
 
 /**
  * Returns a number by which the heartbeats of one sender can be sorted in order of creation. They

@@ -15,7 +15,10 @@ import {SimWatchdog, type WatchdogKind} from './watchdog.ts';
 
 export interface MachineOptions {
   readonly node: NodeName;
+  readonly isClone: boolean;
   readonly config: ClusterConfig;
+  /** The name that a service has in `config`. A renamed service keeps its resources. */
+  readonly firstName: (service: ServiceName) => ServiceName;
   readonly clock: VirtualClock;
   readonly chance: Chance;
   /** The speed of the clock: 1.0005 is too fast by 500 ppm. */
@@ -31,6 +34,8 @@ export interface MachineOptions {
 
 export class Machine {
   readonly node: NodeName;
+  /** True for a copy of the node's machine. */
+  readonly isClone: boolean;
   readonly storage: StateDirectory;
   /** The difference between the date of this machine and the correct date, ms. */
   dateOffMs = 0;
@@ -42,6 +47,7 @@ export class Machine {
   readonly watchdog: SimWatchdog;
   readonly #clock: VirtualClock;
   readonly #chance: Chance;
+  readonly #firstName: (service: ServiceName) => ServiceName;
   readonly #resources = new Map<string, Resource>();
   readonly #services: ReadonlyMap<ServiceName, readonly Resource[]>;
   #rate: number;
@@ -58,6 +64,8 @@ export class Machine {
   constructor(options: MachineOptions) {
     const {node, config, clock, chance, rate} = options;
     this.node = node;
+    this.isClone = options.isClone;
+    this.#firstName = options.firstName;
     this.#rate = rate;
     this.#clock = clock;
     this.#chance = chance;
@@ -92,7 +100,7 @@ export class Machine {
   }
 
   get bootId(): string {
-    return `${this.node}-boot-${this.#bootCount}`;
+    return `${this.node}${this.isClone ? '-clone' : ''}-boot-${this.#bootCount}`;
   }
 
   /** The monotonic clock since the last boot, ms. */
@@ -134,11 +142,11 @@ export class Machine {
   }
 
   resource(service: ServiceName, rid: ResourceId): Resource {
-    return this.#resources.get(`${service}/${rid}`)!;
+    return this.#resources.get(`${this.#firstName(service)}/${rid}`)!;
   }
 
   resourcesOf(service: ServiceName): readonly Resource[] {
-    return this.#services.get(service) ?? [];
+    return this.#services.get(this.#firstName(service)) ?? [];
   }
 
   /** True if any resource of the service runs here. */

@@ -17,10 +17,19 @@ export interface PathState {
   jitterMs: number;
 }
 
+/** The machine that sent a packet. */
+export interface Sender {
+  readonly node: NodeName;
+  /** True for a clone of the node. It shares the node's paths. */
+  readonly isClone: boolean;
+  /** See `Files.ports`. */
+  readonly ports: number;
+}
+
 /** A packet as it was on the wire. */
 export interface Packet {
   readonly link: LinkId;
-  readonly from: NodeName;
+  readonly from: Sender;
   readonly to: NodeName;
   readonly bytes: Uint8Array;
   readonly sentMs: number;
@@ -75,9 +84,9 @@ export class Network {
     }
   }
 
-  send(link: LinkId, from: NodeName, bytes: Uint8Array): void {
+  send(link: LinkId, from: Sender, bytes: Uint8Array): void {
     const sentMs = this.#clock.nowMs();
-    for (const route of this.#routesOf(link, from)) {
+    for (const route of this.#routesOf(link, from.node)) {
       const packet = {link, from, to: route.to, bytes, sentMs};
       this.#recorded[this.#recordAt] = packet;
       this.#recordAt = (this.#recordAt + 1) % recordedMax;

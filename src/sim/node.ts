@@ -15,11 +15,12 @@ import {SimBmc} from './bmc.ts';
 import {Daemon, wallOffsetMs} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';
 import type {SharedDisk} from './disk.ts';
+import type {Files} from './files.ts';
 import {frameOrder} from './frame-order.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {MachineAction} from './machine-actions.ts';
 import {Machine} from './machine.ts';
-import type {Network, Packet} from './network.ts';
+import type {Packet, Sender} from './network.ts';
 import type {DaemonEvent, Observer} from './observer.ts';
 import {asRead, asVersion, isReadable} from './other-version.ts';
 import type {Version} from './other-version.ts';
@@ -34,8 +35,14 @@ import type {SkewKind} from './skew.ts';
 export interface NodePorts {
   readonly clock: VirtualClock;
   readonly shape: ClusterShape;
+  /** The files with which the node is installed. */
+  readonly files: Files;
+  readonly isClone: boolean;
+  /** The configuration before any edit. */
   readonly config: ClusterConfig;
-  readonly network: Network;
+  readonly firstName: (service: ServiceName) => ServiceName;
+  readonly send: (link: LinkId, from: Sender, bytes: Uint8Array) => void;
+  readonly isCut: (link: LinkId, from: NodeName, to: NodeName) => boolean;
   readonly disks: readonly SharedDisk[];
   readonly etcd: SimEtcd | null;
   readonly auth: Authenticator;
@@ -67,17 +74,24 @@ export class SimNode {
   readonly #unplugged = new Set<LinkId>();
   /** The configuration on this node, which may differ from that of the cluster. */
   #config: ClusterConfig;
+  /** The files that the node has had, oldest first. */
+  readonly #history: {readonly files: Files; readonly sinceMs: number}[];
+  #configSinceMs = -Infinity;
+  #isDiscarded = false;
   #daemon: Daemon | null = null;
 
   constructor(name: NodeName, ports: NodePorts) {
     const {clock, shape, config, chance, noise} = ports;
     this.name = name;
     this.#ports = ports;
-    this.#config = config;
+    this.#config = ports.files.config;
+    this.#history = [{files: ports.files, sinceMs: -Infinity}];
     const ppm = noise ? chance.between(-ratePpmMax, ratePpmMax) : 0;
     this.machine = new Machine({
       node: name,
+      isClone: ports.isClone,
       config,
+      firstName: ports.firstName,
       clock,
       chance: chance.fork(),
       rate: 1 + ppm / 1e6,
@@ -95,10 +109,19 @@ export class SimNode {
     return this.#daemon;
   }
 
+  get files(): Files {
+    return this.#history.at(-1)!.files;
+  }
+
+  /** The configuration on this node, and when it was last changed. */
+  get configured(): {readonly config: ClusterConfig; readonly sinceMs: number} {
+    return {config: this.#config, sinceMs: this.#configSinceMs};
+  }
+
   boot(): void {
     const {machine} = this;
     const {clock, noise} = this.#ports;
-    if (machine.powered) return;
+    if (machine.powered || this.#isDiscarded) return;
     machine.powerOn();
     const {bootId} = machine;
     this.#report('power-on');
@@ -112,6 +135,12 @@ export class SimNode {
     this.endDaemon();
     this.machine.powerOff();
     this.#report('power-off');
+  }
+
+  /** Switches the machine off for good. */
+  discard(): void {
+    this.#isDiscarded = true;
+    this.crash();
   }
 
   endDaemon(): void {
@@ -158,7 +187,8 @@ export class SimNode {
         step: ports.step,
         rough: ports.isRough() ? chance.fork() : null,
         lateness: ports.noise ? chance.fork() : null,
-        send: (link, bytes) => ports.network.send(link, name, asVersion(bytes, this.version, auth)),
+        send: (link, bytes) =>
+          ports.send(link, this.#sender(), asVersion(bytes, this.version, auth)),
         onReply: (id, answer) => ports.onReply(name, id, answer),
         onFence: () => this.#reset(),
         parallelMax: ports.shape.plans ?? plansParallelMax,
@@ -194,19 +224,39 @@ export class SimNode {
   changeState(action: MachineAction): void {
     if (this.#daemon !== null) return;
     applyToMachine(this.machine, action);
-    const {services, node: facts} = this.machine.storage.facts();
-    const observer = this.#ports.observer();
-    const nowMs = this.#ports.clock.nowMs();
-    observer.onDurable(this.name, {type: 'persist-node', facts}, nowMs);
-    for (const [service, one] of services) {
-      observer.onDurable(this.name, {type: 'persist-service', service, facts: one}, nowMs);
+    this.#tellState();
+  }
+
+  /** Installs a node that has no power anew. */
+  reinstall(files: Files): void {
+    if (this.machine.powered) return;
+    this.machine.storage.replaceBy(null);
+    this.#tellState();
+    this.install(files);
+  }
+
+  /** Restores the state and the files of a node that has no power from a backup. */
+  restore(ageMs: number): void {
+    if (this.machine.powered) return;
+    this.changeState({verb: 'state-back', node: this.name, ageMs});
+    const dueMs = this.#ports.clock.nowMs() - ageMs;
+    this.install(this.#history.findLast(({sinceMs}) => sinceMs <= dueMs)!.files);
+  }
+
+  /** Puts these files on the node, and reloads them. */
+  install(files: Files): void {
+    if (files.disks !== this.files.disks) {
+      for (const disk of this.#ports.disks) disk.attach(this.name, files.disks);
     }
+    if (files !== this.files) this.#history.push({files, sinceMs: this.#ports.clock.nowMs()});
+    this.reload(null);
   }
 
   reload(kind: SkewKind | null): void {
-    const config = kind === null ? this.#ports.config : skewed(this.#ports.config, kind);
+    const config = kind === null ? this.files.config : skewed(this.files.config, kind);
     if (this.#config.digest === config.digest) return;
     this.#config = config;
+    this.#configSinceMs = this.#ports.clock.nowMs();
     this.#daemon?.give({type: 'reload', config});
     this.#tellUnplugged();
   }
@@ -221,17 +271,35 @@ export class SimNode {
   deliver(packet: Packet): void {
     const {daemon, version} = this;
     if (daemon === null) return;
-    const {from, to, link: medium, sentMs} = packet;
+    const {from: sender, to, link: medium, sentMs} = packet;
+    const from = sender.node;
     const atMs = this.#ports.clock.nowMs();
-    if (!daemon.paused && isReadable(packet.bytes)) {
+    const observer = this.#ports.observer();
+    const isRead = !daemon.paused && isReadable(packet.bytes);
+    if (isRead) observer.onWire(sender, this.#sender(), atMs);
+    if (sender.ports !== this.files.ports) return;
+    if (isRead && from !== to) {
       const order = frameOrder(packet.bytes);
-      this.#ports.observer().onHeard({from, to, medium, sentMs, order, atMs, isNews: true});
+      observer.onHeard({from, to, medium, sentMs, order, atMs, isNews: !sender.isClone});
     }
-    daemon.receive(
-      packet.link,
-      asRead(packet.bytes, {version, engine: daemon.engine}),
-      packet.from,
-    );
+    const address = sender.isClone ? `${from}-clone` : from;
+    daemon.receive(medium, asRead(packet.bytes, {version, engine: daemon.engine}), address);
+  }
+
+  #sender(): Sender {
+    return {node: this.name, isClone: this.machine.isClone, ports: this.files.ports};
+  }
+
+  /** Tells the observers what the state directory holds after it was replaced. */
+  #tellState(): void {
+    const {services, node: facts} = this.machine.storage.facts();
+    const observer = this.#ports.observer();
+    const nowMs = this.#ports.clock.nowMs();
+    observer.onStateReplaced(this.name);
+    observer.onDurable(this.name, {type: 'persist-node', facts}, nowMs);
+    for (const [service, one] of services) {
+      observer.onDurable(this.name, {type: 'persist-service', service, facts: one}, nowMs);
+    }
   }
 
   #onSlotHeard(disk: string, news: SlotNews): void {
@@ -242,7 +310,7 @@ export class SimNode {
 
   #createBmc(): SimBmc {
     const {name, machine} = this;
-    const {clock, config, chance, network} = this.#ports;
+    const {clock, config, chance, isCut} = this.#ports;
     const link = config.links[0]?.id;
     return new SimBmc({
       clock,
@@ -251,8 +319,7 @@ export class SimNode {
       powerOff: () => this.crash(),
       powerOn: () => this.boot(),
       hasLink: (from) =>
-        link === undefined ||
-        (!network.path(link, from, name).cut && !network.path(link, name, from).cut),
+        link === undefined || (!isCut(link, from, name) && !isCut(link, name, from)),
     });
   }
 

@@ -4,6 +4,8 @@ import type {Command, Effect, Input} from '../engine/state/types.ts';
 import type {Engine} from '../engine/index.ts';
 import type {ActionPlan, FenceReport} from '../failover/types.ts';
 import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {Action} from './actions.ts';
+import type {Sender} from './network.ts';
 import type {DurableEffect} from './storage.ts';
 
 /** One turn of one engine, before its decisions are carried out. */
@@ -27,7 +29,7 @@ export interface Heard {
   readonly atMs: number;
   /**
    * True if the heartbeat is known to be fresh. False for a heartbeat that the daemon finds on its
-   * first read of a disk slot, which may be stale.
+   * first read of a disk slot, which may be stale, and for one of a clone.
    */
   readonly isNews: boolean;
 }
@@ -47,6 +49,8 @@ export interface Observer {
   onTurn?(turn: Turn): void;
   /** Like `onTurn`, but skips the turns in which the engine decided nothing (about half of all). */
   onEffects?(turn: Turn): void;
+  /** Like `onEffects`, for the engine of a clone. No other handler sees what a clone decides. */
+  onCloneEffects?(turn: Turn): void;
   /** Called before and after an engine receives a forged packet. */
   onForgery?(node: NodeName, engine: Engine, moment: 'before' | 'after'): void;
   onDurable?(node: NodeName, effect: DurableEffect, atMs: number): void;
@@ -55,6 +59,10 @@ export interface Observer {
   onTruth?(node: NodeName, service: ServiceName, atMs: number): void;
   /** A running daemon has received a real heartbeat. */
   onHeard?(heard: Heard): void;
+  /** A packet has reached a machine whose daemon runs. It is received unless the ports differ. */
+  onWire?(from: Sender, to: Sender, atMs: number): void;
+  /** The state directory of the node was damaged, emptied or restored. */
+  onStateReplaced?(node: NodeName): void;
   onDaemon?(node: NodeName, event: DaemonEvent, atMs: number): void;
   onStorage?(node: NodeName, failed: boolean, atMs: number): void;
   /**
@@ -64,7 +72,9 @@ export interface Observer {
   onFenceBegin?(node: NodeName, over: NodeName, attempt: number, atMs: number): void;
   onFenceEnd?(node: NodeName, over: NodeName, report: FenceReport, atMs: number): void;
   /** Called for each action of the run: a fault, a repair or a command. */
-  onAction?(atMs: number): void;
+  onAction?(atMs: number, action: Action): void;
   onAsked?(node: NodeName, id: number, command: Command, atMs: number): void;
+  /** Every node that got this command of `ha-all`, given at `askedMs`, has carried it out. */
+  onObeyed?(command: Command, askedMs: number): void;
   onReply?(node: NodeName, id: number, exit: number, text: string): void;
 }

@@ -7,6 +7,7 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
   const turns = observers.filter((one) => one.onTurn !== undefined);
   const speaking = observers.filter((one) => one.onEffects !== undefined);
   const heards = observers.filter((one) => one.onHeard !== undefined);
+  const wires = observers.filter((one) => one.onWire !== undefined);
   return {
     onTurn: (turn) => {
       for (const one of turns) one.onTurn!(turn);
@@ -16,6 +17,9 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     },
     onHeard: (heard) => {
       for (const one of heards) one.onHeard!(heard);
+    },
+    onWire: (from, to, atMs) => {
+      for (const one of wires) one.onWire!(from, to, atMs);
     },
     onForgery: (...news) => {
       for (const one of observers) one.onForgery?.(...news);
@@ -41,8 +45,17 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     onFenceEnd: (...news) => {
       for (const one of observers) one.onFenceEnd?.(...news);
     },
-    onAction: (atMs) => {
-      for (const one of observers) one.onAction?.(atMs);
+    onAction: (...news) => {
+      for (const one of observers) one.onAction?.(...news);
+    },
+    onCloneEffects: (...news) => {
+      for (const one of observers) one.onCloneEffects?.(...news);
+    },
+    onStateReplaced: (...news) => {
+      for (const one of observers) one.onStateReplaced?.(...news);
+    },
+    onObeyed: (...news) => {
+      for (const one of observers) one.onObeyed?.(...news);
     },
     onAsked: (...news) => {
       for (const one of observers) one.onAsked?.(...news);

@@ -1,8 +1,11 @@
 /**
- * The simulated operator, who gives commands on the nodes. The operator never lies, and confirms
- * that a node is dead or a service is stopped only when that is true.
+ * The simulated operator, who gives commands on the nodes. The operator confirms that a node is
+ * dead or a service is stopped only when that is true, unless the command has `--unchecked`.
  */
 
+import {view} from '../engine/index.ts';
+import {exitCodes} from '../kernel/exit-codes.ts';
+import type {Daemon} from './daemon.ts';
 import type {Answer, Command} from '../engine/state/types.ts';
 import {assert} from '../kernel/assert.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
@@ -15,16 +18,23 @@ interface Cluster {
   readonly clock: VirtualClock;
   readonly nodes: readonly NodeName[];
   machine(node: NodeName): {readonly powered: boolean; isActive(service: ServiceName): boolean};
+  /** True if a link works between the two nodes. */
+  connects(left: NodeName, right: NodeName): boolean;
   /** The daemon of the node. Null if none runs. */
-  daemon(node: NodeName): {command(id: number, command: Command, actor: string): void} | null;
+  daemon(node: NodeName): Daemon | null;
 }
 
-type Listener = Pick<Required<Observer>, 'onAsked' | 'onReply'>;
+type Listener = Pick<Required<Observer>, 'onAsked' | 'onReply' | 'onObeyed'>;
+
+interface Asked {
+  readonly text: string;
+  readonly onDone: () => void;
+}
 
 export class SimOperator {
   readonly #cluster: Cluster;
   readonly #observer: Listener;
-  readonly #asked = new Map<number, string>();
+  readonly #asked = new Map<number, Asked>();
   #orderCount = 0;
 
   constructor(cluster: Cluster, observer: Listener) {
@@ -32,17 +42,55 @@ export class SimOperator {
     this.#observer = observer;
   }
 
-  order(node: NodeName, text: string): void {
+  /** `onDone` is called if the command succeeds. */
+  order(node: NodeName, text: string, onDone = (): void => undefined): void {
     const command = parseCommand(text);
     assert(command !== null, `no command: ${text}`);
     const {clock} = this.#cluster;
     const daemon = this.#cluster.daemon(node);
-    if (daemon === null || !isHonest(this.#cluster, command)) return;
+    if (daemon === null) return;
+    if (!text.includes('--unchecked') && !isHonest(this.#cluster, command)) return;
     this.#orderCount += 1;
     const id = this.#orderCount;
-    this.#asked.set(id, text);
+    this.#asked.set(id, {text, onDone});
     this.#observer.onAsked(node, id, command, clock.nowMs());
     daemon.command(id, command, 'operator');
+  }
+
+  /**
+   * Gives the command to each node that `node` hears and reaches. A stop goes to the passive
+   * nodes first, so that none of them takes over.
+   */
+  orderAll(node: NodeName, text: string): void {
+    const command = parseCommand(text);
+    assert(command !== null, `no command: ${text}`);
+    const cluster = this.#cluster;
+    const daemon = cluster.daemon(node);
+    if (daemon === null || daemon.paused) return;
+    const heard = view(daemon.engine, daemon.nowMs())
+      .nodes.filter(({local, state}) => local || state === 'alive' || state === 'degraded')
+      .map(({name}) => name)
+      .filter((name) => name === node || cluster.connects(node, name));
+    const active = heard.filter(
+      (one) => command.verb === 'stop' && cluster.machine(one).isActive(command.service),
+    );
+    const passive = heard.filter((one) => !active.includes(one));
+    const askedMs = cluster.clock.nowMs();
+    this.#orderEach(passive, text, () => {
+      this.#orderEach(active, text, () => this.#observer.onObeyed(command, askedMs));
+    });
+  }
+
+  #orderEach(nodes: readonly NodeName[], text: string, onDone: () => void): void {
+    const {clock} = this.#cluster;
+    const open = new Set(nodes);
+    if (open.size === 0) onDone();
+    for (const node of nodes) {
+      this.order(node, text, () => {
+        open.delete(node);
+        if (open.size === 0) clock.at(clock.nowMs() + 1, onDone);
+      });
+    }
   }
 
   /**
@@ -52,11 +100,12 @@ export class SimOperator {
   onReply(node: NodeName, id: number, answer: Answer): void {
     const {clock} = this.#cluster;
     this.#observer.onReply(node, id, answer.exit, answer.text);
-    const text = this.#asked.get(id);
+    const asked = this.#asked.get(id);
     this.#asked.delete(id);
     const {askNode} = answer;
-    if (askNode === null || text === undefined) return;
-    clock.at(clock.nowMs() + 1, () => this.order(askNode, text));
+    if (asked === undefined) return;
+    if (askNode !== null) clock.at(clock.nowMs() + 1, () => this.order(askNode, asked.text));
+    else if (answer.exit === exitCodes.done) asked.onDone();
   }
 }
 

@@ -5,6 +5,7 @@ import type {Action} from './actions.ts';
 import {arbiterModes} from './arbiter.ts';
 import {bmcModes} from './bmc.ts';
 import {pathModes} from './disk.ts';
+import {parseEdit} from './files.ts';
 import {versions} from './other-version.ts';
 import {probeModes, scriptModes} from './resource.ts';
 import {skewKinds} from './skew.ts';
@@ -20,6 +21,12 @@ const nodeVerbs = [
   'wake',
   'state-tear',
   'unskew',
+  'reload',
+  'reinstall',
+  'copy-disks',
+  'clone',
+  'clone-leaves',
+  'clone-crashes',
 ] as const;
 const diskModes = [...pathModes, 'tear'] as const;
 const storageModes = ['ok', 'full', 'slow'] as const;
@@ -50,10 +57,16 @@ export function parseAction(line: string): Action | null {
     case 'load':
       return {verb, node: first, average: Number(second)};
     case 'state-back':
+    case 'restore':
       return {verb, node: first, ageMs: Number(second)};
     case 'rollback':
       return {verb, disk: first, ageMs: Number(second)};
+    case 'edit': {
+      const edit = parseEdit([second, third, fourth]);
+      return edit === null ? null : {verb, node: first, edit};
+    }
     case 'ha':
+    case 'ha-all':
       return {verb, node: first, command: line.trim().split(/\s+/).slice(2).join(' ')};
     case 'repair-all':
       return {verb};

@@ -25,9 +25,10 @@ export const scriptModes = [
 export type ScriptMode = (typeof scriptModes)[number];
 /**
  * How a status script behaves. In mode `unknown` its result is unclear. In mode `lost` it reports
- * that another node has taken the resource's disk.
+ * that another node has taken the resource's disk. In mode `down` it fails although the
+ * application lives.
  */
-export const probeModes = ['ok', 'unknown', 'hang', 'lost'] as const;
+export const probeModes = ['ok', 'unknown', 'hang', 'lost', 'down'] as const;
 export type ProbeMode = (typeof probeModes)[number];
 
 export type Exit = 'ok' | 'failed' | 'killed' | 'refused';

@@ -43,7 +43,7 @@ export class SimScripts implements WorkDriver {
     const resource = this.#ports.resource(service.name, config.rid);
     const mode = resource.behaviour.probe;
     yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
-    const state = resource.up ? 'up' : 'down';
+    const state = resource.up && mode !== 'down' ? 'up' : 'down';
     if (mode === 'lost' && resource.up) {
       return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};
     }

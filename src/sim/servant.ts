@@ -127,7 +127,7 @@ export class Servant {
     const {disk, node, peers, life} = this.#ports;
     const looked = (): null => null;
     disk.access(node, looked, (error) => {
-      const slots = error === null ? peers.map((peer) => ({peer, ...disk.slot(peer)})) : [];
+      const slots = error === null ? peers.map((peer) => ({peer, ...disk.slot(peer, node)})) : [];
       life.event(() => {
         for (const {peer, bytes, writtenMs} of slots) this.#handOver(peer, bytes, writtenMs);
         this.#tell(round, 'read', error);

@@ -1,6 +1,8 @@
 /** Carries out the decisions of the engine in a simulated daemon, and returns their results. */
 
 import type {ArbiterQuestion} from '../arbitration/arbiter.ts';
+import type {ServiceConfig} from '../config/types.ts';
+import type {ServiceName} from '../kernel/ids.ts';
 import type {Input} from '../engine/state/types.ts';
 import type {OutwardEffect} from '../engine/executor.ts';
 import {unrecordedAnswer} from '../engine/commands/unrecorded.ts';
@@ -23,6 +25,8 @@ const drainMs = 2;
 export interface ShellProcess extends Life {
   readonly dead: boolean;
   give(input: Input): void;
+  /** The configuration of the service now, also if a reload has added or removed it. */
+  service(name: ServiceName): ServiceConfig | undefined;
 }
 
 export class SimShell {
@@ -55,7 +59,7 @@ export class SimShell {
 
   perform(effect: OutwardEffect): void {
     if (this.#process.dead) return;
-    const {config, disks, send, onReply, onExit} = this.#ports;
+    const {disks, send, onReply, onExit} = this.#ports;
     switch (effect.type) {
       case 'send':
         if (!this.#rough.losesFrame()) send(effect.link, effect.bytes);
@@ -66,7 +70,7 @@ export class SimShell {
         return;
       }
       case 'probe': {
-        const service = config.services.find((one) => one.name === effect.service);
+        const service = this.#process.service(effect.service);
         if (service !== undefined) this.runner.probe(service);
         return;
       }
@@ -75,7 +79,7 @@ export class SimShell {
         return;
       case 'run-plan': {
         const {plan} = effect;
-        const service = config.services.find(({name}) => name === plan.service);
+        const service = this.#process.service(plan.service);
         if (plan.kind === 'start' && this.#rough.refusesStart()) this.#refuse(plan);
         else if (service !== undefined) this.runner.run(plan, service);
         return;
@@ -119,7 +123,7 @@ export class SimShell {
   }
 
   #lookForObstacle(effect: OutwardEffect & {type: 'look-for-obstacle'}): void {
-    const service = this.#ports.config.services.find(({name}) => name === effect.service);
+    const service = this.#process.service(effect.service);
     if (service !== undefined) this.runner.lookForObstacle({...effect, service});
   }
 

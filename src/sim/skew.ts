@@ -36,17 +36,25 @@ function changeOf(config: ClusterConfig, kind: SkewKind): Partial<ClusterConfig>
       };
     }
     case 'long-times':
-      return {
-        timing: {...timing, deadMs: timing.deadMs * longer},
-        links: links.map((link) => ({...link, deadMs: link.deadMs * longer})),
-        disks: disks.map((disk) => ({
-          ...disk,
-          leaseMs: disk.leaseMs * longer,
-          waitMs: disk.waitMs * longer,
-          deadMs: disk.deadMs * longer,
-        })),
-      };
+      return withTimesScaled(config, longer);
     case 'nodes':
       return {services: services.map((one) => ({...one, nodes: one.nodes.toReversed()}))};
   }
+}
+
+/** Multiplies the dead times, and the leases and waits of the disks. */
+export function withTimesScaled(
+  {timing, links, disks}: ClusterConfig,
+  factor: number,
+): Partial<ClusterConfig> {
+  return {
+    timing: {...timing, deadMs: timing.deadMs * factor},
+    links: links.map((link) => ({...link, deadMs: link.deadMs * factor})),
+    disks: disks.map((disk) => ({
+      ...disk,
+      leaseMs: disk.leaseMs * factor,
+      waitMs: disk.waitMs * factor,
+      deadMs: disk.deadMs * factor,
+    })),
+  };
 }

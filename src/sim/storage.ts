@@ -93,6 +93,14 @@ export class StateDirectory {
     this.#incarnation = image.incarnation;
   }
 
+  /** Replaces the content by that of `other`, or by nothing, as a new installation does. */
+  replaceBy(other: StateDirectory | null): void {
+    this.#services = new Map(other === null ? [] : other.#services);
+    this.#node = other === null ? noNodeFacts : other.#node;
+    this.#incarnation = other === null ? 0 : other.#incarnation;
+    this.#records.splice(0, Infinity, ...(other === null ? [] : other.#records));
+  }
+
   /**
    * Simulates a corrupt state directory. As in the real daemon, recovery leaves every service of
    * this node frozen.

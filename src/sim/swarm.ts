@@ -18,8 +18,8 @@ import {defaultService, defaultShape} from './shape.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';
 
 /** Ten simulated minutes: eight with faults, and two without. */
-const endMs = 600_000;
 const quietFromMs = 480_000;
+export const quietMs = 120_000;
 /** A daemon takes at most this many ms to stop its services and shut down. */
 const leaveMs = 30_000;
 const momentsMax = 6;
@@ -67,16 +67,11 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
   actions.push(...drawRollbacks(seed, shape, quietFromMs - momentMs));
   actions.push(...drawClientFaults(seed, shape, quietFromMs - momentMs));
   actions.push(...drawStartFaults(seed, shape, quietFromMs - momentMs));
-  const calm: TimedAction[] = [
-    {atMs: quietFromMs, action: {verb: 'repair-all'}},
-    // Repair everything a second time, to restart any daemon that was still shutting down during
-    // the first repair.
-    {atMs: quietFromMs + leaveMs, action: {verb: 'repair-all'}},
-  ];
-  if (chance.percent(60)) calm.push(...liftEverything(shape));
+  const lifted = chance.percent(60) ? shape.services.map(({name}) => name) : null;
+  const calm = calmOf(quietFromMs, nodesOf(shape), lifted);
   const early = actions.filter(({atMs}) => atMs < quietFromMs);
   early.sort((left, right) => left.atMs - right.atMs);
-  return {seed, shape, actions: [...early, ...calm], quietFromMs, endMs};
+  return {seed, shape, actions: [...early, ...calm], quietFromMs, endMs: quietFromMs + quietMs};
 }
 
 /**
@@ -228,26 +223,38 @@ function drawFaults(chance: Chance, shape: ClusterShape): TimedAction[] {
 }
 
 /**
- * Returns the operator's commands that clear all freezes, drains and failures at the end of a run.
+ * The end of a run: everything is repaired at `fromMs`. Unless `services` is null, the operator
+ * then clears all freezes, drains and failures.
  */
-function liftEverything(shape: ClusterShape): TimedAction[] {
-  const atMs = quietFromMs + leaveMs + 10_000;
+export function calmOf(
+  fromMs: number,
+  nodes: readonly string[],
+  services: readonly string[] | null,
+): TimedAction[] {
+  const repairs: TimedAction[] = [
+    {atMs: fromMs, action: {verb: 'repair-all'}},
+    // Repair everything a second time, to restart any daemon that was still shutting down during
+    // the first repair.
+    {atMs: fromMs + leaveMs, action: {verb: 'repair-all'}},
+  ];
+  if (services === null) return repairs;
   const ha = (node: string, command: string): TimedAction => ({
-    atMs,
+    atMs: fromMs + leaveMs + 10_000,
     action: {verb: 'ha', node, command},
   });
-  return nodesOf(shape).flatMap((node) => [
+  const lifts = nodes.flatMap((node) => [
     ha(node, 'unfreeze --all'),
     ha(node, 'unfreeze --node'),
     ha(node, 'undrain'),
-    ...shape.services.flatMap(({name}) => [
+    ...services.flatMap((name) => [
       ha(node, `unfreeze ${name}`),
       ha(node, `clear ${name}`),
       ha(node, `clear ${name} --confirm-stopped`),
     ]),
   ]);
+  return [...repairs, ...lifts];
 }
 
-function nodesOf(shape: ClusterShape): string[] {
+export function nodesOf(shape: ClusterShape): string[] {
   return Array.from({length: shape.nodes}, (_, index) => `node${index + 1}`);
 }

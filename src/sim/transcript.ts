@@ -3,6 +3,7 @@
  */
 
 import type {Effect, RecordEntry} from '../engine/state/types.ts';
+import {nodeName} from '../kernel/ids.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';
 
@@ -44,6 +45,10 @@ export class Transcript implements Observer {
       const text = this.#wording(effect, turn);
       if (text !== null) this.note(`${node} ${text}`, atMs);
     }
+  }
+
+  onCloneEffects(turn: Turn): void {
+    this.onEffects({...turn, node: nodeName(`${turn.node}-clone`)});
   }
 
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {

@@ -9,15 +9,18 @@ import type {ClusterConfig} from '../config/types.ts';
 import {keyedChecksum} from '../heartbeat/keyed-checksum.ts';
 import {assert} from '../kernel/assert.ts';
 import {Chance} from '../kernel/chance.ts';
-import {nodeName} from '../kernel/ids.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {nodeName, serviceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import {VirtualClock} from '../kernel/virtual-clock.ts';
-import type {Action} from './actions.ts';
+import type {Action, Maintenance} from './actions.ts';
 import {SimEtcd} from './arbiter.ts';
 import type {SimBmc} from './bmc.ts';
+import {Clones} from './clones.ts';
 import type {Daemon} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';
 import {SharedDisk} from './disk.ts';
+import {edited} from './files.ts';
+import type {Edit, Files} from './files.ts';
 import {forge} from './forgery.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {Machine} from './machine.ts';
@@ -53,7 +56,8 @@ export interface WorldOptions {
 export class World {
   readonly clock = new VirtualClock();
   readonly shape: ClusterShape;
-  readonly config: ClusterConfig;
+  /** The configuration before any edit. */
+  readonly firstConfig: ClusterConfig;
   readonly network: Network;
   readonly disks: readonly SharedDisk[];
   /** The simulated etcd. Null if none is configured. */
@@ -63,13 +67,19 @@ export class World {
   readonly #chance: Chance;
   readonly #pace: Pace;
   readonly #operator: SimOperator;
+  readonly #clones: Clones;
+  /** For each renamed service, the name that it has in `firstConfig`. */
+  readonly #firstNames = new Map<ServiceName, ServiceName>();
+  /** The files with all edits so far. */
+  #files: Files;
   #isRough: boolean;
 
   constructor(options: WorldOptions) {
     const {shape, seed, noise} = options;
     this.shape = shape;
     this.#isRough = shape.rough === true;
-    this.config = options.config ?? configOf(shape);
+    this.firstConfig = options.config ?? configOf(shape);
+    this.#files = {config: this.firstConfig, ports: 0, disks: 0};
     this.#pace = new Pace(options.limits ?? paceLimits);
     this.#chance = new Chance(seed);
     const {nodes, links, disks} = this.config;
@@ -78,7 +88,10 @@ export class World {
       chance: this.#chance.fork(),
       links: links.map((link) => link.id),
       nodes,
-      deliver: (packet) => this.#node(packet.to).deliver(packet),
+      deliver: (packet) => {
+        this.#node(packet.to).deliver(packet);
+        this.#clones.of(packet.to)?.deliver(packet);
+      },
     });
     this.disks = disks.map((disk) => new SharedDisk(disk, this.clock, this.#chance.fork()));
     const {arbiter} = this.config;
@@ -86,8 +99,15 @@ export class World {
     const ports: NodePorts = {
       clock: this.clock,
       shape,
+      files: this.#files,
+      isClone: false,
       config: this.config,
-      network: this.network,
+      firstName: (service) => this.firstName(service),
+      send: (link, from, bytes) => {
+        this.network.send(link, from, bytes);
+        this.#clones.echo(link, from, bytes);
+      },
+      isCut: (link, from, to) => this.network.path(link, from, to).cut,
       disks: this.disks,
       etcd: this.etcd,
       auth: keyedChecksum(simClusterName, [{id: 1, seed: 1}]),
@@ -103,7 +123,35 @@ export class World {
     // Put the endless-loop check before the other observers, so that it can abort the run first.
     const pace: Observer = {onTurn: (turn) => this.#pace.turn(turn)};
     this.#observer = combine([pace, ...options.observers(this)]);
+    this.#clones = new Clones(ports, pace);
     this.#operator = new SimOperator(this, this.#observer);
+  }
+
+  /** The configuration with all edits so far. A node may not have reloaded it yet. */
+  get config(): ClusterConfig {
+    return this.#files.config;
+  }
+
+  /** The configuration on this node, and when it was last changed. */
+  configured(node: NodeName): SimNode['configured'] {
+    return this.#node(node).configured;
+  }
+
+  /** The name that the service had before it was renamed. */
+  firstName(service: ServiceName): ServiceName {
+    return this.#firstNames.get(service) ?? service;
+  }
+
+  /** All names that the service has had. */
+  namesOf(service: ServiceName): readonly ServiceName[] {
+    const first = this.firstName(service);
+    const later = [...this.#firstNames].filter(([, name]) => name === first);
+    return [first, ...later.map(([name]) => name)];
+  }
+
+  /** The machines of all nodes, and their clones. */
+  get machines(): readonly Machine[] {
+    return [...this.#nodes.values(), ...this.#clones.all].map(({machine}) => machine);
   }
 
   get nodes(): readonly NodeName[] {
@@ -112,6 +160,14 @@ export class World {
 
   machine(node: NodeName): Machine {
     return this.#node(node).machine;
+  }
+
+  /** True if a link works between the two nodes, in both directions. */
+  connects(left: NodeName, right: NodeName): boolean {
+    const {network} = this;
+    return this.config.links.some(
+      ({id}) => !network.path(id, left, right).cut && !network.path(id, right, left).cut,
+    );
   }
 
   /** Returns the software version that the node imitates in its heartbeats. */
@@ -137,7 +193,7 @@ export class World {
   }
 
   apply(action: Action): void {
-    this.#observer.onAction(this.clock.nowMs());
+    this.#observer.onAction(this.clock.nowMs(), action);
     switch (action.verb) {
       case 'boot':
         return this.#nodeOf(action).boot();
@@ -169,6 +225,8 @@ export class World {
         return this.#nodeOf(action).changeState(action);
       case 'ha':
         return this.#operator.order(nodeName(action.node), action.command);
+      case 'ha-all':
+        return this.#operator.orderAll(nodeName(action.node), action.command);
       case 'repair-all':
         return this.#repairAll();
       case 'cut':
@@ -195,7 +253,40 @@ export class World {
         return applyToService(this.machine(nodeName(action.node)), action);
       case 'inject':
         return this.#inject(action);
+      default:
+        return this.#maintain(action);
     }
+  }
+
+  #maintain(action: Maintenance): void {
+    const node = this.#nodeOf(action);
+    switch (action.verb) {
+      case 'edit':
+        this.#edit(action.edit);
+        return node.install(this.#files);
+      case 'reload':
+        return node.install(this.#files);
+      case 'reinstall':
+        return node.reinstall(this.#files);
+      case 'restore':
+        return node.restore(action.ageMs);
+      case 'copy-disks':
+        for (const disk of this.disks) disk.attachCopy(node.name);
+        return;
+      case 'clone':
+        return this.#clones.boot(node);
+      case 'clone-leaves':
+        return this.#clones.shutDown(node.name);
+      case 'clone-crashes':
+        return this.#clones.crash(node.name);
+    }
+  }
+
+  #edit(edit: Edit): void {
+    if (edit.key === 'rename') {
+      this.#firstNames.set(serviceName(edit.to), this.firstName(serviceName(edit.service)));
+    }
+    this.#files = edited(this.#files, edit);
   }
 
   #applyToNodes(action: Action & {readonly verb: 'bmc' | 'ping' | 'clients'}): void {
@@ -242,8 +333,12 @@ export class World {
     for (const verb of verbs) this.apply({verb, node: '*', mode: 'ok'});
     for (const [name, node] of this.#nodes) {
       node.machine.storage.mode = 'ok';
-      for (const disk of this.disks) disk.setMode(name, 'ok');
-      for (const service of this.config.services) {
+      this.#clones.crash(name);
+      for (const disk of this.disks) {
+        disk.attach(name, this.#files.disks);
+        disk.setMode(name, 'ok');
+      }
+      for (const service of this.firstConfig.services) {
         for (const resource of node.machine.resourcesOf(service.name)) {
           Object.assign(resource.behaviour, {start: 'ok', stop: 'ok'});
           resource.unstick();
@@ -252,7 +347,7 @@ export class World {
       }
       node.version = 'same';
       node.daemon?.smooth();
-      node.reload(null);
+      node.install(this.#files);
       this.#plug(name, '*', true);
       node.suspend(false);
       if (node.machine.powered) node.startDaemon();

@@ -17,6 +17,8 @@ import {
 } from '../../src/config/language/generations.ts';
 import {ocfCodes} from '../../src/drivers/ocf-codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
+import {excuses} from '../../src/sim/checks/excuses.ts';
+import {knownFindings} from '../../src/sim/checks/known-findings.ts';
 import {metrics} from '../../src/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
@@ -40,6 +42,16 @@ test('docs/safety.md has each rule of time', () => {
     return [id, code(formula), protects, duty === 'must' ? 'refused' : 'warned of'];
   });
   expectTable('docs/safety.md', '| rule | formula | protects: | if broken |', rows);
+});
+
+test('docs/safety.md has each excuse of the simulator', () => {
+  const rows = excuses.map(({when, remedy}) => [when, remedy]);
+  expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
+});
+
+test('docs/safety.md has each known finding of the simulator', () => {
+  const rows = knownFindings.map(({name, what}) => [code(name), what]);
+  expectTable('docs/safety.md', '| known finding | what happens |', rows);
 });
 
 test.each(groups)('docs/commands.md has each command of the group %s', (group) => {

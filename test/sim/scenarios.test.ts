@@ -12,6 +12,7 @@ import {scenarioOf} from '../../src/cli/verbs/simulate.ts';
 import {formatSchedule} from '../../src/sim/schedule.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
+import {drawWorkday} from '../../src/sim/workday.ts';
 import {inCodes} from './in-codes.ts';
 
 const directory = new URL('../scenarios/', import.meta.url);
@@ -42,7 +43,8 @@ describe('the scenario', () => {
 
   it('reads every action that a schedule prints', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
-      for (const {action} of drawSchedule(seed, {nodes: null}).actions) {
+      const schedules = [drawSchedule, drawWorkday].map((draw) => draw(seed, {nodes: null}));
+      for (const {action} of schedules.flatMap(({actions}) => actions)) {
         expect(parseAction(formatAction(action))).toEqual(action);
       }
     }

@@ -1,17 +1,20 @@
 /**
- * `ha simulate` runs clusters in memory with random faults. Each seed gives a different run. After
- * every step it checks the rules of docs/simulator.md. If a run breaks a rule, it searches for the
- * shortest list of faults that still breaks this rule, and prints the list as a scenario. No real
- * cluster is touched.
+ * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
+ * short faults, and a workday of an operator amid lasting faults. After every step it checks the
+ * rules of docs/simulator.md. If a run breaks a rule, it searches for the shortest list of faults
+ * that still breaks this rule, and prints the list as a scenario. No real cluster is touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {plural} from '../../kernel/plural.ts';
+import {knownFindings} from '../../sim/checks/known-findings.ts';
 import {runSchedule, shrink} from '../../sim/explore.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
 import {formatSchedule} from '../../sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../sim/swarm.ts';
+import {drawWorkday} from '../../sim/workday.ts';
 import {hasFaults} from '../drill/fault-options.ts';
 import type {Flags} from '../command-line/parse.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -56,24 +59,33 @@ export async function simulate(invocation: Invocation): Promise<number> {
   let failure: Failure | null = null;
   let seed = plan.from;
   let virtualMs = 0;
+  const known: Record<string, number> = {};
+  const onKnown = (name: string): void => {
+    known[name] = (known[name] ?? 0) + 1;
+  };
   for (; seed < plan.from + plan.count && failure === null; seed += 1) {
-    const schedule = drawSchedule(seed, plan);
-    const violation = runSchedule(schedule);
-    virtualMs += schedule.endMs;
-    if (violation === null) continue;
-    const shortest = shrink(schedule, violation);
-    const {rule, atMs, text} = violation;
-    failure = {seed, rule, atMs, text, schedule: formatSchedule(shortest)};
+    for (const schedule of [drawSchedule(seed, plan), drawWorkday(seed, plan)]) {
+      const violation = runSchedule(schedule, {onKnown});
+      virtualMs += schedule.endMs;
+      if (violation === null) continue;
+      const shortest = shrink(schedule, violation);
+      const {rule, atMs, text} = violation;
+      failure = {seed, rule, atMs, text, schedule: formatSchedule(shortest)};
+      break;
+    }
   }
   const wallMs = performance.now() - startMs;
   const seeds = seed - plan.from;
   const {from, density} = plan;
   const speed = virtualMs / wallMs;
-  const result = {seeds, from, density, wallMs, virtualMs, speed, failure};
+  const result = {seeds, from, density, wallMs, virtualMs, speed, failure, known};
   const unsaved = await save(flags, failure);
   if (unsaved !== null) return misuse(world, command, unsaved);
   if (flags['json'] === true) printJson(world, result);
-  else printText(world, result);
+  else {
+    printKnown(world, known);
+    printText(world, result);
+  }
   return failure === null ? exitCodes.done : exitCodes.failed;
 }
 
@@ -106,6 +118,15 @@ async function playFile({world, command}: Invocation, path: string): Promise<num
   const played = playScenario(scenario.value);
   world.stdout.write(played);
   return played.includes(' BROKEN ') ? exitCodes.failed : exitCodes.done;
+}
+
+/** Prints in how many runs each known finding has appeared. */
+function printKnown(world: World, known: Readonly<Record<string, number>>): void {
+  for (const {name, what} of knownFindings) {
+    const runs = known[name];
+    if (runs === undefined) continue;
+    world.stdout.write(`known finding ${name}, in ${plural(runs, 'run')}: ${what}\n`);
+  }
 }
 
 function printText(

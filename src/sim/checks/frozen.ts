@@ -3,25 +3,39 @@
  * The rule applies as soon as the freeze is saved. The exceptions are:
  * - The commands `stop` and `freeze-stop` still stop the service.
  * - If a daemon exits in the middle of a stop, the restarted daemon completes the stop.
- * - A frozen node starts nothing, but must still stop its services when its lease expires.
+ * Nor does a frozen node start or stop a service by itself. And a node that has heard of a freeze
+ * does not take the service over, unless an operator orders that.
  */
 
-import type {Command} from '../../engine/state/types.ts';
+import type {Command, RecordEntry} from '../../engine/state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import {findingOf} from './known-findings.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
+const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);
+/** The verdicts that rest on what an operator did. */
+const orderedReasons: ReadonlySet<string> = new Set(['operator-confirmed-dead', 'clean-leave']);
+/** The reasons of the stops that a freeze must prevent. */
+const automaticStops: ReadonlySet<string> = new Set(['lease-lost']);
 
 export class FrozenSilence implements Observer {
   readonly #ledger: Ledger;
   readonly #report: Report;
   /** The last command that the daemon has carried out for a service. */
   readonly #lastVerb = new Map<string, Command['verb']>();
-  /** Frozen services as `node/service`, frozen nodes by their name. */
-  readonly #frozen = new Set<string>();
+  /**
+   * Frozen services as `node/service`, frozen nodes by their name. The value is `Ledger.turn` at
+   * the freeze.
+   */
+  readonly #frozen = new Map<string, number>();
+  /** `Ledger.turn` at the last `unfreeze` of a service. It overrules a silent node's freeze. */
+  readonly #overruled = new Map<string, number>();
+  /** The services that were running when their daemon last told, as `node/service`. */
+  readonly #running = new Set<string>();
   /**
    * Services that were being stopped when the daemon exited. The restarted daemon completes the
    * stop, even if the service is frozen.
@@ -40,7 +54,7 @@ export class FrozenSilence implements Observer {
   onDaemon(node: NodeName, event: DaemonEvent): void {
     if (event !== 'up') return;
     this.#mark(node, this.#ledger.isNodeFrozen(node));
-    for (const {name} of this.#ledger.world.config.services) {
+    for (const {name} of this.#ledger.world.configured(node).config.services) {
       const facts = this.#ledger.facts(node, name);
       const key = `${node}/${name}`;
       this.#mark(key, (facts?.frozen ?? null) !== null);
@@ -59,7 +73,37 @@ export class FrozenSilence implements Observer {
       } else if (effect.type === 'record' && effect.entry.kind === 'command') {
         const command = effect.entry.data['command'] as Command;
         if ('service' in command) this.#lastVerb.set(`${node}/${command.service}`, command.verb);
-      } else if (effect.type === 'run-plan') this.#checkPlan(node, effect.plan);
+        if (command.verb === 'unfreeze' && command.scope.kind === 'service') {
+          this.#overruled.set(`${node}/${command.scope.service}`, this.#ledger.turn);
+        }
+      } else if (effect.type === 'record') this.#checkRecord(node, effect.entry);
+      else if (effect.type === 'run-plan') this.#checkPlan(node, effect.plan);
+    }
+  }
+
+  #checkRecord(node: NodeName, {kind, service, cause, data}: RecordEntry): void {
+    const key = `${node}/${service}`;
+    if (kind === 'transition') {
+      if (data['to'] === 'STARTED' || data['to'] === 'FROZEN_START') this.#running.add(key);
+      else this.#running.delete(key);
+      const {reason} = cause;
+      const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
+      if (!stops || !this.#frozen.has(node) || !automaticStops.has(reason)) return;
+      const text = `the service is stopped (${reason}) although the node is frozen`;
+      this.#report({rule: 'S6', node, service, text, known: findingOf({frozenStop: {reason}})});
+    } else if (kind === 'verdict' && data['decision'] === 'take') {
+      const over = String(data['over']) as NodeName;
+      if (orderedReasons.has(cause.reason) || takeVerbs.has(this.#lastVerb.get(key))) return;
+      const {turn} = this.#ledger.heardMade(node, over);
+      const isHeard = (what: string): boolean => {
+        const since = this.#frozen.get(what) ?? Infinity;
+        return since <= turn && since > (this.#overruled.get(key) ?? -1);
+      };
+      const frozen = isHeard(`${over}/${service}`) ? 'service' : isHeard(over) ? 'node' : null;
+      if (frozen === null || !this.#running.has(`${over}/${service}`)) return;
+      const text = `the service is taken over from ${over} although the ${frozen} is frozen`;
+      const known = findingOf({frozenTakeover: {frozen}});
+      this.#report({rule: 'S6', node, service, text, known});
     }
   }
 
@@ -79,7 +123,7 @@ export class FrozenSilence implements Observer {
   }
 
   #mark(key: string, frozen: boolean): void {
-    if (frozen) this.#frozen.add(key);
-    else this.#frozen.delete(key);
+    if (!frozen) this.#frozen.delete(key);
+    else if (!this.#frozen.has(key)) this.#frozen.set(key, this.#ledger.turn);
   }
 }

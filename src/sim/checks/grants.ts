@@ -102,7 +102,8 @@ export class Grants implements Observer {
 
   #checkPeers(start: Start, reason: string, effects: readonly Effect[]): void {
     const {world} = this.#ledger;
-    const service = world.config.services.find((one) => one.name === start.plan.service);
+    const {services} = world.configured(start.node).config;
+    const service = services.find((one) => one.name === start.plan.service);
     if (service === undefined) return;
     for (const other of service.nodes) {
       if (other === start.node) continue;
@@ -159,7 +160,9 @@ export class Grants implements Observer {
     }
     const heard = silentMs < Math.min(...media.map((one) => one.deadMs)) * 0.999 - slackMs;
     const {reason} = verdict.cause;
-    if (heard && reason !== 'clean-leave' && reason !== 'operator-confirmed-dead') {
+    // A node can not read the slot of an original whose clone it knows. P0 and P1 do not need that.
+    const isConfused = proofRank(proof) < proofRank('P2') && this.#ledger.isCloneRemembered();
+    if (heard && !isConfused && reason !== 'clean-leave' && reason !== 'operator-confirmed-dead') {
       this.#fail(
         'S2',
         start,

@@ -35,7 +35,6 @@ export class Idle implements Observer {
    * could start it.
    */
   readonly #ableMs = new Map<string, number>();
-  readonly #boundMs: number;
   #nextMs = 0;
   #orderedMs = -Infinity;
 
@@ -43,11 +42,16 @@ export class Idle implements Observer {
     this.#ledger = ledger;
     this.#contact = contact;
     this.#report = report;
-    const {deadMs, graceMs} = ledger.world.config.timing;
-    // How long a service may stay down. In the worst case the node has lost its lease, and must
-    // hold a new lease for four dead times before it restarts the service. The start itself gets
-    // another three grace periods.
-    this.#boundMs = 4 * deadMs + 3 * graceMs;
+  }
+
+  /**
+   * How long a service may stay down. In the worst case the node has lost its lease, and must hold
+   * a new lease for four dead times before it restarts the service. The start itself gets another
+   * three grace periods.
+   */
+  get #boundMs(): number {
+    const {deadMs, graceMs} = this.#ledger.world.config.timing;
+    return 4 * deadMs + 3 * graceMs;
   }
 
   onAsked(_node: NodeName, _id: number, _command: unknown, atMs: number): void {
@@ -102,7 +106,7 @@ export class Idle implements Observer {
     if (service.orchestrate !== 'ha' || !isPlain(service.placement)) return false;
     if (service.drpnodes.includes(node) || this.#isOfDisasterSite(service)) return false;
     if (!this.#canStart(node, service)) return false;
-    if (world.machine(node).storage.mode !== 'ok') return false;
+    if (world.machine(node).storage.mode !== 'ok' || this.#ledger.isCloneRemembered()) return false;
     const others = service.nodes.filter((other) => other !== node);
     if (this.#contact.contactMs(node, others) < world.config.timing.deadMs) return false;
     const isLeased = service.serviceClass === 'exclusive' || service.serviceClass === 'data';

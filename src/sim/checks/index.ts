@@ -6,6 +6,7 @@ import {Authenticity} from './authentic.ts';
 import {StallBarrier} from './barrier.ts';
 import {Bounds} from './bounds.ts';
 import {ByHand} from './by-hand.ts';
+import {Circumstances} from './circumstances.ts';
 import {Clients} from './clients.ts';
 import {Contact} from './contact.ts';
 import {FenceFirst} from './fencing.ts';
@@ -15,58 +16,72 @@ import {Idle} from './idle.ts';
 import {LeaseMonotony} from './lease.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness} from './liveness.ts';
+import {NeedlessFence} from './needless-fence.ts';
 import {Orders} from './orders.ts';
+import {Overdue} from './overdue.ts';
 import {Restless} from './restless.ts';
 import {Restraint} from './restraint.ts';
 import {Retries} from './retries.ts';
 import type {Violation} from './rule.ts';
 import {BySite} from './by-site.ts';
 import {SingleEffect} from './single-effect.ts';
+import {StopOrder} from './stop-order.ts';
 
 export {isSameDefect} from './rule.ts';
 export type {RuleId, Violation} from './rule.ts';
 
 export interface Checks {
   /**
-   * The rule checks, in calling order. The first three entries only collect data for the others.
+   * The rule checks, in calling order. The first four entries only collect data for the others.
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];
+  /** The first time that each known finding has appeared, by its name. */
+  readonly known: ReadonlyMap<string, Violation>;
   /** Call this at the end of a run. The last `quietMs` must have been without faults. */
   checkEnd(quietMs: number): void;
 }
 
 export function createChecks(world: World): Checks {
   const violations: Violation[] = [];
+  const known = new Map<string, Violation>();
   const report = (violation: Omit<Violation, 'atMs'>): void => {
-    violations.push({...violation, atMs: world.clock.nowMs()});
+    const dated = {...violation, atMs: world.clock.nowMs()};
+    if (dated.known === undefined) violations.push(dated);
+    else if (!known.has(dated.known)) known.set(dated.known, dated);
   };
   const ledger = new Ledger(world);
   const contact = new Contact(world);
   const byHand = new ByHand(ledger);
+  const circumstances = new Circumstances(ledger);
   const orders = new Orders(ledger, report);
   return {
     observers: [
       ledger,
       contact,
       byHand,
-      new SingleEffect(ledger, byHand, report),
+      circumstances,
+      new SingleEffect({ledger, byHand, circumstances}, report),
       new Grants(ledger, report),
       new BySite(ledger, report),
-      new LeaseMonotony(ledger, report),
+      new LeaseMonotony(ledger, circumstances, report),
       new StallBarrier(ledger, report),
       new FrozenSilence(ledger, report),
       new FenceFirst(ledger, report),
+      new NeedlessFence(ledger, report),
+      new StopOrder(ledger, report),
+      new Overdue(ledger, report),
       new Authenticity(report),
       new Bounds(ledger, report),
       new Restraint(ledger, contact, report),
       new Idle(ledger, contact, report),
       new Clients(ledger, contact, report),
-      new Restless(world.config.services, report),
-      new Retries(world.config.services, report),
+      new Restless(world, report),
+      new Retries(world, report),
       orders,
     ],
     violations,
+    known,
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
       checkLiveness(world, report);

@@ -9,6 +9,7 @@ import {isLeased, Rights} from '../../ownership/rights.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
+import type {Circumstances} from './circumstances.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -20,9 +21,11 @@ const leaseReasons: ReadonlySet<string> = new Set([
 
 export class LeaseMonotony implements Observer {
   readonly #ledger: Ledger;
+  readonly #circumstances: Circumstances;
   readonly #report: Report;
 
-  constructor(ledger: Ledger, report: Report) {
+  constructor(ledger: Ledger, circumstances: Circumstances, report: Report) {
+    this.#circumstances = circumstances;
     this.#ledger = ledger;
     this.#report = report;
   }
@@ -48,8 +51,13 @@ export class LeaseMonotony implements Observer {
     if (state !== 'STARTED' && state !== 'STARTING') return;
     // Skip the check if the daemon that holds the lease was recently paused or restarted. It could
     // not act during that time, so it gets about one lease duration afterwards to renew the lease.
-    // Rule S1 has a similar exception (see SingleEffect).
+    // Rule S1 reports it if the service runs twice meanwhile.
     if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
+    // If the two do not share their files or their disk, they do not speak of the same lease. Rule
+    // S1 judges what comes of that.
+    const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
+    const sight = start?.sights.get(machine);
+    if (sight?.hasUnheardFiles === true || sight?.hasUnseenCopy === true) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;
     this.#report({

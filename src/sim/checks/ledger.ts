@@ -97,6 +97,7 @@ export class Ledger implements Observer {
   readonly #plans = new Map<string, RecordEntry>();
   readonly #liedAbout = new Set<NodeName>();
   readonly #verdicts = new Map<string, KnownVerdict[]>();
+  #clonedMs = -Infinity;
 
   /**
    * A logical clock for the whole cluster. It counts the engine steps, on any node, that produced a
@@ -222,7 +223,7 @@ export class Ledger implements Observer {
       if (!lasts) this.#blind.set(node, {sinceMs: atMs, untilMs: Infinity});
     } else if ((event === 'up' || event === 'resumed') && span !== undefined) span.untilMs = atMs;
     if (event !== 'up' && event !== 'down') return;
-    for (const {name} of this.world.config.services) this.#states.delete(`${node}/${name}`);
+    forget(this.#states, node);
     for (const ear of this.#ears.allOf(node)) {
       ear.run = null;
       ear.seenMs = -Infinity;
@@ -241,6 +242,20 @@ export class Ledger implements Observer {
   onFenceEnd(_node: NodeName, over: NodeName, {off}: FenceReport): void {
     const isStranger = this.world.bmc(over).mode === 'stranger';
     if (off && !isStranger && this.world.machine(over).powered) this.#liedAbout.add(over);
+  }
+
+  /** True while a clone runs, and for as long after its end as the nodes may remember it. */
+  isCloneRemembered(): boolean {
+    const {clock, config} = this.world;
+    return clock.nowMs() - this.#clonedMs < config.timing.holdDownMsMax + config.timing.deadMs;
+  }
+
+  onCloneEffects({atMs}: Turn): void {
+    this.#clonedMs = atMs;
+  }
+
+  onStateReplaced(node: NodeName): void {
+    forget(this.#facts, node);
   }
 
   onStorage(node: NodeName, failed: boolean, atMs: number): void {
@@ -297,4 +312,9 @@ export class Ledger implements Observer {
     });
     this.#verdicts.set(key, list);
   }
+}
+
+/** Deletes the entries of a node from a map whose keys are `node/service`. */
+function forget(map: Map<string, unknown>, node: NodeName): void {
+  for (const key of map.keys()) if (key.startsWith(`${node}/`)) map.delete(key);
 }

@@ -6,9 +6,10 @@
  */
 
 import {view} from '../../engine/index.ts';
+import {isDown} from '../../engine/state/claims.ts';
 import type {EngineView, InstanceView} from '../../engine/state/view.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {World} from '../world.ts';
 import {isMute} from './unclear-probe.ts';
 import type {Report} from './rule.ts';
@@ -137,7 +138,10 @@ function checkRuns(views: Views, service: ServiceConfig, report: Report): void {
   const barred = instances.some(
     ({own}) => own?.state === 'STOP_FAILED' || own?.state === 'FROZEN_START' || isUnclear(own),
   );
-  const able = instances.some(({node, seen, own}) => !isThere(service, node) && mayRun(seen, own));
+  const able = instances.some(
+    ({node, seen, own}) =>
+      !isThere(service, node) && mayRun(seen, own) && fits(seen, service, node),
+  );
   if (barred || !able) return;
   const waits = instances.map(
     ({node, own}) => `${node} ${own?.state}: ${own?.local?.waiting?.detail ?? '-'}`,
@@ -161,6 +165,14 @@ function isUnclear(own: InstanceView | undefined): boolean {
   return own?.state === 'STOPPED' && isMute(probe);
 }
 
+/** True if the hard affinities of the service allow it on this node. */
+function fits(seen: EngineView, {placement}: ServiceConfig, node: NodeName): boolean {
+  const stateOf = (name: ServiceName) => instance(seen, {name}, node)?.state;
+  const isUp = (name: ServiceName): boolean => stateOf(name) === 'STARTED';
+  const mayBeUp = (name: ServiceName): boolean => !isDown(stateOf(name));
+  return placement.hardAffinity.every(isUp) && !placement.hardAntiAffinity.some(mayBeUp);
+}
+
 function mayRun(seen: EngineView, own: InstanceView | undefined): boolean {
   const self = seen.nodes.find((node) => node.local);
   if (own === undefined || self === undefined) return false;
@@ -170,7 +182,7 @@ function mayRun(seen: EngineView, own: InstanceView | undefined): boolean {
 
 function instance(
   seen: EngineView,
-  service: ServiceConfig,
+  service: Pick<ServiceConfig, 'name'>,
   node: NodeName,
 ): InstanceView | undefined {
   return seen.services

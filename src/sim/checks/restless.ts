@@ -7,8 +7,8 @@
 
 import type {ServiceName} from '../../kernel/ids.ts';
 import {proofNeeded, proofRank} from '../../kernel/proof.ts';
-import type {ServiceConfig} from '../../config/types.ts';
 import type {Observer, Turn} from '../observer.ts';
+import type {World} from '../world.ts';
 import type {Report} from './rule.ts';
 
 /**
@@ -23,14 +23,19 @@ export class Restless implements Observer {
   /** Services whose last start failed, as `node/service`. */
   readonly #failed = new Set<string>();
   #sinceMs = 0;
+  readonly #world: World;
 
-  readonly #watched: ReadonlySet<ServiceName>;
-
-  constructor(services: readonly ServiceConfig[], report: Report) {
+  constructor(world: World, report: Report) {
+    this.#world = world;
     this.#report = report;
-    const isWatched = ({serviceClass}: ServiceConfig): boolean =>
-      proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
-    this.#watched = new Set(services.filter(isWatched).map(({name}) => name));
+  }
+
+  /** True if the class of the service needs P2 or more, in the files of every node. */
+  #isWatched(service: ServiceName): boolean {
+    return this.#world.nodes
+      .flatMap((node) => this.#world.configured(node).config.services)
+      .filter(({name}) => name === service)
+      .every(({serviceClass}) => proofRank(proofNeeded[serviceClass]) >= proofRank('P2'));
   }
 
   onAction(atMs: number): void {
@@ -46,7 +51,7 @@ export class Restless implements Observer {
       if (data['from'] === 'STARTING' && data['to'] === 'STOP_FAILED') this.#starts.clear();
       const isStart = data['from'] === 'STARTING' && data['to'] === 'STARTED';
       if (data['to'] === 'START_FAILED') this.#failed.add(`${node}/${service}`);
-      if (!isStart || service === null || !this.#watched.has(service)) continue;
+      if (!isStart || service === null || !this.#isWatched(service)) continue;
       if (this.#failed.delete(`${node}/${service}`)) continue;
       const starts = (this.#starts.get(service) ?? 0) + 1;
       this.#starts.set(service, starts);

@@ -137,6 +137,8 @@ export class Restraint implements Observer {
     const others = service?.nodes.filter((other) => other !== node) ?? [];
     const contactMs = this.#contact.contactMs(node, others);
     if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
+    // Nobody can tell whether an acknowledgement is meant for a node or for its clone.
+    if (this.#ledger.isCloneRemembered()) return;
     const text =
       'the service was stopped because of a lost lease, although all nodes hear each other';
     this.#report({rule: 'L6', node, service: name, text});

@@ -6,20 +6,23 @@
 
 import {retryDefaults} from '../../config/deadlines.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {ServiceConfig, StartRetries} from '../../config/types.ts';
+import type {StartRetries} from '../../config/types.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import type {World} from '../world.ts';
 import type {Report} from './rule.ts';
 
 const windowMs = 600_000;
 
 export class Retries implements Observer {
+  readonly #world: World;
   readonly #report: Report;
   readonly #mostOf = new Map<ServiceName, number>();
   readonly #failedMs = new Map<string, number[]>();
 
-  constructor(services: readonly ServiceConfig[], report: Report) {
+  constructor(world: World, report: Report) {
+    this.#world = world;
     this.#report = report;
-    for (const {name, retry, failureMemoryMs} of services) {
+    for (const {name, retry, failureMemoryMs} of world.firstConfig.services) {
       // `most` is how often the service is allowed to reach START_FAILED within `windowMs`. Both
       // failed and refused starts lead to that state. If `retry` is configured, its delays apply to
       // both. Otherwise the two counts are added: a failed start is retried after
@@ -60,7 +63,7 @@ export class Retries implements Observer {
     const times = (this.#failedMs.get(key) ?? []).filter((one) => one > atMs - windowMs);
     times.push(atMs);
     this.#failedMs.set(key, times);
-    if (times.length <= this.#mostOf.get(service)!) return;
+    if (times.length <= this.#mostOf.get(this.#world.firstName(service))!) return;
     const text = `the service failed to start ${times.length} times within ten minutes`;
     this.#report({rule: 'L9', node, service, text});
   }

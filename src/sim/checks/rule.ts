@@ -16,6 +16,8 @@ export type RuleId =
   | 'S12'
   | 'S13'
   | 'S14'
+  | 'S15'
+  | 'S16'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -27,10 +29,12 @@ export type RuleId =
   | 'L9'
   | 'L10'
   | 'L11'
+  | 'L12'
+  | 'L13'
   | 'X1'
   | 'X2';
 
-/** A broken rule. It ends the run. */
+/** A broken rule. It ends the run, unless it is a known finding. */
 export interface Violation {
   readonly rule: RuleId;
   readonly atMs: number;
@@ -42,6 +46,8 @@ export interface Violation {
    * `isSameDefect` compares this name instead of `text`.
    */
   readonly kind?: string;
+  /** The name of the known finding that explains it (known-findings.ts). */
+  readonly known?: string | undefined;
 }
 
 export type Report = (violation: Omit<Violation, 'atMs'>) => void;

@@ -1,0 +1,67 @@
+/**
+ * All cases in which a service may run on two machines. docs/safety.md prints this table, so the
+ * simulator excuses nothing that the operator is not told.
+ */
+
+import {isOutleased, isUnresolved, returnMs} from './suspect.ts';
+import type {Suspect} from './suspect.ts';
+
+interface Excuse {
+  /** The words of the manual. */
+  readonly when: string;
+  readonly remedy: string;
+  readonly covers: (suspect: Suspect) => boolean;
+}
+
+export const excuses: readonly Excuse[] = [
+  {
+    when: 'The class is `address` or `none`, and the nodes do not hear each other.',
+    remedy: 'Use `exclusive` or `data`.',
+    covers: (suspect) =>
+      (suspect.serviceClass === 'address' || suspect.serviceClass === 'none') &&
+      isUnresolved(suspect),
+  },
+  {
+    when: 'A whole machine is paused for longer than its lease, and the proof is P2.',
+    remedy: 'Use `data`, with fencing.',
+    covers: (suspect) =>
+      isOutleased(suspect) &&
+      suspect.nowMs <
+        suspect.circumstances.suspendedUntilMs(suspect.machine.node) + returnMs(suspect),
+  },
+  {
+    when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',
+    remedy: 'Check its power first.',
+    covers: ({sight}) => sight?.reason === 'operator-confirmed-dead' && !sight.contradicts,
+  },
+  {
+    when: 'A node that was confirmed dead comes back unheard, while the other node has no lease.',
+    remedy: 'Repair its links before you start it.',
+    covers: ({sight}) =>
+      (sight?.proof === 'P2' || sight?.proof === 'P3') && sight.believesUsDead && !sight.isHeard,
+  },
+  {
+    when: 'A fence device reports a running node as off, and the node stays silent.',
+    remedy: 'Test the device with `ha fence`.',
+    covers: ({ledger, machine, sight}) =>
+      sight?.reason === 'fenced' && ledger.isLiedAbout(machine.node),
+  },
+  {
+    when: 'A clone speaks for a node, and the machine that runs the service is not heard.',
+    remedy: 'Boot clones without a network.',
+    covers: ({sight}) => sight !== null && sight.isCloned && !sight.isHeard,
+  },
+  {
+    when:
+      'A node gets a copy of the shared disk, and the links fail before the nodes have heard ' +
+      'each other for two dead times of the disk.',
+    remedy: 'Read `ha status` after you move storage.',
+    covers: ({sight}) => sight !== null && sight.hasUnseenCopy && !sight.isHeard,
+  },
+  {
+    when: 'Somebody starts a second copy by hand, until a probe finds it or while it is frozen.',
+    remedy: 'Use `ha start`.',
+    covers: ({byHand, service, machine, rival}) =>
+      byHand.isExcused(service, machine.node, [machine.node, rival.node]),
+  },
+];

@@ -1,0 +1,67 @@
+/**
+ * Checks rule S15: after `ha stop` has succeeded, no node starts the service until an operator
+ * gives another command that may start it.
+ */
+
+import type {Command} from '../../engine/state/types.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {Observer, Turn} from '../observer.ts';
+import {findingOf} from './known-findings.ts';
+import type {Ledger} from './ledger.ts';
+import type {Report} from './rule.ts';
+
+const harmlessVerbs: ReadonlySet<Command['verb']> = new Set([
+  'stop',
+  'freeze',
+  'freeze-stop',
+  'probe',
+]);
+
+export class StopOrder implements Observer {
+  readonly #ledger: Ledger;
+  readonly #report: Report;
+  /** For each stopped service, the nodes that have saved the order and still have that state. */
+  readonly #holders = new Map<ServiceName, Set<NodeName>>();
+  readonly #liftedMs = new Map<ServiceName, number>();
+
+  constructor(ledger: Ledger, report: Report) {
+    this.#ledger = ledger;
+    this.#report = report;
+  }
+
+  onAsked(_node: NodeName, _id: number, command: Command, atMs: number): void {
+    if (harmlessVerbs.has(command.verb)) return;
+    const about = 'scope' in command ? command.scope : command;
+    if (!('service' in about)) return;
+    this.#holders.delete(about.service);
+    this.#liftedMs.set(about.service, atMs);
+  }
+
+  onObeyed(command: Command, askedMs: number): void {
+    if (command.verb !== 'stop') return;
+    const {service} = command;
+    if ((this.#liftedMs.get(service) ?? -Infinity) >= askedMs) return;
+    const holders = this.#ledger.world.nodes.filter(
+      (node) => (this.#ledger.facts(node, service)?.frozen ?? null) !== null,
+    );
+    this.#holders.set(service, new Set(holders));
+  }
+
+  onStateReplaced(node: NodeName): void {
+    for (const holders of this.#holders.values()) holders.delete(node);
+  }
+
+  onEffects({node, effects}: Turn): void {
+    for (const effect of effects) {
+      if (effect.type !== 'run-plan' || effect.plan.kind !== 'start') continue;
+      const {service} = effect.plan;
+      const holders = this.#holders.get(service);
+      if (holders === undefined) continue;
+      // The service is running again, so the other nodes no longer regard it as stopped.
+      this.#holders.delete(service);
+      const known = findingOf({orderIgnored: {hasOrder: holders.has(node)}});
+      const text = 'the service was started although an operator has stopped it';
+      this.#report({rule: 'S15', node, service, text, known});
+    }
+  }
+}

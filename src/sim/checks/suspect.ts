@@ -1,0 +1,131 @@
+/**
+ * One of two machines that run the same service, and the questions that the excuses and the known
+ * findings ask about it.
+ */
+
+import {leasesOf} from '../../config/inequalities.ts';
+import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../config/types.ts';
+import type {ServiceState} from '../../kernel/words.ts';
+import type {Machine} from '../machine.ts';
+import type {ByHand} from './by-hand.ts';
+import type {Circumstances, Sight} from './circumstances.ts';
+import type {KnownState, Ledger} from './ledger.ts';
+
+export interface Suspect {
+  readonly ledger: Ledger;
+  readonly circumstances: Circumstances;
+  readonly byHand: ByHand;
+  readonly service: ServiceConfig;
+  /** The class under which the later of the two copies was started. */
+  readonly serviceClass: ServiceClass;
+  readonly machine: Machine;
+  /** The other machine that runs the service. */
+  readonly rival: Machine;
+  /** How the rival saw this machine when it started the service. Null if no daemon started it. */
+  readonly sight: Sight | null;
+  /** How this machine saw the rival when it started the service. */
+  readonly ownSight: Sight | null;
+  /** Since when both run the service, and the present time. */
+  readonly sinceMs: number;
+  readonly nowMs: number;
+}
+
+/** The timeout for a write to the state directory, ms. */
+const commitMsMax = 5_000;
+
+/**
+ * True if the rival took the service over because the lease of this node had ended. Once both run
+ * it, either of them may be the one that fails to give way.
+ */
+export function isOutleased({sight, ownSight, sinceMs, nowMs}: Suspect): boolean {
+  return sight?.proof === 'P2' || (nowMs > sinceMs && ownSight?.proof === 'P2');
+}
+
+/** The service's state on this node, under one of its names, if it is one of `states`. */
+export function stateAmong(
+  {ledger, machine, service}: Suspect,
+  states: readonly ServiceState[],
+): KnownState | undefined {
+  return ledger.world
+    .namesOf(service.name)
+    .map((name) => ledger.state(machine.node, name))
+    .find((known) => known !== undefined && states.includes(known.state));
+}
+
+/** Since when the node stops the service, or undoes its start. Null if it does neither. */
+export function stoppingSinceMs(suspect: Suspect): number | null {
+  const {ledger, machine, service} = suspect;
+  const undoing = ledger.world
+    .namesOf(service.name)
+    .map((name) => ledger.undoingMs(machine.node, name));
+  return stateAmong(suspect, ['STOPPING'])?.sinceMs ?? undoing.find((ms) => ms !== null) ?? null;
+}
+
+export function configOf({ledger, machine}: Suspect): ClusterConfig {
+  return ledger.world.configured(machine.node).config;
+}
+
+/** The time in which a node reacts to what it hears, ms. */
+export function settleMs(suspect: Suspect): number {
+  const {beatMs, stallMs} = configOf(suspect).timing;
+  return 3 * beatMs + stallMs + 1_000;
+}
+
+/**
+ * How long a daemon has, after a pause or a restart, to begin the stop: a lease, a probe and a few
+ * seconds. If the last daemon ended during a start or stop, the timeouts of the scripts are added.
+ */
+export function returnMs(suspect: Suspect): number {
+  const {ledger, machine, service} = suspect;
+  const leaseMs = Math.max(0, ...leasesOf(configOf(suspect)).map((lease) => lease.leaseMs));
+  const wasBusy = ledger.world
+    .namesOf(service.name)
+    .some((name) => (ledger.facts(machine.node, name)?.underWay ?? null) !== null);
+  const planMs = service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
+  return leaseMs + settleMs(suspect) + probeMs(service) + (wasBusy ? planMs : 0);
+}
+
+/** True if an earlier daemon has left a script running that this daemon can not find or kill. */
+export function hasLingeringScript({machine, service}: Suspect): boolean {
+  return machine.resourcesOf(service.name).some((resource) => resource.lingers);
+}
+
+/** True if the daemon does not know that the service runs, because its probe gives no answer. */
+export function isUnknownToDaemon(suspect: Suspect): boolean {
+  const {ledger, machine, service, nowMs} = suspect;
+  const isUnknown = ledger.world
+    .namesOf(service.name)
+    .every((name) => (ledger.state(machine.node, name)?.state ?? 'UNKNOWN') === 'UNKNOWN');
+  // The daemon notices a repair when the hanging probe has timed out and the next one has ended.
+  const noticeMs = 3 * probeMs(service) + settleMs(suspect);
+  const resources = machine.resourcesOf(service.name);
+  return isUnknown && resources.some((one) => nowMs < one.unaskableUntilMs + noticeMs);
+}
+
+/**
+ * True until this node must have ended its copy: the two nodes have not been in contact for long,
+ * or it is at work on the stop, or it can not or may not stop the service.
+ */
+export function isUnresolved(suspect: Suspect): boolean {
+  const {ledger, machine, rival, service, nowMs} = suspect;
+  const withinMs = settleMs(suspect);
+  const changedMs = ledger.world
+    .namesOf(service.name)
+    .map((name) => ledger.state(machine.node, name)?.sinceMs ?? -Infinity);
+  return (
+    machine.isClone ||
+    rival.isClone ||
+    ledger.contactMs(machine.node, rival.node) < withinMs ||
+    changedMs.every((ms) => ms === -Infinity) ||
+    nowMs - Math.max(...changedMs) < withinMs ||
+    stateAmong(suspect, ['STOP_FAILED', 'FROZEN_START']) !== undefined ||
+    stoppingSinceMs(suspect) !== null ||
+    hasLingeringScript(suspect) ||
+    isUnknownToDaemon(suspect) ||
+    nowMs < ledger.storageFailedMs(machine.node) + commitMsMax + withinMs
+  );
+}
+
+function probeMs({resources}: ServiceConfig): number {
+  return Math.max(...resources.map((one) => one.probeMs));
+}

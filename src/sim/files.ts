@@ -1,0 +1,98 @@
+/** The configuration files of a simulated node, and the edits that an operator makes to them. */
+
+import {serviceClasses} from '../config/types.ts';
+import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.ts';
+import {digestText} from '../kernel/hash.ts';
+import {serviceName} from '../kernel/ids.ts';
+import {withTimesScaled} from './skew.ts';
+
+export interface Files {
+  readonly config: ClusterConfig;
+  /** How often the ports were changed. A node receives only what is sent to its own ports. */
+  readonly ports: number;
+  /** How often the shared disks were replaced by empty ones. */
+  readonly disks: number;
+}
+
+export type Edit =
+  | {readonly key: 'ports' | 'disks'}
+  /** Multiplies the dead times and the disk leases. */
+  | {readonly key: 'times'; readonly factor: number}
+  | {readonly key: 'class'; readonly service: string; readonly to: ServiceClass}
+  | {readonly key: 'rename'; readonly service: string; readonly to: string}
+  /** `timeout` adds a second to the start timeout. */
+  | {readonly key: 'timeout' | 'remove'; readonly service: string};
+
+export function formatEdit(edit: Edit): string {
+  if (edit.key === 'times') return `times ${edit.factor}`;
+  if (!('service' in edit)) return edit.key;
+  return `${edit.key} ${edit.service}${'to' in edit ? ` ${edit.to}` : ''}`;
+}
+
+/** Reads the words that `formatEdit` writes. Returns null if they are no edit. */
+export function parseEdit([key, first = '', second = '']: readonly string[]): Edit | null {
+  if (key === 'ports' || key === 'disks') return {key};
+  if (key === 'times') return Number(first) > 0 ? {key, factor: Number(first)} : null;
+  if (first === '') return null;
+  if (key === 'timeout' || key === 'remove') return {key, service: first};
+  if (key === 'rename' && second !== '') return {key, service: first, to: second};
+  const to = serviceClasses.find((one) => one === second);
+  return key === 'class' && to !== undefined ? {key, service: first, to} : null;
+}
+
+export function edited(files: Files, edit: Edit): Files {
+  const ports = files.ports + (edit.key === 'ports' ? 1 : 0);
+  const disks = files.disks + (edit.key === 'disks' ? 1 : 0);
+  const digest = digestText(`${files.config.digest} ${formatEdit(edit)}`);
+  return {config: {...files.config, ...changeOf(files, edit), digest}, ports, disks};
+}
+
+const firstPort = 12_000;
+
+function changeOf({config, ports}: Files, edit: Edit): Partial<ClusterConfig> {
+  switch (edit.key) {
+    case 'ports': {
+      const group = [{address: '239.0.0.1', port: firstPort + ports}];
+      const links = config.links.map((link) => ({
+        ...link,
+        ends: mapped(link.ends, (end) => ({...end, listen: group, sendTo: group})),
+      }));
+      return {links};
+    }
+    case 'disks': {
+      const disks = config.disks.map((disk) => ({
+        ...disk,
+        device: mapped(disk.device, (path) => `${path}b`),
+      }));
+      return {disks};
+    }
+    case 'times':
+      return withTimesScaled(config, edit.factor);
+    default:
+      return {services: config.services.flatMap((service) => serviceAfter(service, edit))};
+  }
+}
+
+function serviceAfter(service: ServiceConfig, edit: Edit): readonly ServiceConfig[] {
+  if (!('service' in edit) || edit.service !== service.name) return [service];
+  const digest = digestText(`${service.digest} ${formatEdit(edit)}`);
+  switch (edit.key) {
+    case 'class':
+      return [{...service, serviceClass: edit.to, digest}];
+    case 'rename':
+      return [{...service, name: serviceName(edit.to), digest}];
+    case 'timeout': {
+      const resources = service.resources.map((one) => ({...one, startMs: one.startMs + 1_000}));
+      return [{...service, resources, digest}];
+    }
+    case 'remove':
+      return [];
+  }
+}
+
+function mapped<Key, Value>(
+  map: ReadonlyMap<Key, Value>,
+  change: (value: Value) => Value,
+): ReadonlyMap<Key, Value> {
+  return new Map([...map].map(([key, value]) => [key, change(value)]));
+}

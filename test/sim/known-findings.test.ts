@@ -1,0 +1,104 @@
+/** The known findings still happen, and neither they nor the excuses cover anything else. */
+
+import {readFileSync, readdirSync} from 'node:fs';
+import {describe, expect, it} from 'vitest';
+import {step as engineStep} from '../../src/engine/index.ts';
+import {knownFindings} from '../../src/sim/checks/known-findings.ts';
+import type {StepFunction} from '../../src/sim/daemon-ports.ts';
+import {runSchedule} from '../../src/sim/explore.ts';
+import {parseScenario} from '../../src/sim/scenario.ts';
+import type {TimedAction} from '../../src/sim/schedule.ts';
+
+const directory = new URL('../scenarios/', import.meta.url);
+
+interface Played {
+  readonly known: readonly string[];
+  readonly broken: string | null;
+}
+
+/** Plays a scenario, and leaves out the checks at the end of a run. */
+function play(text: string, step: StepFunction = engineStep): Played {
+  const scenario = parseScenario(text.replaceAll('; ', '\n'));
+  if (!scenario.ok) throw new Error(scenario.error);
+  const actions: TimedAction[] = [];
+  let endMs = 0;
+  for (const line of scenario.value.lines) {
+    if (line.step.kind === 'do') actions.push({atMs: endMs, action: line.step.action});
+    else endMs += line.step.ms;
+  }
+  const known: string[] = [];
+  const schedule = {seed: 1, shape: scenario.value.shape, actions, quietFromMs: endMs, endMs};
+  const violation = runSchedule(schedule, {step, onKnown: (name) => known.push(name)});
+  return {known, broken: violation !== null && violation.atMs < endMs ? violation.rule : null};
+}
+
+const up = 'boot node1; boot node2; run 20s';
+const isolate = 'cut * *>*; disk node1 * eio';
+
+/** An engine that never stops a service. */
+const neverStops: StepFunction = (engine, input, nowMs) =>
+  engineStep(engine, input, nowMs).filter(
+    (effect) =>
+      !(effect.type === 'run-plan' && effect.plan.kind === 'stop') &&
+      !(effect.type === 'record' && effect.entry.data['to'] === 'STOPPING'),
+  );
+
+describe('a known finding', () => {
+  it.each(knownFindings)('$name still happens', ({name}) => {
+    const [source = ''] = readFileSync(new URL(`known-${name}.txt`, directory), 'utf8').split(
+      '----',
+    );
+    const {known, broken} = play(source.replaceAll(/^#.*/gm, ''));
+    expect(known).toContain(name);
+    expect(broken).toBeNull();
+  });
+
+  it('has no scenario after it was removed', () => {
+    const files = readdirSync(directory).filter((name) => name.startsWith('known-'));
+    expect(files.toSorted()).toEqual(knownFindings.map(({name}) => `known-${name}.txt`).toSorted());
+  });
+
+  it('does not explain an owner that lives and fails to begin its stop', () => {
+    const text = `cluster; service web; ${up}; ${isolate}; run 30s`;
+    expect(play(text)).toEqual({known: [], broken: null});
+    expect(play(text, neverStops)).toEqual({known: [], broken: 'S1'});
+  });
+
+  it('does not hide what is broken later in the same double run', () => {
+    const text = `cluster; service web; ${up}; pause node1; run 20s; resume node1; run 60s`;
+    expect(play(text)).toEqual({known: ['absent-daemon'], broken: null});
+    expect(play(text, neverStops)).toEqual({known: ['absent-daemon'], broken: 'S1'});
+  });
+});
+
+describe('an excuse', () => {
+  it.each([
+    ['a split of class address', `cluster disks=0; service web class=address; ${up}; cut * *>*`],
+    ['a paused machine', `cluster; service web; ${up}; suspend node1`],
+    [
+      'a false confirmation',
+      `cluster disks=0; service web class=data; ${up}; cut * *>*; run 10s; ` +
+        'ha node2 confirm-dead node1 --unchecked',
+    ],
+    [
+      'a disk that is copied in a split',
+      `cluster; service web; ${up}; cut * *>*; copy-disks node2`,
+    ],
+  ])('covers %s', (_title, text) => {
+    const takers: string[] = [];
+    const watched: StepFunction = (engine, input, nowMs) => {
+      const effects = engineStep(engine, input, nowMs);
+      for (const effect of effects) {
+        if (effect.type === 'run-plan') takers.push(`${engine.node} ${effect.plan.kind}`);
+      }
+      return effects;
+    };
+    expect(play(`${text}; run 30s`, watched)).toEqual({known: [], broken: null});
+    expect(takers).toEqual(['node1 start', 'node2 start']);
+  });
+
+  it('does not cover a machine that has woken and does not give way', () => {
+    const text = `cluster; service web; ${up}; suspend node1; run 20s; wake node1; run 60s`;
+    expect(play(text, neverStops).broken).toBe('S1');
+  });
+});
