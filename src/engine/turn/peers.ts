@@ -308,6 +308,8 @@ function noteLatch(
   const known = service.peerLatch;
   if (isLatching(state)) {
     if (known?.node === node && known.state === state) return;
+    // An old slot must not bring back a freeze that an operator has ended here (thawSilentPeers).
+    if (known?.node === node && state === 'FROZEN_START' && !isCurrent) return;
     service.peerLatch = {node, state};
   } else if (known?.node === node && state !== 'UNKNOWN' && isCurrent) service.peerLatch = null;
   else return;
