@@ -13,6 +13,7 @@ import {checkDependencies, checkOpenings} from './tidy/documents.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
 import {checkForbiddenText} from './tidy/forbidden-text.ts';
 import {checkImports} from './tidy/imports.ts';
+import {checkPinned, checkQuotes, findQuotes} from './tidy/prose.ts';
 import {checkPurity} from './tidy/purity.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
 import {
@@ -41,6 +42,8 @@ describe('the project', () => {
     ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
     ['has no test that forbids a text which nothing prints', checkForbiddenText],
+    ['quotes no more sentences in assertions', (files) => checkQuotes(files)],
+    ['has no pinned texts without a test', checkPinned],
     ['names no path or host of one machine', checkTraces],
     ['has no source file that nothing reaches', (files) => checkReach(files)],
     ['keeps heavy rooms out of the start of the client', checkHotPath],
@@ -219,6 +222,46 @@ describe('a forbidden text', () => {
     ["import {password} from './kit.ts';", "expect(text).not.toContain('horse');"],
   ])('that can appear passes: %s', (...lines) => {
     expect(found(...lines)).toEqual([]);
+  });
+});
+
+describe('a sentence of the product', () => {
+  const product = sample(
+    'src/a.ts',
+    '// the lamp is not lit',
+    'const text = `${pool} is in use on ${node}, so type: ha confirm dead now`;',
+  );
+
+  test.each([
+    "expect(text).toContain('tank is in use on node2');",
+    'expect(text).toMatch(/^tank is in use/);',
+    'expect(one).toEqual({\n  kind: f(1),\n  detail: `${pool} is in use on it`,\n});',
+    "expect(text).toEqual(naming('is in use on'));",
+  ])('is found in %s, but not among the screens', (line) => {
+    expect(findQuotes([product, sample('test/a/b.test.ts', line)])).toEqual(['test/a/b.test.ts:1']);
+    expect(findQuotes([product, sample('test/screens/b.test.ts', line)])).toEqual([]);
+  });
+
+  test.each([
+    "expect(one).toMatchObject({code: 'busy', detail: naming('tank', 'node2')});",
+    "expect(text).toEqual(naming('ha confirm dead now'));",
+    "expect(text).toContain('the lamp is not lit');",
+    "expect(parse('tank is in use on node2')).toBe(true);",
+  ])('is not in %s', (line) => {
+    expect(findQuotes([product, sample('test/a/b.test.ts', line)])).toEqual([]);
+  });
+
+  test('passes only as often as its folder is allowed', () => {
+    const line = "expect(text).toContain('tank is in use on node2');";
+    const files = [product, sample('test/a/b.test.ts', line, line)];
+    expect(checkQuotes(files, {a: 2})).toEqual([]);
+    expect(checkQuotes(files, {a: 1, b: 2})).toHaveLength(2);
+  });
+
+  test('is pinned only for a test that exists', () => {
+    const texts = sample('test/screens/texts/a/b.snap', '');
+    expect(checkPinned([texts, sample('test/a/b.test.ts', 'x.toMatchSnapshot();')])).toEqual([]);
+    expect(checkPinned([texts])).toHaveLength(1);
   });
 });
 

@@ -1,0 +1,104 @@
+/**
+ * Assertions that quote a sentence of the product. A test asserts codes and values (`naming` of
+ * test/naming.ts), or pins a whole message with `toMatchSnapshot()`, in test/screens/texts.
+ */
+
+import {textsOf} from '../screens/pinned.ts';
+import {codeOnly} from './code-only.ts';
+import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
+
+/** How many such assertions a folder of test/ still has. A number may only fall. */
+const quotesLeft: Readonly<Record<string, number>> = {
+  arrays: 1,
+  cli: 8,
+  cluster: 63,
+  conformance: 11,
+  daemon: 28,
+  demo: 3,
+  drivers: 95,
+  emulators: 2,
+  engine: 3,
+  failover: 12,
+  fuzz: 1,
+  import: 2,
+  join: 1,
+  packages: 4,
+  promises: 1,
+  sim: 6,
+  status: 1,
+  vm: 13,
+};
+
+/** Four words in a row are a sentence. */
+const sentence = /(?:\b[a-z']+[,:;.]? ){3,}[a-z']+\b/gi;
+/** What an operator types is a value. */
+const command = /^.(?:sudo )?ha [^,:;]*$/;
+
+/** The strings, templates and regular expressions between two positions, without comments. */
+function literalsOf(text: string, code: string, from = 0, to = text.length): readonly string[] {
+  return [...code.slice(from, to).matchAll(/\s{3,}/g)]
+    .flatMap(({0: blank, index}) =>
+      text.slice(from + index, from + index + blank.length).split('\n'),
+    )
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !/^(?:\/\/|\/?\*)/.test(line));
+}
+
+function triplesOf(text: string): readonly string[] {
+  const words = text.toLowerCase().match(/[a-z']+/g) ?? [];
+  return words.slice(2).map((_, index) => words.slice(index, index + 3).join(' '));
+}
+
+function closingOf(code: string, from: number): number {
+  let depth = 1;
+  for (let at = from; at < code.length; at += 1) {
+    if (code[at] === '(') depth += 1;
+    if (code[at] === ')') depth -= 1;
+    if (depth === 0) return at;
+  }
+  return code.length;
+}
+
+/** `path:line` of each matcher that is given a sentence of which src/ has three words in a row. */
+export function findQuotes(files: readonly TextFile[]): readonly string[] {
+  const below = (folder: string): readonly TextFile[] =>
+    files.filter((file) => isTypeScript(file) && file.path.startsWith(folder));
+  const ours = new Set(
+    below('src/').flatMap(({text}) => literalsOf(text, codeOnly(text)).flatMap(triplesOf)),
+  );
+  const isOurs = (literal: string): boolean =>
+    !command.test(literal) &&
+    (literal.match(sentence) ?? []).flatMap(triplesOf).some((triple) => ours.has(triple));
+  return below('test/')
+    .filter(({path}) => !/^test\/(?:screens|tidy)\b/.test(path))
+    .flatMap(({path, text}) => {
+      const code = codeOnly(text);
+      return [...code.matchAll(/\.to(?:Be|Contain|Equal|Have|Match|Strict|Throw)\w*\(/g)]
+        .filter(({0: matcher, index}) => {
+          const from = index + matcher.length;
+          return literalsOf(text, code, from, closingOf(code, from)).some(isOurs);
+        })
+        .map(({index}) => `${path}:${lineAt(text, index)}`);
+    });
+}
+
+/** Folders with more quotes than they are allowed. */
+export function checkQuotes(files: readonly TextFile[], left = quotesLeft): readonly string[] {
+  const folders = Map.groupBy(findQuotes(files), (place) => place.split('/')[1]!);
+  return [...folders].flatMap(([folder, places]) => {
+    const most = left[folder] ?? 0;
+    const why = `quotes a sentence (test/${folder} has ${places.length}, at most ${most})`;
+    return places.length > most ? places.map((place) => `${place}: ${why}`) : [];
+  });
+}
+
+/** Pinned texts of a test file that is gone. */
+export const checkPinned: Check = (files) => {
+  const wanted = new Set(
+    files.filter(({text}) => text.includes('toMatchSnapshot(')).map(({path}) => textsOf(path)),
+  );
+  return files
+    .filter(({path}) => path.endsWith('.snap'))
+    .filter(({path}) => !wanted.has(path) || !path.startsWith('test/screens/'))
+    .map(({path}) => `${path}:1: no test pins these texts here`);
+};
