@@ -81,7 +81,8 @@ check = /bin/sh -c 'test $HA_NODE = node1 && test -f ${up}'
 command = /bin/true
 [sync#1]
 type = rsync
-target = nodes
+target = nodes local
+options = -e /bin/false
 src = ${site.path}/src/
 dst = ${site.path}/dst
 `;
