@@ -10,6 +10,8 @@ export interface Day {
   readonly chance: Chance;
   readonly shape: ClusterShape;
   readonly nodes: readonly string[];
+  /** The nodes whose daemon an event has ended. */
+  readonly away: Set<string>;
   /** The names of the services in the newest files. */
   services: readonly string[];
   /** By how much the edits so far have multiplied the dead times. */
@@ -23,9 +25,21 @@ export type Event = (day: Day) => {
   readonly repair?: readonly Action[];
 };
 
-/** The first node runs the services at first, so it is picked most often. */
-function nodeOf({chance, nodes}: Day): string {
-  return chance.percent(25) ? nodes[0]! : chance.pick(nodes);
+/** Mostly a node whose daemon runs. The first one has the services, so it is picked most often. */
+function nodeOf({chance, nodes, away}: Day): string {
+  const present = nodes.filter((node) => !away.has(node));
+  const some = present.length > 0 && chance.percent(90) ? present : nodes;
+  return chance.percent(25) ? some[0]! : chance.pick(some);
+}
+
+/** Notes which daemons these steps end or start. */
+export function notePresence({away}: Day, steps: readonly (Action | number)[]): void {
+  for (const step of steps) {
+    if (typeof step === 'number') continue;
+    if (step.verb === 'boot' || step.verb === 'start-daemon') away.delete(step.node);
+    else if (step.verb === 'crash' || step.verb === 'kill-daemon') away.add(step.node);
+    else if (step.verb === 'ha' && step.command.startsWith('shutdown')) away.add(step.node);
+  }
 }
 
 function serviceOf({chance, services, shape}: Day): string {
@@ -156,6 +170,7 @@ function followed(first: Event, percent: number, second: Event): Event {
   return (day) => {
     const one = first(day);
     if (!day.chance.percent(percent)) return one;
+    notePresence(day, one.now);
     const other = second(day);
     return {
       now: [...one.now, day.chance.between(2_000, 25_000), ...other.now],
@@ -183,7 +198,11 @@ const editMedia = editing(({chance}) =>
 );
 
 const editClass = editing((day) => [
-  {key: 'class', service: serviceOf(day), to: day.chance.pick(serviceClasses)},
+  {
+    key: 'class',
+    service: serviceOf(day),
+    to: day.chance.pick([...serviceClasses, 'exclusive', 'data'] as const),
+  },
 ]);
 
 const editTimes = editing((day) => {
@@ -277,11 +296,12 @@ const copyDisks: Event = (day) => ({now: [{verb: 'copy-disks', node: day.chance.
 
 const edit = oneOf(editMedia, editClass, editTimes, editName);
 /** What a freeze is typed for. */
-const maintenance = oneOf(loseLease, isolate, lasting('kill-daemon'));
+const maintenance = oneOf(loseLease, loseLease, isolate, lasting('kill-daemon'));
 
 export const chores: readonly Event[] = [
   editMedia,
   editClass,
+  followed(isolate, 100, oneOf(editClass, editClass, edit, freeze)),
   followed(editTimes, 30, leave),
   followed(editName, 30, move),
   move,
@@ -289,7 +309,7 @@ export const chores: readonly Event[] = [
   followed(stop, 100, oneOf(rebuild, leave)),
   freeze,
   followed(freeze, 100, maintenance),
-  followed(leave, 50, followed(freeze, 100, maintenance)),
+  followed(leave, 100, followed(freeze, 100, maintenance)),
   bury,
   followed(bury, 100, followed(edit, 70, leave)),
   followed(split, 100, oneOf(confirmUnchecked, confirmUnchecked, edit)),

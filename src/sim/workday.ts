@@ -6,7 +6,7 @@
 
 import {Chance} from '../kernel/chance.ts';
 import type {Action} from './actions.ts';
-import {chores, troubles} from './workday-events.ts';
+import {chores, notePresence, troubles} from './workday-events.ts';
 import type {Day, Event} from './workday-events.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {defaultService, defaultShape} from './shape.ts';
@@ -17,6 +17,13 @@ import {calmOf, nodesOf, quietMs} from './swarm.ts';
 const morningMs = 20_000;
 /** The pauses between two events, ms. Most are long enough for a takeover. */
 const pausesMs = [200, 2_000, 8_000, 15_000, 25_000, 40_000];
+/** How long a stop takes, and how long it may take. */
+const stops = [
+  {stopMs: 300, stopLimitMs: 3_000},
+  {stopMs: 2_500, stopLimitMs: 3_000},
+  {stopMs: 2_500, stopLimitMs: 30_000},
+  {stopMs: 12_000, stopLimitMs: 30_000},
+];
 /** The last faults last at least this long. */
 const eveningMs = 45_000;
 
@@ -25,7 +32,7 @@ export function drawWorkday(seed: number, options: {readonly nodes: number | nul
   const shape = drawShape(chance.fork(), options.nodes);
   const nodes = nodesOf(shape);
   const services = shape.services.map(({name}) => name);
-  const day: Day = {chance, shape, nodes, services, timesFactor: 1};
+  const day: Day = {chance, shape, nodes, away: new Set(), services, timesFactor: 1};
   const some = (kinds: readonly Event[], most: number): Event[] =>
     Array.from({length: chance.between(1, most)}, () => chance.pick(kinds));
   const kinds = [...some(troubles(shape), 3), ...some(chores, 3)];
@@ -38,6 +45,7 @@ export function drawWorkday(seed: number, options: {readonly nodes: number | nul
       ? {now: repairs.splice(chance.between(0, repairs.length - 1), 1)[0]!}
       : chance.pick(kinds)(day);
     if (repair !== undefined) repairs.push(repair);
+    notePresence(day, now);
     for (const step of now) {
       if (typeof step === 'number') atMs += step;
       else actions.push({atMs, action: step});
@@ -81,8 +89,7 @@ function drawService(chance: Chance, name: string): ServiceShape {
     ...defaultService,
     name,
     serviceClass: chance.pick(['data', 'data', 'exclusive', 'exclusive', 'exclusive', 'address']),
-    stopMs: chance.pick([300, 2_500]),
-    stopLimitMs: chance.pick([3_000, 30_000]),
+    ...chance.pick(stops),
     restarts: chance.pick([0, 1]),
   };
 }

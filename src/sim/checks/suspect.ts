@@ -113,8 +113,8 @@ export function isUnresolved(suspect: Suspect): boolean {
     .namesOf(service.name)
     .map((name) => ledger.state(machine.node, name)?.sinceMs ?? -Infinity);
   return (
-    machine.isClone ||
-    rival.isClone ||
+    // Beside a clone, a node may discard the frames of the original.
+    ledger.isCloneRemembered() ||
     ledger.contactMs(machine.node, rival.node) < withinMs ||
     changedMs.every((ms) => ms === -Infinity) ||
     nowMs - Math.max(...changedMs) < withinMs ||
