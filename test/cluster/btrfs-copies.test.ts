@@ -56,7 +56,7 @@ describe.skipIf(!isHere)('a service on copies of btrfs', () => {
     await pair.untilRuns('node1', 'node2');
     await write('node1', 'one');
     expect(await pair.must('node1', 'sync', 'update', 'web', '--rid', 'sync#1')).toMatch(
-      /^sync#1: node2: copied \(data:web is up to date as of /,
+      /^sync#1: node2: copied \(data:web \D+\d{4}-\d\d-\d\dT/,
     );
     await write('node1', 'two');
     await pair.must('node1', 'switch', 'web', '--to', 'node2');
@@ -72,7 +72,7 @@ describe.skipIf(!isHere)('a service on copies of btrfs', () => {
       return true;
     });
     await pair.untilState('node1', 'START_FAILED');
-    expect(await pair.must('node1', 'explain', 'web')).toContain('data written in the');
+    expect(await pair.must('node1', 'explain', 'web')).toMatch(/data:web\s\D+\d{4}-\d\d-\d\dT/);
     await pair.must('node1', 'start', 'web', '--node', 'node1', '--force', '--yes');
     await pair.untilState('node1', 'STARTED');
     expect(await read('node1')).toBe('one\ntwo\n');

@@ -1,6 +1,7 @@
 /** CARP as ucarp speaks it, between two nodes, and what `ha carp watch` makes of it. */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {NodeProcess} from './harness/node.ts';
@@ -65,7 +66,7 @@ async function livesWithOthers(cluster: Cluster): Promise<void> {
   // Killed, it leaves the address behind: neither up nor down, and a stop mends that.
   await node1.must(['sh', '-c', 'kill -9 $(pgrep ucarp)']);
   const [left, stopped, gone] = await drive(node1, conf, 'probe ip#0', 'stop ip#0', 'probe ip#0');
-  expect(left?.detail).toContain(`${address} on eth0, but ucarp is not running`);
+  expect(left?.detail).toEqual(naming(`${address} on eth0`, 'ucarp', 'killed'));
   expect([left?.state, stopped?.kind, gone?.state]).toEqual(['unknown', 'done', 'down']);
   await waitFor('the other one takes over', () => {
     const [, , again] = other.output().split('Switching to state: MASTER');

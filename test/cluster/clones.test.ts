@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect} from 'vitest';
 import type {Box} from '../emulators/symcli.ts';
+import {naming} from '../naming.ts';
 import {quickNode} from '../quick-node.ts';
 import {must, type CommandResult} from './harness/command.ts';
 import {projectRoot, type ClusterNode} from './harness/node.ts';
@@ -183,13 +184,10 @@ describe('a service on clones', () => {
     // A file system would lose its disk.
     await clones.produce('wednesday');
     const refused = await clones.svcmgr('sync', 'resync');
-    expect([refused.code, refused.stderr]).toMatchInlineSnapshot(`
-      [
-        107,
-        "ha: aastmphpux might still run on node1. The service must be stopped before the resync. To stop it: ha stop aastmphpux
-      ",
-      ]
-    `);
+    expect([refused.code, refused.stderr]).toEqual([
+      107,
+      naming('node1', 'resync', 'ha stop aastmphpux'),
+    ]);
     expect(await clones.orders()).toBe('tuesday');
 
     for (const words of [['stop'], ['sync', 'resync'], ['start']]) {

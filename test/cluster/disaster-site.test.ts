@@ -6,6 +6,7 @@
 
 import {existsSync} from 'node:fs';
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import type {CommandResult} from './harness/command.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, type Pair} from './kit/pair.ts';
@@ -23,9 +24,7 @@ async function planned(pair: Pair): Promise<void> {
   await sites.openBySsh();
   await pair.start();
   await sites.untilState('node1', 'STARTED');
-  expect(await pair.must('node2', 'explain', service)).toContain(
-    'node2 belongs to the disaster site',
-  );
+  expect(await pair.must('node2', 'explain', service)).toEqual(naming('other-site'));
 
   expect(await sites.run('node1', 'stop')).toMatchObject({code: 0});
   await pair.untilSeen('node2', 'node1', 'FROZEN_STOP', service);
@@ -66,7 +65,7 @@ async function disaster(pair: Pair): Promise<void> {
   expect((await pair.status('node2')).stateOf(service, 'node2')).toBe('STOPPED');
   const started = await start(sites, 'node2', '--yes');
   expect(started.code).toBe(0);
-  expect(started.stderr).toMatch(/lacks the data written after/);
+  expect(started.stderr).toMatch(/ \d{4}-.* \(.+ ago\)/);
   expect(await sites.started('node2')).toBe('node1 node2');
 
   // The first site is back with older data, and leaves the service where it is.

@@ -4,6 +4,7 @@
  */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {bmcFences} from './kit/bmc-fences.ts';
 import {DrbdDisks} from './kit/drbd.ts';
@@ -78,7 +79,7 @@ describe('a service on DRBD', () => {
       });
       const refused = await pair.ha('node1', 'switch', service);
       expect(refused.code).toBe(107);
-      expect(refused.stderr).toContain('no other node has all of the data of data');
+      expect(refused.stderr).toEqual(naming('ha status data', 'ha start data --node NODE --force'));
       kernels.isCut = false;
       await untilDisk(
         'node2 has all again',

@@ -32,11 +32,11 @@ pairTest('a drill makes the fault, and says whether it came as forecast', {}, as
   expect(pair.starts()).toEqual(['node1']);
 
   const pause = await drill(pair, 'pause', '--pause', 'node1=1s');
-  expect(await pause.end()).toContain('node1: the daemon is paused for 1s');
+  expect(await pause.end()).toMatch(/node1: .*\bpaused\b.* 1s/);
   // What keeps a process inside of a node stops with it, and is not woken by the drill.
   pair.daemon('node1').signal('SIGCONT');
   expect(pair.starts()).toEqual(['node1']);
-  expect(await pair.must('node1', 'events')).toContain('as a drill by peer node2');
+  expect(await pair.must('node1', 'events')).toMatch(/drill .*\bpeer node2/);
 
   const power = await drill(pair, 'power', '--power-off', 'node1');
   await waitFor('somebody is asked for', () => power.running.output().includes('by hand'));
@@ -67,7 +67,7 @@ pairTest('a series of drills makes each fault that ends well, and reports it', {
   });
   ended.signal('SIGINT');
   expect([await ended.ended, ended.output()]).toEqual([1, expect.stringContaining('interrupted')]);
-  expect(ended.output()).toContain('An operator ended the drill.');
+  expect(ended.output()).toMatch(/result +not complete/);
   await pair.untilRuns('node1', 'node2');
   expect(pair.starts()).toEqual(['node1']);
 
@@ -75,9 +75,9 @@ pairTest('a series of drills makes each fault that ends well, and reports it', {
   const whole = await pair.node('node2').start(argv, 'whole');
   expect([await whole.ended, whole.output()]).toEqual([0, expect.stringContaining('passed')]);
   const html = readFileSync(`${base}.html`, 'utf8');
-  expect(html).toContain('<td>all links are cut for 6s<td>web: stays on node1<td>web: stays on');
+  expect(html).toMatch(/<td>all links[^<]* 6s<td>web: stays on node1<td>web: stays on/);
   expect(html).not.toMatch(/<script|:\/\//);
-  expect(readFileSync(`${base}.txt`, 'utf8')).toContain('left out: the daemon of node1 dies');
+  expect(readFileSync(`${base}.txt`, 'utf8')).toMatch(/^left out: .* node1 dies$/m);
   // Without a watchdog its service would run on both nodes if the daemon started late.
   expect(pair.daemon('node1').hasEnded()).toBe(false);
   expect(pair.starts()).toEqual(['node1']);

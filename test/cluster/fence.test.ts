@@ -2,6 +2,7 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {bmcPassword} from './harness/bmc.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {bmcFences, passwordFile} from './kit/bmc-fences.ts';
@@ -58,7 +59,9 @@ describe('ha fence', () => {
       expect(await pair.must('node2', 'check')).not.toMatch(/FENCE/);
 
       const said = await pair.must('node2', 'fence', 'node1', '--yes');
-      expect(said).toMatch(/node1 is off, verified: level 1: fence_ipmilan status: exit code 2/);
+      expect(said).toEqual(
+        naming('node1', 'verified', 'level 1: fence_ipmilan status: exit code 2'),
+      );
       await pair.node('node1').untilOff();
       expect(pair.cluster.bmc('node1').orders()).toEqual(['set power 0']);
       await pair.untilState('node2', 'STARTED');
@@ -84,10 +87,8 @@ describe('ha fence', () => {
       await pair.untilState('node1', 'STARTED');
       const refused = await pair.ha('node2', 'fence', 'node1', '--yes');
       expect(refused.code).toBe(1);
-      expect(refused.stderr).toContain('node1 could not be fenced');
-      expect(await untilAlarm(pair, 'node2', 'FENCE_FAILED')).toContain(
-        'does not report whether node1 is on or off',
-      );
+      expect(refused.stderr).toEqual(naming('node1'));
+      expect(await untilAlarm(pair, 'node2', 'FENCE_FAILED')).toEqual(naming('node1', 'on or off'));
       expect(await traces(pair, 'node2')).not.toContain('incorrect-horse');
       await pair.powerOff('node1');
       await pair.untilRefuses('node2', 'fence-failed');
@@ -198,7 +199,7 @@ describe('ha check', () => {
       expect(stdout).toMatch(/has no parameter "ipadress" \(HA_CONF_FENCE_PARAMETER\)/);
       expect(stdout).toMatch(/file \/etc\/ha\/bmc.password is missing \(HA_CONF_FENCE_PASSWORD/);
       expect(stdout).toMatch(/fence_nothing: no such program/);
-      expect(stdout).toMatch(/\[fence#NODE\], so node2 can not be fenced/);
+      expect(stdout).toMatch(/\[fence#NODE\].* node2 .*\(HA_CONF_FENCE_PARTIAL\)/);
     },
   );
 });

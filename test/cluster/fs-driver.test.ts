@@ -3,6 +3,7 @@
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import {diskPath, type ClusterNode} from './harness/node.ts';
@@ -102,11 +103,9 @@ async function endsHolders(place: Place): Promise<void> {
   const signals = stopped?.lines.filter((line) => line.startsWith('sending SIG')) ?? [];
   expect(signals).toHaveLength(2);
   expect(signals[0]).toMatch(
-    /^sending SIGTERM to the processes that use \S+: \d+ \(sleep: folder\), \d+ \(sleep: folder\)$/,
+    /^sending SIGTERM .* \S+: \d+ \(sleep: folder\), \d+ \(sleep: folder\)$/,
   );
-  expect(signals[1]).toMatch(
-    /^sending SIGKILL to the processes that use \/srv\/ext41: \d+ \(sleep: folder\)$/,
-  );
+  expect(signals[1]).toMatch(/^sending SIGKILL .* \/srv\/ext41: \d+ \(sleep: folder\)$/);
   expect(await driven(node, conf, 'probe fs#1')).toEqual(['probe fs#1: down']);
 }
 
@@ -127,9 +126,7 @@ async function outlastsNewHolders(place: Place): Promise<void> {
   const [stopped] = await drive(node, conf, 'stop fs#1');
   expect(stopped).toMatchObject({kind: 'done'});
   const signals = stopped?.lines.filter((line) => line.startsWith('sending SIG')) ?? [];
-  expect(signals[0]).toMatch(
-    /^sending SIGTERM to the processes that use \/srv\/ext41: .*(?:sleep|sh): folder/,
-  );
+  expect(signals[0]).toMatch(/^sending SIGTERM .* \/srv\/ext41: .*(?:sleep|sh): folder/);
   await node.must(['touch', '/run/over']);
   await running.ended;
 }
@@ -142,31 +139,30 @@ async function saysWhyNot(place: Place): Promise<void> {
     const kind = answer?.untouched === true ? `${answer.kind}, untouched` : answer?.kind;
     return `${answer?.state ?? kind}: ${answer?.detail}`;
   };
-  expect(await detail(fs(1, 'ext4', '/dev/none'), 'start fs#1')).toBe(
-    'failed, untouched: /dev/none: no such device or file',
+  const untouched = /^failed, untouched: /;
+  expect(await detail(fs(1, 'ext4', '/dev/none'), 'start fs#1')).toEqual(
+    naming(untouched, '/dev/none', 'no such'),
   );
-  expect(await detail(fs(1, 'ext4', '/dev/null'), 'start fs#1')).toBe(
-    'failed, untouched: /dev/null is neither a block device nor an image file',
+  expect(await detail(fs(1, 'ext4', '/dev/null'), 'start fs#1')).toEqual(
+    naming(untouched, '/dev/null', 'block device'),
   );
   await node.must(['mkdir', '-p', '/srv/ext41', '/srv/other']);
   await node.must(['ln', '-s', '/srv/other', '/srv/link']);
   const below = `[fs#1]\ntype = ext4\ndev = ${file}\nmnt = /srv/link/new/data\n`;
-  expect(await detail(below, 'start fs#1')).toBe(
-    'failed, untouched: /srv/link/new/data: the path must not contain symbolic links, ' +
-      'but /srv/link resolves to /srv/other',
+  expect(await detail(below, 'start fs#1')).toEqual(
+    naming(untouched, '/srv/link/new/data', / \/srv\/link .* \/srv\/other$/),
   );
   await node.must(['mount', '-t', 'tmpfs', 'other', '/srv/ext41']);
-  expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toBe(
-    `failed, untouched: other is already mounted on /srv/ext41, ` +
-      `so ${file} can not be mounted there`,
+  expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toEqual(
+    naming(/^failed, untouched: other /, '/srv/ext41', file),
   );
   expect(await detail(fs(1, 'ext4', file), 'probe fs#1')).toBe(
     `down: other, not ${file}, is mounted on /srv/ext41`,
   );
   await node.must(['umount', '/srv/ext41']);
   await node.must(['mount', '-o', 'loop', file, '/srv/other']);
-  expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toBe(
-    `failed, untouched: ${file} is already mounted on /srv/other`,
+  expect(await detail(fs(1, 'ext4', file), 'start fs#1')).toEqual(
+    naming(untouched, file, / \/srv\/other$/),
   );
   expect(await detail(fs(1, 'ext4', file), 'probe fs#1')).toBe(
     `unknown: ${file} is mounted on /srv/other, not on /srv/ext41`,
@@ -189,7 +185,7 @@ async function looksIntoNamespaces(place: Place): Promise<void> {
   await kept.becomes('sleep');
   const [stopped] = await drive(node, conf, 'stop fs#1');
   expect(stopped?.kind).toBe('failed');
-  expect(stopped?.detail).toMatch(/still mounted in the mount namespace of process \d+ \(sleep\)$/);
+  expect(stopped?.detail).toMatch(/mount namespace .* \d+ \(sleep\)$/);
   kept.signal('SIGKILL');
 }
 

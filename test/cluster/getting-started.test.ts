@@ -8,6 +8,7 @@ import {chmodSync, mkdirSync, symlinkSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {gettingStarted} from '../config/support.ts';
+import {naming} from '../naming.ts';
 import type {CommandResult} from './harness/command.ts';
 import {must} from './harness/command.ts';
 import {projectRoot} from './harness/node.ts';
@@ -148,21 +149,21 @@ describe("OpenSVC's getting started guide", () => {
     const guide = await Guide.prepare(pair);
     await pair.start();
     await guide.untilState('node1', 'STOPPED');
-    expect(await guide.tree('node1')).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   down
-      |- avail                  down
-      |  |- vg#0           .... down     vgsvc1
-      |  |- fs#0           .... down     /dev/mapper/vgsvc1-lvappsvc1@/srv/svc1/app
-      |  |- fs#1           .... down     /dev/mapper/vgsvc1-lvdatasvc1@/srv/svc1/data
-      |  |- ip#0           .... down     p26.opensvc.com@eth0
-      |  '- app            .... n/a      app
-      |- sync                   warn
-      |  '- sync#i0        .... warn     rsync svc config to drpnodes, nodes
-      |                                  # passive node needs update
-      '- hb                     up
-         '- hb#1           .... up       eth0:239.192.71.1:10000"
-    `);
+    expect((await guide.tree('node1')).split('\n')).toEqual([
+      'p26.opensvc.com',
+      'overall                   down',
+      '|- avail                  down',
+      '|  |- vg#0           .... down     vgsvc1',
+      '|  |- fs#0           .... down     /dev/mapper/vgsvc1-lvappsvc1@/srv/svc1/app',
+      '|  |- fs#1           .... down     /dev/mapper/vgsvc1-lvdatasvc1@/srv/svc1/data',
+      '|  |- ip#0           .... down     p26.opensvc.com@eth0',
+      "|  '- app            .... n/a      app",
+      '|- sync                   warn',
+      naming("|  '- sync#i0        .... warn     rsync", 'drpnodes, nodes'),
+      naming('#', 'passive'),
+      "'- hb                     up",
+      "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+    ]);
 
     // The files come to the other node, and the service begins its life.
     const svcmgr = ['/run/bin/svcmgr', '-s', service, 'syncnodes', '--force'];
@@ -186,22 +187,19 @@ describe("OpenSVC's getting started guide", () => {
     `);
 
     const plan = await pair.node('node1').must(['ha', 'start', service, '--dry-run']);
-    expect(plan.split('\n').filter((line) => /^ *[a-z]+(?:#\d)?: /.test(line)))
-      .toMatchInlineSnapshot(`
-        [
-          "       ip#0: ping -n -q -c 1 -w 1 10.50.0.126",
-          "       ip#0: # ARP on eth0: who has 10.50.0.126? 3 times",
-          "       ip#0: ip addr add 10.50.0.126/24 brd + dev eth0",
-          "       ip#0: # gratuitous ARP for 10.50.0.126 on eth0, 5 times",
-          "       vg#0: vgchange --addtag @node1 vgsvc1",
-          "       vg#0: vgchange -a y vgsvc1",
-          "       fs#0: e2fsck -p /dev/mapper/vgsvc1-lvappsvc1",
-          "       fs#0: mount -t ext3 /dev/mapper/vgsvc1-lvappsvc1 /srv/svc1/app",
-          "       fs#1: e2fsck -p /dev/mapper/vgsvc1-lvdatasvc1",
-          "       fs#1: mount -t ext3 /dev/mapper/vgsvc1-lvdatasvc1 /srv/svc1/data",
-          "       app: # /etc/ha/p26.opensvc.com.d/S* start: the scripts can not be listed until /srv/svc1/app is mounted",
-        ]
-      `);
+    expect(plan.split('\n').filter((line) => /^ *[a-z]+(?:#\d)?: /.test(line))).toEqual([
+      '       ip#0: ping -n -q -c 1 -w 1 10.50.0.126',
+      naming('ip#0: # ARP', 'eth0', '10.50.0.126', 3),
+      '       ip#0: ip addr add 10.50.0.126/24 brd + dev eth0',
+      naming('ip#0: # gratuitous ARP', '10.50.0.126', 'eth0', 5),
+      '       vg#0: vgchange --addtag @node1 vgsvc1',
+      '       vg#0: vgchange -a y vgsvc1',
+      '       fs#0: e2fsck -p /dev/mapper/vgsvc1-lvappsvc1',
+      '       fs#0: mount -t ext3 /dev/mapper/vgsvc1-lvappsvc1 /srv/svc1/app',
+      '       fs#1: e2fsck -p /dev/mapper/vgsvc1-lvdatasvc1',
+      '       fs#1: mount -t ext3 /dev/mapper/vgsvc1-lvdatasvc1 /srv/svc1/data',
+      naming('app: # /etc/ha/p26.opensvc.com.d/S* start', '/srv/svc1/app'),
+    ]);
 
     // Relocated by hand.
     await pair.untilSeen('node2', 'node1', 'FROZEN_STOP', service);
@@ -229,31 +227,27 @@ describe("OpenSVC's getting started guide", () => {
       ",
       ]
     `);
-    expect(await guide.tree('node2')).toMatchInlineSnapshot(`
-      "p26.opensvc.com
-      overall                   up
-      |- avail                  up
-      |  |- vg#0           .... up       vgsvc1
-      |  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/srv/svc1/app
-      |  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/srv/svc1/data
-      |  |- ip#0           .... up       p26.opensvc.com@eth0
-      |  '- app            .... up       app
-      |- sync                   up
-      |  '- sync#i0        .... up       rsync svc config to drpnodes, nodes
-      '- hb                     up
-         '- hb#1           .... up       eth0:239.192.71.1:10000"
-    `);
+    expect((await guide.tree('node2')).split('\n')).toEqual([
+      'p26.opensvc.com',
+      'overall                   up',
+      '|- avail                  up',
+      '|  |- vg#0           .... up       vgsvc1',
+      '|  |- fs#0           .... up       /dev/mapper/vgsvc1-lvappsvc1@/srv/svc1/app',
+      '|  |- fs#1           .... up       /dev/mapper/vgsvc1-lvdatasvc1@/srv/svc1/data',
+      '|  |- ip#0           .... up       p26.opensvc.com@eth0',
+      "|  '- app            .... up       app",
+      '|- sync                   up',
+      naming("|  '- sync#i0        .... up       rsync", 'drpnodes, nodes'),
+      "'- hb                     up",
+      "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+    ]);
     expect(await guide.page('node1')).toBe('It Works !\n');
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
     const twice = await guide.run('node1', 'start');
-    expect([twice.code, twice.stderr]).toMatchInlineSnapshot(`
-      [
-        106,
-        "ha: start p26.opensvc.com on node1: p26.opensvc.com is not started: STARTED on node2; to move it: ha switch p26.opensvc.com --to node1
-         -> ha explain p26.opensvc.com
-      ",
-      ]
-    `);
+    expect([twice.code, twice.stderr]).toEqual([
+      106,
+      naming('STARTED on node2', `ha switch ${service} --to node1`, `ha explain ${service}`),
+    ]);
 
     // By the daemon.
     await pair.untilKnown('node1');
@@ -267,14 +261,12 @@ describe("OpenSVC's getting started guide", () => {
     await must(['ip', '-n', other, 'addr', 'add', `${address}/24`, 'dev', 'br0']);
     const refused = await guide.run('node1', 'start');
     expect(refused.code).toBe(1);
-    const aborted = 'start aborted due to resource ip#0 conflict';
-    const taken = `${address} is already up on another host: MAC answered on eth0`;
     expect(logLines(refused).split('\n').slice(0, 4)).toEqual([
       `INFO    P26.OPENSVC.COM.IP#0    checking ${address} availability`,
-      `INFO    P26.OPENSVC.COM.IP#0    ${taken}`,
-      `ERROR   P26.OPENSVC.COM         'start' action stopped on execution error: ${aborted}`,
-      'INFO    P26.OPENSVC.COM         skip rollback start: no resource activated',
+      naming(/^INFO +P26.OPENSVC.COM.IP#0 /, address, 'MAC', 'eth0'),
+      naming(/^ERROR +P26.OPENSVC.COM /, "'start'", 'ip#0 conflict'),
+      naming(/^INFO +P26.OPENSVC.COM /, 'skip rollback'),
     ]);
-    expect(refused.stderr).toContain(`${aborted}: ${address} is already up`);
+    expect(refused.stderr).toEqual(naming(`ip#0 conflict: ${address}`));
   });
 });

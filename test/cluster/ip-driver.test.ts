@@ -1,6 +1,7 @@
 /** Addresses on real interfaces: conflicts, announcements, and what neighbours learn from them. */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {ClusterNode} from './harness/node.ts';
@@ -46,7 +47,7 @@ async function comesAndGoes(cluster: Cluster): Promise<void> {
   expect(shown).toContain('10.50.0.100/24 brd 10.50.0.255');
   expect(shown).toContain('10.50.0.101/32');
   const [again] = await drive(node1, conf, 'start ip#0');
-  expect(again?.detail).toBe('10.50.0.100 is already up on eth0');
+  expect(again).toMatchObject({kind: 'done', detail: naming('10.50.0.100', 'already', 'eth0')});
   expect(await driven(node1, conf, 'stop ip#0', 'stop ip#0', 'probe ip#0', 'probe ip#1')).toEqual([
     'stop ip#0: done',
     'stop ip#0: done',
@@ -64,13 +65,13 @@ async function namesItsInterface(cluster: Cluster): Promise<void> {
     ['none0', 'off0'].map(async (device) => (await drive(node1, on(device), 'start ip#0'))[0]),
   );
   expect(details.map((one) => one?.detail)).toEqual([
-    'interface none0 not found. Cannot stack over it.',
-    'interface off0 is not up. Cannot stack over it.',
+    naming('none0', 'not found'),
+    naming('off0', 'not up'),
   ]);
   const [unguessable] = await drive(node1, ip(0, '10.60.0.1'), 'start ip#0');
-  expect(unguessable?.detail).toBe('netmask is not set nor guessable');
+  expect(unguessable?.detail).toEqual(naming('netmask'));
   const [nameless] = await drive(node1, ip(0, 'no-such-name.invalid'), 'start ip#0');
-  expect(nameless?.detail).toContain('could not resolve no-such-name.invalid');
+  expect(nameless?.detail).toEqual(naming('resolve', 'no-such-name.invalid'));
 }
 
 async function isSeenWithoutCarrier(cluster: Cluster): Promise<void> {
@@ -93,9 +94,8 @@ async function refusesAConflict(cluster: Cluster): Promise<void> {
   const conf = ip(0, '10.50.0.100') + ip(1, '10.50.0.101');
   const [first] = await drive(node1, conf, 'start ip#0');
   expect(first).toMatchObject({kind: 'failed', untouched: true});
-  expect(first?.detail).toBe(
-    'start aborted due to resource ip#1 conflict: 10.50.0.101 is already up on another host: ' +
-      `${await hardwareOf(node2)} answered on eth0`,
+  expect(first?.detail).toEqual(
+    naming('ip#1 conflict: 10.50.0.101', await hardwareOf(node2), 'eth0'),
   );
   expect(await node1.must(['ip', '-o', 'addr', 'show'])).not.toContain('10.50.0.100');
 
@@ -139,7 +139,7 @@ async function waitsForDuplicates(cluster: Cluster): Promise<void> {
   );
   const [refused] = await drive(node2, conf, 'start ip#6');
   expect(refused?.kind).toBe('failed');
-  expect(refused?.detail).toContain('start aborted due to resource ip#6 conflict');
+  expect(refused?.detail).toEqual(naming('ip#6 conflict'));
   expect(refused?.detail).toContain('duplicate address detection');
   expect(await driven(node2, conf, 'probe ip#6')).toEqual(['probe ip#6: down']);
   expect(await driven(node1, conf, 'stop ip#6', 'probe ip#6')).toEqual([
@@ -170,11 +170,9 @@ async function saysWhereNobodyLearns(cluster: Cluster): Promise<void> {
   };
   expect(await skipped('br0', '10.61.0.1', 24)).toBe('announced');
   expect(await skipped('mac0', '10.62.0.1', 24)).toBe('announced');
-  expect(await skipped('mute0', '10.63.0.1', 24)).toContain('the interface mute0 does not use ARP');
-  expect(await skipped('lo', '10.64.0.1', 32)).toContain('the interface lo does not use ARP');
-  expect(await skipped('mute0', '2001:db8:63::1', 64)).toContain(
-    'the interface mute0 does not use ARP',
-  );
+  expect(await skipped('mute0', '10.63.0.1', 24)).toEqual(naming('mute0', 'ARP'));
+  expect(await skipped('lo', '10.64.0.1', 32)).toEqual(naming('lo', 'ARP'));
+  expect(await skipped('mute0', '2001:db8:63::1', 64)).toEqual(naming('mute0', 'ARP'));
 }
 
 describe('an address', () => {

@@ -1,6 +1,7 @@
 /** Three nodes without disk or arbiter: the majority is the proof, and who loses it gives way. */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 
 const three = (policy: string, ...sections: readonly string[]): PairOptions => ({
@@ -57,9 +58,8 @@ describe('the majority of three nodes', () => {
     await pair.must('node3', 'confirm-dead', 'node1', '--i-have-checked');
     expect((await pair.status('node2')).nodes['node1']?.state).toBe('dead');
     expect(await pair.must('node2', 'switch', serviceName)).toContain('STARTED on node3');
-    expect(await pair.must('node3', 'drain')).toBe(
-      'node3 is drained\nweb runs on node2\nTo let node3 run services again, type: ha undrain ' +
-        'node3\n',
+    expect(await pair.must('node3', 'drain')).toEqual(
+      naming(/^node3 /, /\nweb .* node2\n/, 'ha undrain node3'),
     );
   });
 });

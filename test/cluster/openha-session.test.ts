@@ -7,6 +7,7 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {projectRoot, type ClusterNode} from './harness/node.ts';
@@ -77,7 +78,7 @@ async function prepare(node: ClusterNode, app: string): Promise<void> {
     'node2',
     '/bin/true',
   ]);
-  expect(created).toBe(`Creating service ${service} :\nMake of services directory done\nDone.\n`);
+  expect(created.split('\n')).toEqual([naming(service), naming('done'), 'Done.', '']);
 }
 
 function table(node1: string, node2: string): string {

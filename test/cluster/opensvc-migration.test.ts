@@ -4,6 +4,7 @@
  */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {waitFor} from './harness/wait-for.ts';
@@ -48,7 +49,7 @@ async function migration(cluster: Cluster): Promise<void> {
 
   const said = await node1.must(['ha', 'import', 'opensvc']);
   expect(said).toContain('/etc/ha/web.conf: written');
-  expect(said).toContain('web: orchestrate = no was added, so the service');
+  expect(said).toEqual(naming('web: orchestrate = no'));
   await node1.must(['ha', 'init']);
   for (const name of ['cluster.conf', 'web.conf', 'secret.key']) {
     node2.configure({[name]: await node1.must(['cat', `/etc/ha/${name}`])});

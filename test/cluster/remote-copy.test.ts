@@ -5,6 +5,7 @@
  */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import type {CommandResult} from './harness/command.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {logLines} from './kit/log-lines.ts';
@@ -42,43 +43,45 @@ async function relocation(pair: Pair): Promise<void> {
     ]
   `);
   const updated = await sites.run('node1', 'sync', 'update');
-  expect([updated.code, updated.stderr]).toMatchInlineSnapshot(`
-    [
-      0,
-      "svc1.opensvc.com: files offered to node2
-    sync#1: updating the copy of MYRCG
-    sync#1: syncrcopy -w MYRCG
-    sync#1: Completed synchronization for group MYRCG
-    ",
-    ]
-  `);
+  expect([updated.code, ...updated.stderr.split('\n')]).toEqual([
+    0,
+    naming('svc1.opensvc.com', 'offered', 'node2'),
+    naming('sync#1: updating', 'MYRCG'),
+    'sync#1: syncrcopy -w MYRCG',
+    naming('Completed', 'MYRCG'),
+    '',
+  ]);
   const started = await sites.run('node2', 'start');
-  expect([started.code, logLines(started)]).toMatchInlineSnapshot(`
-    [
-      0,
-      "INFO    SVC1.OPENSVC.COM.SYNC#1  updating the copy of MYRCG.r12345
-    INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)
-    INFO    SVC1.OPENSVC.COM.SYNC#1  Completed synchronization for group MYRCG
-    INFO    SVC1.OPENSVC.COM.SYNC#1  the array hp3par2.opensvc.com can reach the array hp3par1.opensvc.com: stopping replication to reverse its direction
-    INFO    SVC1.OPENSVC.COM.SYNC#1  stoprcopygroup -f MYRCG (on hp3par1.opensvc.com)
-    INFO    SVC1.OPENSVC.COM.SYNC#1  MYRCG.r12345 is Stopped
-    INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup reverse -f -waittask MYRCG.r12345
-    INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup for reverse MYRCG.r12345 reverse started with tasks: 2572
-    INFO    SVC1.OPENSVC.COM.SYNC#1  Waiting for tasks to complete
-    INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: 1 logical volume(s) in volume group "vg_svc1" now active
-    INFO    SVC1.OPENSVC.COM.FS#1    create missing mountpoint /srv/svc1.opensvc.com
-    INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk
-    INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...
-    INFO    SVC1.OPENSVC.COM.FS#1    mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com
-    INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start
-    INFO    SVC1.OPENSVC.COM.APP#1   start done in TIME - ret 0
-    ",
-    ]
-  `);
+  expect([started.code, ...logLines(started).split('\n')]).toEqual([
+    0,
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'updating', 'MYRCG.r12345'),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)',
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Completed', 'MYRCG'),
+    naming(
+      'INFO    SVC1.OPENSVC.COM.SYNC#1',
+      'hp3par2.opensvc.com',
+      'hp3par1.opensvc.com',
+      'reverse',
+    ),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  stoprcopygroup -f MYRCG (on hp3par1.opensvc.com)',
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  MYRCG.r12345 is Stopped',
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup reverse -f -waittask MYRCG.r12345',
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'reverse started', 2572),
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Waiting'),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done',
+    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1',
+    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
+    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1',
+    naming('INFO    SVC1.OPENSVC.COM.VG#1', 'output: 1', '"vg_svc1" now active'),
+    naming('INFO    SVC1.OPENSVC.COM.FS#1', 'mountpoint', '/srv/svc1.opensvc.com'),
+    'INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk',
+    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...',
+    'INFO    SVC1.OPENSVC.COM.FS#1    ' +
+      'mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com',
+    'INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start',
+    naming('INFO    SVC1.OPENSVC.COM.APP#1', 'start done', 'ret 0'),
+    '',
+  ]);
   expect(await sites.started('node2')).toBe('node1 node2');
   // Replication is not restarted: what is tested there does no harm here.
   await waitFor('the status says so', async () => (await sites.tree('node2')).includes('Stopped'));
@@ -96,32 +99,32 @@ async function relocation(pair: Pair): Promise<void> {
       / sync#1 +\S{4} up /.test(await sites.tree(name)),
     );
   }
-  expect(await sites.tree('node2')).toMatchInlineSnapshot(`
-    "svc1.opensvc.com
-    overall                   up
-    |- avail                  up
-    |  |- vg#1           .... up       vg_svc1
-    |  |- fs#1           .... up       /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com
-    |  '- app#1          .... up       /etc/ha/svc1.opensvc.com.d/svc1
-    |- sync                   up
-    |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-    |  '- sync#1         .... up       hp3par async MYRCG.r12345
-    '- hb                     up
-       '- hb#1           .... up       eth0:239.192.71.1:10000"
-  `);
-  expect(await sites.tree('node1')).toMatchInlineSnapshot(`
-    "svc1.opensvc.com
-    overall                   down
-    |- avail                  down
-    |  |- vg#1           .... down     vg_svc1
-    |  |- fs#1           .... down     /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com
-    |  '- app#1          .... n/a      /etc/ha/svc1.opensvc.com.d/svc1
-    |- sync                   up
-    |  |- sync#i0        .... up       rsync svc config to drpnodes, nodes
-    |  '- sync#1         .... up       hp3par async MYRCG
-    '- hb                     up
-       '- hb#1           .... up       eth0:239.192.71.1:10000"
-  `);
+  expect((await sites.tree('node2')).split('\n')).toEqual([
+    'svc1.opensvc.com',
+    'overall                   up',
+    '|- avail                  up',
+    '|  |- vg#1           .... up       vg_svc1',
+    '|  |- fs#1           .... up       /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com',
+    "|  '- app#1          .... up       /etc/ha/svc1.opensvc.com.d/svc1",
+    '|- sync                   up',
+    naming('|  |- sync#i0        .... up       rsync', 'drpnodes, nodes'),
+    "|  '- sync#1         .... up       hp3par async MYRCG.r12345",
+    "'- hb                     up",
+    "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+  ]);
+  expect((await sites.tree('node1')).split('\n')).toEqual([
+    'svc1.opensvc.com',
+    'overall                   down',
+    '|- avail                  down',
+    '|  |- vg#1           .... down     vg_svc1',
+    '|  |- fs#1           .... down     /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com',
+    "|  '- app#1          .... n/a      /etc/ha/svc1.opensvc.com.d/svc1",
+    '|- sync                   up',
+    naming('|  |- sync#i0        .... up       rsync', 'drpnodes, nodes'),
+    "|  '- sync#1         .... up       hp3par async MYRCG",
+    "'- hb                     up",
+    "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+  ]);
 
   // Back by the same commands.
   for (const [node, ...words] of [
@@ -153,52 +156,64 @@ async function disaster(pair: Pair): Promise<void> {
   expect(await pair.must('node2', 'explain', service)).toContain(
     'ha confirm-dead node1 --i-have-checked',
   );
-  expect([unproved.code, unproved.stderr]).toMatchInlineSnapshot(`
-    [
-      106,
-      "ha: start svc1.opensvc.com on node2: svc1.opensvc.com is not started: node1 is silent, but class data needs proof that the failed node was reset or is off (P3). There is only the weaker proof P1 (node1 is silent and our links have carrier)
-       -> ha explain svc1.opensvc.com
-    ",
-    ]
-  `);
+  expect([unproved.code, unproved.stderr]).toEqual([
+    106,
+    naming('node1', 'silent', 'class data', 'P3', 'P1', `ha explain ${service}`),
+  ]);
   await pair.must('node2', 'confirm-dead', 'node1', '--i-have-checked');
   await sites.untilState('node2', 'START_FAILED');
   const unordered = await sites.run('node2', 'start');
-  expect([unordered.code, undated(unordered)]).toMatchInlineSnapshot(`
-    [
-      1,
-      "ERROR   SVC1.OPENSVC.COM         'start' action stopped on execution error: sync#1 could not be started: the array hp3par2.opensvc.com can not reach the array hp3par1.opensvc.com, so an operator must confirm the failover: the local copy lacks the data written after DATE. To continue with this copy: ha start svc1.opensvc.com --force (no-order)
-    INFO    SVC1.OPENSVC.COM         skip rollback start: no resource activated
-    ha: start svc1.opensvc.com on node2: svc1.opensvc.com is START_FAILED on node2: sync#1 could not be started: the array hp3par2.opensvc.com can not reach the array hp3par1.opensvc.com, so an operator must confirm the failover: the local copy lacks the data written after DATE. To continue with this copy: ha start svc1.opensvc.com --force (no-order); nothing had to be undone
-    ",
-    ]
-  `);
+  expect([unordered.code, ...undated(unordered).split('\n')]).toEqual([
+    1,
+    naming(
+      'ERROR   SVC1.OPENSVC.COM',
+      'sync#1',
+      'hp3par2.opensvc.com',
+      'hp3par1.opensvc.com',
+      'DATE',
+      'ha start svc1.opensvc.com --force',
+      '(no-order)',
+    ),
+    naming('INFO    SVC1.OPENSVC.COM', 'skip rollback'),
+    naming(
+      'START_FAILED on node2',
+      'sync#1',
+      'DATE',
+      'ha start svc1.opensvc.com --force',
+      '(no-order)',
+    ),
+    '',
+  ]);
   const forced = await sites.run('node2', 'start', '--force', '--yes');
-  expect([forced.code, undated(forced)]).toMatchInlineSnapshot(`
-    [
-      0,
-      "sync#1: would send setrcopygroup failover -f -waittask MYRCG.r12345: the array hp3par2.opensvc.com can not reach the array hp3par1.opensvc.com; the local copy lacks the data written after DATE
-    INFO    SVC1.OPENSVC.COM.SYNC#1  the array hp3par2.opensvc.com can not reach the array hp3par1.opensvc.com; the local copy lacks the data written after DATE
-    INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup failover -f -waittask MYRCG.r12345
-    INFO    SVC1.OPENSVC.COM.SYNC#1  failover started with tasks: 2572
-    INFO    SVC1.OPENSVC.COM.SYNC#1  Waiting for tasks to complete
-    INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange --deltag @node1 vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: 1 logical volume(s) in volume group "vg_svc1" now active
-    INFO    SVC1.OPENSVC.COM.FS#1    create missing mountpoint /srv/svc1.opensvc.com
-    INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk
-    INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: recovering journal
-    INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...
-    INFO    SVC1.OPENSVC.COM.FS#1    mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com
-    INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start
-    INFO    SVC1.OPENSVC.COM.APP#1   start done in TIME - ret 0
-    ",
-    ]
-  `);
+  expect([forced.code, ...undated(forced).split('\n')]).toEqual([
+    0,
+    naming(
+      'setrcopygroup failover -f -waittask MYRCG.r12345',
+      'hp3par2.opensvc.com',
+      'hp3par1.opensvc.com',
+      'DATE',
+    ),
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'hp3par2.opensvc.com', 'hp3par1.opensvc.com', 'DATE'),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup failover -f -waittask MYRCG.r12345',
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'failover started', 2572),
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Waiting'),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done',
+    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --deltag @node1 vg_svc1',
+    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
+    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1',
+    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
+    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1',
+    naming('INFO    SVC1.OPENSVC.COM.VG#1', 'output: 1', '"vg_svc1" now active'),
+    naming('INFO    SVC1.OPENSVC.COM.FS#1', 'mountpoint', '/srv/svc1.opensvc.com'),
+    'INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk',
+    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: recovering journal',
+    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...',
+    'INFO    SVC1.OPENSVC.COM.FS#1    ' +
+      'mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com',
+    'INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start',
+    naming('INFO    SVC1.OPENSVC.COM.APP#1', 'start done', 'ret 0'),
+    '',
+  ]);
   expect(await sites.started('node2')).toBe('node1 node2');
 
   // The first site is back with what it had, and does not go on with it.
@@ -206,14 +221,18 @@ async function disaster(pair: Pair): Promise<void> {
   await pair.start('node1');
   await sites.untilState('node1', 'STOPPED');
   const asked = await pair.ha('node1', 'sync', 'verify', service);
-  expect([asked.code, asked.stdout, asked.stderr]).toMatchInlineSnapshot(`
-    [
-      1,
-      "",
-      "ha: sync#1: failed: both arrays are writable: MYRCG on hp3par1.opensvc.com is Primary, and MYRCG.r12345 on hp3par2.opensvc.com is Primary-Rev. To use the data on hp3par2.opensvc.com, type: ha start svc1.opensvc.com --node node2. To use the data on hp3par1.opensvc.com and lose what was written on hp3par2.opensvc.com, type: ha start svc1.opensvc.com --force (promoted-elsewhere)
-    ",
-    ]
-  `);
+  expect([asked.code, asked.stdout, asked.stderr]).toEqual([
+    1,
+    '',
+    naming(
+      'sync#1: failed',
+      /MYRCG .*hp3par1.* Primary,/,
+      /MYRCG.r12345 .*hp3par2.* Primary-Rev/,
+      `ha start ${service} --node node2`,
+      `ha start ${service} --force`,
+      '(promoted-elsewhere)',
+    ),
+  ]);
 }
 
 async function dmz(pair: Pair): Promise<void> {
@@ -234,33 +253,37 @@ async function dmz(pair: Pair): Promise<void> {
   expect(await sites.run('node1', 'stop')).toMatchObject({code: 0});
 
   const refused = await sites.run('node2', 'start');
-  expect([refused.code, logLines(refused)]).toMatchInlineSnapshot(`
-    [
+  expect([refused.code, ...logLines(refused).split('\n')]).toEqual([
+    1,
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'updating', 'MYRCG.r12345'),
+    'INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)',
+    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'not allowed'),
+    naming(
+      'ERROR   SVC1.OPENSVC.COM',
+      'sync#1',
+      'syncrcopy -w MYRCG',
+      'hp3par1.opensvc.com',
       1,
-      "INFO    SVC1.OPENSVC.COM.SYNC#1  updating the copy of MYRCG.r12345
-    INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)
-    INFO    SVC1.OPENSVC.COM.SYNC#1  this command is not allowed for this node-service-array id
-    ERROR   SVC1.OPENSVC.COM         'start' action stopped on execution error: sync#1 could not be started: syncrcopy -w MYRCG (on hp3par1.opensvc.com): exited with 1: this command is not allowed for this node-service-array id; probed up
-    INFO    SVC1.OPENSVC.COM         trying to rollback start on sync#1
-    ha: start svc1.opensvc.com on node2: svc1.opensvc.com is START_FAILED on node2: sync#1 could not be started: syncrcopy -w MYRCG (on hp3par1.opensvc.com): exited with 1: this command is not allowed for this node-service-array id; probed up; undone: sync#1
-       -> ha explain svc1.opensvc.com
-    ",
-    ]
-  `);
+      'not allowed',
+      'probed up',
+    ),
+    naming('INFO    SVC1.OPENSVC.COM', 'rollback', 'sync#1'),
+    naming('START_FAILED on node2', 'syncrcopy -w MYRCG', 'not allowed', 'undone: sync#1'),
+    '   -> ha explain svc1.opensvc.com',
+    '',
+  ]);
   expect(sent(sites)).toEqual([]);
-  expect(proxy.log('error')).toMatchInlineSnapshot(`
-    [
-      {
-        "array": "hp3par1.opensvc.com",
-        "command": "syncrcopy -w MYRCG",
-        "from": "10.50.0.2",
-        "node": "3b2c325d...",
-        "service": "svc1.opensvc.com",
-        "status": 200,
-        "text": "this command is not allowed for this node-service-array id",
-      },
-    ]
-  `);
+  expect(proxy.log('error')).toEqual([
+    {
+      array: 'hp3par1.opensvc.com',
+      command: 'syncrcopy -w MYRCG',
+      from: '10.50.0.2',
+      node: '3b2c325d...',
+      service,
+      status: 200,
+      text: naming('not allowed'),
+    },
+  ]);
 
   const turning = ['syncrcopy -w', 'stoprcopygroup -f', 'setrcopygroup reverse -f -waittask'];
   proxy.configure(rules(['showrcopy groups', ...turning]));

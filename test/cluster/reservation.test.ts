@@ -14,6 +14,7 @@ import {derivedKey, keyOf} from '../../src/kernel/reservation-key.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {contextFor, reservationResource} from '../drivers/scripts.ts';
 import {ScsiTarget} from '../emulators/scsi.ts';
+import {naming} from '../naming.ts';
 import {clusterObstacle} from './harness/obstacle.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
@@ -101,7 +102,7 @@ describe('the driver', () => {
     await one.start(7);
     const taken = await two.start(8);
     expect(taken).toMatchObject({kind: 'done'});
-    expect(taken.detail).toContain('its pending writes were not aborted');
+    expect(taken.detail).toEqual(naming('not aborted'));
     expect(await one.write('stale')).toEqual([conflict, conflict]);
   });
 
@@ -110,9 +111,7 @@ describe('the driver', () => {
     await two.start(8);
     const late = await one.start(7);
     expect(late).toMatchObject({kind: 'failed', untouched: true});
-    expect(late.detail).toContain(
-      'node2 has registered its key for a newer start of the service (epoch 8)',
-    );
+    expect(late.detail).toEqual(naming('node2', '(epoch 8)'));
     expect(await two.write('ours')).toEqual([0, 0]);
     expect(await one.write('stale')).toEqual([conflict, conflict]);
   });
@@ -129,7 +128,7 @@ describe('the driver', () => {
     );
     const refused = await one.start(7);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain(`key ${key} does not belong to any node of this service`);
+    expect(refused.detail).toEqual(naming(`key ${key}`, 'cluster'));
     expect((await target.persist(one.devices[0], '-n', '-k')).stdout).toContain('NO registered');
     expect((await target.persist(one.devices[1], '-n', '-k')).stdout).toContain(key);
   });

@@ -3,6 +3,7 @@
 import {cpSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {pairTest, serviceName} from './kit/pair.ts';
 import type {Pair} from './kit/pair.ts';
 import {must} from './harness/command.ts';
@@ -89,7 +90,7 @@ async function expectUnrecorded(pair: Pair, verb: string, inForce: string): Prom
   const {code, stdout, stderr} = await pair.ha('node1', verb, serviceName, '--node', 'node1');
   const said = stdout + stderr;
   expect([code, said]).toEqual([1, expect.stringContaining(inForce)]);
-  expect(said).toMatch(/could not be saved[^]*The change is lost when the daemon restarts/);
+  expect(said).toEqual(naming('saved', 'lost'));
 }
 
 describe('the state of a former life', () => {

@@ -8,6 +8,7 @@ import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {naming} from '../naming.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {must} from './harness/command.ts';
 import {waitFor} from './harness/wait-for.ts';
@@ -140,9 +141,7 @@ describe('a service with an address, a file system and a server', () => {
       await pair.node('node2').must(['ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0']);
       const unclear = await pair.ha('node1', 'start', service, '--node', 'node1');
       expect(unclear).toMatchObject({code: exitCodes.noProof});
-      expect(unclear.stderr).toContain(
-        'node2 has given no clear answer about whether data runs there',
-      );
+      expect(unclear.stderr).toEqual(naming('node2', 'data', 'no clear answer'));
       // A start that fails on the node that it names leaves the others frozen.
       await pair.must('node1', 'unfreeze', service, '--node', 'node2');
       await pair.node('node2').must(['ip', 'addr', 'del', `${address}/24`, 'dev', 'eth0']);
@@ -157,9 +156,7 @@ describe('a service with an address, a file system and a server', () => {
       await must([...stranger, 'add', `${address}/24`, 'dev', 'eth0']);
       const refused = await pair.ha('node1', 'start', service, '--node', 'node1');
       expect(refused.code).toBe(1);
-      expect(`${refused.stdout}${refused.stderr}`).toContain(
-        `start aborted due to resource ip#0 conflict: ${address} is already up on another host`,
-      );
+      expect(`${refused.stdout}${refused.stderr}`).toEqual(naming(`ip#0 conflict: ${address}`));
       await pair.must('node1', 'unfreeze', service, '--node', 'node2');
       await data.untilState('node1', 'START_FAILED');
       expect(await pair.node('node1').must(['cat', '/proc/self/mountinfo'])).not.toContain(

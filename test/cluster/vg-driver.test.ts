@@ -1,6 +1,7 @@
 /** A volume group of an emulated LVM that two nodes share: tags, activation, what is in the way. */
 
 import {describe, expect} from 'vitest';
+import {naming} from '../naming.ts';
 import {clusterTest} from './harness/cluster-test.ts';
 import {drive, driven} from './kit/drive.ts';
 import {Lvm} from './kit/lvm.ts';
@@ -35,17 +36,14 @@ describe('a volume group', () => {
       lvm.set({tags: ['other'], volumes: ['data']});
       const [refused] = await drive(node1, conf, 'start vg#0');
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
-      expect(refused?.detail).toBe(
-        'vg-svc1 is tagged other, which is not a node of this service. ' +
-          'Another host might be using the storage',
-      );
+      expect(refused?.detail).toEqual(naming('vg-svc1', 'tagged other'));
 
       // A volume that is open stays active, keeps its tag, and is named.
       lvm.set({tags: [], volumes: ['data', 'log'], busyOn: {node1: ['log']}});
       await driven(node1, conf, 'start vg#0');
       const [busy, still] = await drive(node1, conf, 'stop vg#0', 'probe vg#0');
       expect(busy?.kind).toBe('failed');
-      expect(busy?.detail).toContain('some logical volumes could not be deactivated');
+      expect(busy?.detail).toMatch(/^vg-svc1: .*\bdeactivated: /);
       expect(busy?.detail).toContain(`Can't deactivate volume group "vg-svc1" with 1 open`);
       expect(still).toMatchObject({state: 'up', detail: 'vg-svc1: log active'});
       expect(lvm.tags).toEqual(['node1']);

@@ -33,7 +33,7 @@ describe('the heartbeat disk', () => {
     await pair.powerOff('node1');
     await pair.untilRefuses('node2', 'disk-unreadable');
     const said = (await pair.ha('node2', 'status')).stdout;
-    expect(said).toContain('hb#9 proves nothing: the slot of node1 belongs to another cluster');
+    expect(said).toMatch(/hb#9 .* node1 .*another cluster/);
     expect(pair.starts()).toEqual(['node1']);
   });
 });

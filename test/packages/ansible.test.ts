@@ -6,6 +6,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {afterAll, beforeAll, expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 import {projectRoot} from '../tidy/files.ts';
 import {debianBase} from './base.ts';
 import {buildPackages, fileOf, versionOf, type Release} from './build.ts';
@@ -140,7 +141,7 @@ test('files that ha check refuses are taken back from all nodes', async () => {
   await write('cluster.conf', `${clusterConf}[hb#3]\n`);
   const {code, text} = await play('next');
   expect(code).not.toBe(0);
-  expect(text).toContain('A node refuses the new files. The old ones are back.');
+  expect(text).toMatch(/error: \[hb#3\] .*\(HA_CONF_MISSING_KEY\)/);
   for (const machine of [pair.node1, pair.node2]) {
     expect(await machine.run('cat /etc/ha/cluster.conf')).toBe(clusterConf);
     await well(machine);
@@ -151,7 +152,8 @@ test('files that ha check refuses are taken back from all nodes', async () => {
 test('the second node is not touched if the first one does not come back', async () => {
   const {code, text} = await play('broken');
   expect(code).not.toBe(0);
-  expect(text).toContain('the old version runs again, and watches the services.');
+  expect(text).toEqual(naming('old version'));
+  expect(await pair.node1.run('ha version')).toContain(`daemon ${versionOf('next')}`);
   expect(await pair.node2.run('dpkg-query -W -f "\\${Version}" understudy')).toBe(
     versionOf('next'),
   );

@@ -8,6 +8,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {blocksOf, page} from '../docs/pages.ts';
+import {naming} from '../naming.ts';
 import {debianBase} from './base.ts';
 import {buildPackages, fileOf, versionOf, type Release} from './build.ts';
 import {startPair, until, type Machine, type Outcome, type Pair} from './machines.ts';
@@ -133,7 +134,7 @@ test('where the new daemon does not start, the old one is put back', async () =>
   await whileAsked(node2, async () => {
     const {code, text} = await install(node1, 'broken');
     expect(code).not.toBe(0);
-    expect(text).toContain('the old version runs again, and watches the services.');
+    expect(text).toEqual(naming('old version'));
     expect(await version(node1)).toBe(both('next'));
     // The same attempt again, and then a version that works.
     expect((await node1.type('dpkg --configure -a')).code).not.toBe(0);
@@ -161,7 +162,7 @@ test('the package is removed only where no service runs, and a purge leaves noth
   const {node1, node2} = pair;
   const refused = await node1.type('apt-get remove -y understudy');
   expect(refused.code).not.toBe(0);
-  expect(refused.text).toContain('Move them to another node: ha drain');
+  expect(refused.text).toEqual(naming('ha drain', 'ha stop SVC'));
   expect(await version(node1)).toBe(both('first'));
   await node1.run(block('apt remove').replace('apt remove', 'apt-get remove -y'));
   expect(await node1.run('ls /etc/ha')).toContain('cluster.conf\n');

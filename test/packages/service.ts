@@ -31,8 +31,8 @@ start)
 	echo $! >/run/web.pid
 	;;
 stop)
-	kill "$(cat /run/web.pid)"
-	rm /run/web.pid
+	[ ! -e /run/web.pid ] || kill "$(cat /run/web.pid)"
+	rm -f /run/web.pid
 	;;
 status)
 	[ -e /run/web.pid ] || exit 3

@@ -11,7 +11,6 @@ import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
 const quotesLeft: Readonly<Record<string, number>> = {
   arrays: 1,
   cli: 8,
-  cluster: 63,
   conformance: 11,
   daemon: 28,
   demo: 3,
@@ -22,11 +21,9 @@ const quotesLeft: Readonly<Record<string, number>> = {
   fuzz: 1,
   import: 2,
   join: 1,
-  packages: 4,
   promises: 1,
   sim: 6,
   status: 1,
-  vm: 13,
 };
 
 /** Four words in a row are a sentence. */

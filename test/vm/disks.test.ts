@@ -8,6 +8,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {Answer} from '../cluster/kit/drive.ts';
+import {naming} from '../naming.ts';
 import {DrivenMachine} from './harness/driven.ts';
 import {prepareImage} from './harness/image.ts';
 
@@ -51,7 +52,7 @@ describe('LVM', () => {
     await machine.sh('mkfs.ext4 -q /dev/vg-1/app-log && mount /dev/vg-1/app-log /mnt');
     const [busy] = await machine.drive(conf, {}, 'stop vg#1');
     expect(busy?.kind).toBe('failed');
-    expect(busy?.detail).toContain('some logical volumes could not be deactivated');
+    expect(busy?.detail).toMatch(/^vg-1: .*\bdeactivated: /);
     expect(busy?.lines.join('\n')).toContain('contains a filesystem in use');
     await machine.sh('umount /mnt');
     expect(words(await machine.drive(conf, {}, 'stop vg#1', 'probe vg#1'))).toEqual([
@@ -91,16 +92,16 @@ describe('LUKS', () => {
     expect(again?.detail).toMatch(/exit code 5.*already exists.*in use$/);
     await machine.sh('mkfs.ext4 -q /dev/mapper/web.disk.1 && mount /dev/mapper/web.disk.1 /mnt');
     const [held] = await machine.drive(conf, {}, 'stop disk#1');
-    expect(held?.detail).toContain('Device web.disk.1 is still in use.');
+    expect(held?.detail).toEqual(naming('Device web.disk.1', 'in use'));
     await machine.sh('umount /mnt');
     expect(words(await machine.drive(conf, {}, 'stop disk#1', 'probe disk#1'))).toEqual([
       'done',
       'down',
     ]);
     const [wrong] = await machine.drive(conf.replace('/key\n', '/wrong\n'), {}, 'start disk#1');
-    expect(wrong?.detail).toMatch(/No key available.*: the key is wrong for this device$/);
+    expect(wrong?.detail).toEqual(naming('exit code 2', 'No key available'));
     const [none] = await machine.drive(conf.replace('vdd', 'vda'), {}, 'start disk#1');
-    expect(none?.detail).toMatch(/exit code 1 .*not a valid LUKS device/);
+    expect(none?.detail).toEqual(naming('exit code 1', 'valid LUKS device'));
   });
 });
 
@@ -125,7 +126,7 @@ describe('md', () => {
     await machine.sh('mdadm --zero-superblock /dev/vdc');
     const [start, down] = await machine.drive(conf, {}, 'start md#1', 'probe md#1');
     expect(start).toMatchObject({kind: 'failed', untouched: true});
-    expect(start?.detail).toContain('is missing 1 of its disks: reconnect the missing disks');
+    expect(start?.detail).toEqual(naming('missing 1', 'degraded = yes'));
     expect(down?.state).toBe('down');
     const [, seen] = await machine.drive(`${conf}degraded = yes\n`, {}, 'start md#1', 'probe md#1');
     expect(seen?.state).toBe('up');

@@ -9,6 +9,7 @@ import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
+import {naming} from '../naming.ts';
 import {MachinePair, type Name, type PairOptions} from './harness/pair.ts';
 
 /** Python takes its time in such a machine. */
@@ -110,7 +111,7 @@ test('what is written without the other copy waits for a proof that it is old', 
     expect(await answers('node1')).toEqual(['4']);
     expect(await on('node2', 'drbdadm dstate r0')).toMatch(/^Outdated/);
     const refused = await pair.machine('node1').exec(['ha', 'switch', 'web']);
-    expect(refused.stderr).toContain('no other node has all of the data of web');
+    expect(refused.stderr).toEqual(naming('ha status web', 'ha start web --node NODE --force'));
     await on('node1', 'ha restart web');
     await on('node1', mend);
     await see('node1', 'drbdadm dstate r0', whole);

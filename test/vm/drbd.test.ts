@@ -10,6 +10,7 @@ import {expect, test} from 'vitest';
 import type {Grounds} from '../../src/failover/grounds.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import type {Answer} from '../cluster/kit/drive.ts';
+import {naming} from '../naming.ts';
 import {DrivenMachine} from './harness/driven.ts';
 import {prepareImage, type Image} from './harness/image.ts';
 
@@ -80,7 +81,7 @@ test('a copy follows, takes over, and is never promoted while it may be old', as
     for (const each of [node1, node2]) expect((await one(each, 'stop')).kind).toBe('done');
     const empty = await one(node1, 'start', agreed);
     expect(empty).toMatchObject({kind: 'failed', untouched: true});
-    expect(empty.detail).toContain('the local copy is incomplete and can not become primary');
+    expect(empty.detail).toEqual(naming('Inconsistent', 'drbdadm primary --force'));
     await node1.sh(`${until('connection:Connected')}; drbdadm primary --force r0`);
     await node1.sh('drbdadm secondary r0');
 
@@ -90,7 +91,7 @@ test('a copy follows, takes over, and is never promoted while it may be old', as
       'r0 Primary, UpToDate; peer Secondary, UpToDate',
     );
     const second = await one(node1, 'start', {...agreed, text: hasty});
-    expect(second.detail).toContain('peer is primary: stop the service there');
+    expect(second.detail).toEqual(naming('peer is primary'));
     await node2.sh('mkfs.ext4 -q /dev/drbd0 && mount /dev/drbd0 /mnt');
     expect((await one(node2, 'stop')).detail).toContain('Device is held open by someone');
     await node2.sh('umount /mnt');
@@ -116,7 +117,7 @@ test('a copy follows, takes over, and is never promoted while it may be old', as
     const gone = {proof: 'P3', gone: [nodeName('node2')]} as const;
     const old = await one(node1, 'start', gone);
     expect(old).toMatchObject({kind: 'failed', untouched: true});
-    expect(old.detail).toContain('is Outdated: another node has newer data');
+    expect(old.detail).toEqual(naming('is Outdated', '--force'));
 
     // A person insists: both are written alone, and DRBD gives the connection up.
     expect((await one(node1, 'start', {...gone, forced: true})).kind).toBe('done');

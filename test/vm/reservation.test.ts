@@ -11,6 +11,7 @@ import {fileURLToPath} from 'node:url';
 import {expect, test} from 'vitest';
 import {iqn, ScsiTarget} from '../emulators/scsi.ts';
 import {freePort} from '../free-port.ts';
+import {naming} from '../naming.ts';
 import {prepareImage, type Image} from './harness/image.ts';
 import {Machine} from './harness/machine.ts';
 
@@ -103,13 +104,11 @@ test('a machine takes the disk of another one, whose next write fails', async ()
 
     const taken = await two.ask('start 8');
     expect(taken).toContain('"kind":"done"');
-    expect(taken).toContain('its pending writes were not aborted');
+    expect(taken).toEqual(naming('not aborted'));
     expect(await one.ask('write')).toContain('"code":1');
     expect(await two.ask('write')).toContain('"code":0');
     expect(await one.ask('probe')).toContain('"lost":true');
-    expect(await one.ask('start 7')).toContain(
-      'node2 has registered its key for a newer start of the service (epoch 8)',
-    );
+    expect(await one.ask('start 7')).toEqual(naming('node2', '(epoch 8)'));
 
     expect(await two.ask('stop 8')).toContain('"kind":"done"');
     expect(await one.ask('write')).toContain('"code":0');

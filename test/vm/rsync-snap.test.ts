@@ -81,7 +81,7 @@ test('rsync copies from snapshots of thick and thin volumes, and leaves none', a
   // A snapshot with our name but without our tag is kept.
   const name = /ha_snap_\w+/.exec(overflow)?.[0];
   await machine.sh(`lvcreate -q -s -L 2M -n ${name} vg-1/thick`);
-  expect(await step('copy sync#1')).toMatch(/^failed: .* or it lacks the tag ha_snap:web:sync#1/);
+  expect(await step('copy sync#1')).toMatch(/^failed: .* tag ha_snap:web:sync#1/);
   expect(await step('stop sync#1')).toMatch(/^done/);
   expect(await snapshots()).toBe('thick');
 });

@@ -10,6 +10,7 @@ import {fileURLToPath} from 'node:url';
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
+import {naming} from '../naming.ts';
 import {DrivenMachine} from './harness/driven.ts';
 import {prepareImage} from './harness/image.ts';
 
@@ -82,7 +83,7 @@ test('a disk that is gone reaches the daemon by the installed rule', async () =>
 
   const alone = await lose('vdb');
   expect(alone).toContain('no daemon listens');
-  expect(alone).toContain('failed with exit code 3');
+  expect(alone).toEqual(naming('exit code 3'));
 
   // Nothing of the rest of a host is to be started for it.
   await machine.sh('systemctl --job-mode=ignore-dependencies start ha');
