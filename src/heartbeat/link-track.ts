@@ -211,6 +211,13 @@ export class LinkTrack {
     if (options.valid && this.#watchedSinceMs === never) this.#watchedSinceMs = nowMs;
   }
 
+  /** For a disk: starts `watchedMs` anew if the slot was not read for the dead time. */
+  forgetWatchAfterGap(nowMs: number): void {
+    if (!this.isWatched || nowMs - this.#readMs < this.medium.deadMs) return;
+    this.#watchedSinceMs = never;
+    this.#baseMs = nowMs;
+  }
+
   /** When the last sign of life came. */
   get lastMs(): number {
     return this.#lastMs;

@@ -151,8 +151,10 @@ export class Receiver {
     }
     const firstOfLife = this.#commit(seat, frame);
     peer.keepImage(mediumIndex, record);
-    // Is the record a sign of life? On the first read it may be years old, so it only counts if it
-    // acknowledges a recent heartbeat of ours. On later reads, any change of the record counts.
+    // Is the record a sign of life? On the first read, or the first after a failure of the disk, it
+    // may be years old. It then only counts if it acknowledges a recent heartbeat of ours, and its
+    // silence is measured from now. On later reads, any change of the record counts.
+    track.forgetWatchAfterGap(nowMs);
     const fresh = !options.draining && (track.isWatched || track.isProven(nowMs));
     track.noteRead(nowMs, {valid: true});
     track.clearFault(nowMs);

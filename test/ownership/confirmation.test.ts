@@ -130,3 +130,16 @@ describe('a confirmation is refused for a node that', () => {
     expect([stateOn(stage, 'node1'), stateOn(stage, 'node2')]).toEqual(['STARTED', 'STOPPED']);
   });
 });
+
+describe('the last slot of a dead node, read when the disk is back,', () => {
+  it.each([
+    ['confirmation', confirm],
+    ['fencing', 'fence node1'],
+  ])('does not contradict its %s', (_title, order) => {
+    const lost = ['disk node2 * eio', 'run 30s', 'crash node1', 'run 20s'];
+    const back = [`ha node2 ${order}`, 'run 20s', 'disk node2 * ok', 'run 60s'];
+    const stage = running('disks=1 fence=off', 'data', [...lost, ...back]);
+    expect([stateOn(stage, 'node2'), stage.broken]).toEqual(['STARTED', []]);
+    expect(stage.view('node2')?.nodes.map(({state}) => state)).toEqual(['dead', 'alive']);
+  });
+});
