@@ -166,11 +166,11 @@ export const serviceMachine = setup({
       on: {
         'propose': [
           {
-            guard: passes(...startRules, 'acknowledged', 'armed'),
+            guard: passes(...startRules, 'acknowledged', 'armed', 'room'),
             target: 'STARTING',
             actions: permit('service'),
           },
-          // Only an acknowledgement or the watchdog is missing. There is no timeout for these.
+          // Only one of these last three is missing. There is no timeout for them.
           {guard: passes(...startRules)},
           {target: 'STOPPED'},
         ],

@@ -21,7 +21,7 @@ export type Rule =
   | Preference;
 
 /** Conditions of placement and pace. They can hold a start back, but never permit one. */
-export type Preference = 'wanted' | 'fits' | 'undamped' | 'first' | 'due';
+export type Preference = 'wanted' | 'fits' | 'undamped' | 'first' | 'room' | 'due';
 
 /** A request to start resources. The machine asks it for one rule after the other. */
 export interface Proposal {

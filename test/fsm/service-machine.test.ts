@@ -336,7 +336,7 @@ describe('the service machine', () => {
   const ofPart = ['configured', 'alone', 'vouched', 'entitled'] as const;
 
   it.each([
-    ['START_READY', 'propose', 'service', [...ready, 'acknowledged', 'armed']],
+    ['START_READY', 'propose', 'service', [...ready, 'acknowledged', 'armed', 'room']],
     ['STARTED', 'repair', 'repair', [...ofPart, 'unfrozen', 'peersProbed', 'due']],
     ['STARTED', 'start.part', 'part', ofPart],
     ['FROZEN_START', 'start.part', 'part', ofPart],

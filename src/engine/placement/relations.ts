@@ -225,6 +225,8 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of engine.services) {
     const {placement} = service.config;
+    const awaitsRoom = service.state === 'START_READY' && forbids.includes(service.config.name);
+    if (awaitsRoom) markDirty(engine, service);
     if (placement === plainPlacement || !['STOPPED', 'STARTED'].includes(service.state)) continue;
     const {policy: _policy, ...relations} = placement;
     const names = Object.values(relations).flat();

@@ -12,6 +12,9 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
+import type {Refusal} from '../../ownership/refusal.ts';
+import {markDirty} from '../state/state.ts';
+import {no} from '../../ownership/refusal.ts';
 
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
@@ -28,6 +31,25 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const why = cause('affinity', broken.detail);
   notice(engine, 'warning', service, why);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
+
+/**
+ * Holds a start back until the services whose `hard_anti_affinity` names it have left this node,
+ * and makes them leave. One that is frozen, or has failed to stop, is not waited for.
+ */
+export function makeRoom(engine: Engine, service: ServiceRuntime): Refusal | null {
+  const {name} = service.config;
+  const leaving = engine.services.filter(
+    ({config, state}) =>
+      config.placement.hardAntiAffinity.includes(name) &&
+      config.removed !== true &&
+      ['STARTING', 'STARTED', 'STOPPING'].includes(state),
+  );
+  const [first] = leaving;
+  if (first === undefined) return null;
+  if (service.waiting?.reason !== 'affinity') for (const one of leaving) markDirty(engine, one);
+  const other = first.config.name;
+  return no('affinity', `hard_anti_affinity of ${other} forbids ${name}; ${other} stops first`);
 }
 
 interface BrokenRule {
@@ -52,12 +74,16 @@ function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
 function unwantedNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
   const beside = service.config.placement.hardAntiAffinity
     .flatMap((name) => engine.byName.get(name) ?? [])
-    .filter(({state}) => state === 'STARTING' || isUpState(state));
+    .filter((one) => isUpState(one.state) || isAboutToRun(one));
   const other = beside.find((one) => !givesWay(one, service)) ?? beside[0];
   if (other === undefined) return null;
   const {name} = other.config;
   const detail = `hard_anti_affinity forbids ${name} on the same node, but ${isNow(engine, name)}`;
   return {detail, mayMend: givesWay(other, service)};
+}
+
+function isAboutToRun({state, waiting}: ServiceRuntime): boolean {
+  return state === 'STARTING' || (state === 'START_READY' && waiting?.reason === 'affinity');
 }
 
 /** Of two services that forbid each other only the later one leaves, when it is not frozen. */

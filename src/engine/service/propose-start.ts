@@ -20,6 +20,7 @@ import {Petition, type Preferences, livingPeers} from '../../ownership/petition.
 import {isCandidate} from '../placement/candidates.ts';
 import {sendProposal} from './machine.ts';
 import {weakest} from '../../ownership/permit.ts';
+import {makeRoom} from './affinity.ts';
 
 const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service),
@@ -29,6 +30,7 @@ const preferences: Preferences = {
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
   first: ({engine, service}) => ranking(engine, service),
+  room: ({engine, service}) => makeRoom(engine, service),
 };
 
 /** Takes a service that is STOPPED or START_READY one step further. Returns why not, or null. */

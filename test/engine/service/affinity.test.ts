@@ -56,8 +56,8 @@ describe('hard_anti_affinity', () => {
     const services = ['db class=exclusive', 'web class=exclusive anti=db'];
     expect(moves(services, ['ha node1 switch db --to node2'])).toEqual([
       'node1 stop db operator-order',
-      'node2 start db',
       'node2 stop web affinity',
+      'node2 start db',
       'node1 start web',
     ]);
   });
