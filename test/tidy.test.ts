@@ -42,7 +42,7 @@ describe('the project', () => {
     ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
     ['has no test that forbids a text which nothing prints', checkForbiddenText],
-    ['quotes no more sentences in assertions', (files) => checkQuotes(files)],
+    ['quotes no sentences in assertions', checkQuotes],
     ['has no pinned texts without a test', checkPinned],
     ['names no path or host of one machine', checkTraces],
     ['has no source file that nothing reaches', (files) => checkReach(files)],
@@ -251,11 +251,10 @@ describe('a sentence of the product', () => {
     expect(findQuotes([product, sample('test/a/b.test.ts', line)])).toEqual([]);
   });
 
-  test('passes only as often as its folder is allowed', () => {
+  test('is reported each time', () => {
     const line = "expect(text).toContain('tank is in use on node2');";
     const files = [product, sample('test/a/b.test.ts', line, line)];
-    expect(checkQuotes(files, {a: 2})).toEqual([]);
-    expect(checkQuotes(files, {a: 1, b: 2})).toHaveLength(2);
+    expect(checkQuotes(files)).toHaveLength(2);
   });
 
   test('is pinned only for a test that exists', () => {

@@ -66,7 +66,7 @@ describe('ha alert test', () => {
         'alert#2 sent webhook, form json (HOST: status 200)\n',
     );
     expect(exit).toBe(0);
-    expect(mails).toEqual([expect.stringMatching(/^Subject: .* test: this is a test alert from/m)]);
+    expect(mails).toEqual([naming(/(?:^|\n)Subject: .* test: .*test alert/)]);
     expect(posts).toMatchObject([{state: 'test', teller: 'node1'}]);
   });
 

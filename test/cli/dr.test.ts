@@ -184,9 +184,8 @@ describe('ha dr setup-user', () => {
     });
     const {exit, stdout} = await place.ha(['dr', 'setup-user', '--nodename', 'node1']);
     expect(exit).toBe(0);
-    expect(stdout).toContain(
-      `restrict,command="$ha dr serve dr/db,ssd/web" ssh-ed25519 AAAA node2\n`,
-    );
+    const forced = '$ha dr serve dr/db,ssd/web';
+    expect(stdout).toContain(`restrict,command="${forced}" ssh-ed25519 AAAA node2\n`);
     expect(stdout).toContain(
       'Match originalhost node2 exec "test x$HA_COPY = xzfs"\n  User ha-copy',
     );

@@ -8,6 +8,7 @@ import {localDate} from '../../src/cli/openha/hb.ts';
 import {diskId, linkId} from '../../src/kernel/ids.ts';
 import {disk, healthy, multicast, other, own, peerLink, service} from '../status/views.ts';
 import {answerDone, orders, Place, serve} from './cli.ts';
+import {naming} from '../naming.ts';
 
 const device = '/dev/mapper/14f504e46494c45526967724d32682d553243692d4f336a4c';
 
@@ -208,12 +209,9 @@ describe('hb', () => {
     await serve(place, view);
     const {exit, stdout} = await place.ha(['-s'], {programName: 'hb'});
     const at = (ageMs: number): string => localDate(Date.parse(view.at) - ageMs);
-    expect(stdout).toBe(
-      `interface eth0:239.131.50.10:1234 pid 25633 status UP, updated at ${at(210)}\n` +
-        `interface ${device}:0 pid 25636 status UP, updated at ${at(640)}\n` +
-        `interface eth0:239.131.50.10:4321 pid 25633 status UP, updated at ${at(400)}\n` +
-        `interface ${device}:2 pid 25636 status UP, updated at ${at(2_900)}\n`,
-    );
+    const time = /(?<=updated at ).*/g;
+    expect(stdout.match(time)).toEqual([210, 640, 400, 2_900].map(at));
+    expect(stdout.replaceAll(time, 'TIME').replaceAll(device, 'DEVICE')).toMatchSnapshot();
     expect(exit).toBe(0);
   });
 
@@ -339,11 +337,7 @@ describe('under the name of a service', () => {
     test.each(['alive', 'dead', 'left'] as const)('spares who is %s', async (state) => {
       const place = openhaPlace();
       const daemon = await serve(place, seen(state));
-      expect(await place.ha([], {programName})).toEqual({
-        exit: 0,
-        stdout: `${programName}: nothing to do: there is no silent node to fence\n`,
-        stderr: '',
-      });
+      expect(await place.ha([], {programName})).toMatchSnapshot({exit: 0, stderr: ''});
       expect(orders(daemon)).toEqual([]);
     });
 
@@ -355,14 +349,7 @@ describe('under the name of a service', () => {
       const place = openhaPlace();
       const services = [service('p26.opensvc.com', {instances: [own('STOPPED'), other(state)]})];
       const daemon = await serve(place, {...seen(node), services});
-      expect(await place.ha([], {programName})).toEqual({
-        exit: 107,
-        stdout: '',
-        stderr:
-          `${programName}: p26.opensvc.com is ${state} on node2, ` +
-          `so it might still run there. ` +
-          'Look at: ha explain p26.opensvc.com\n',
-      });
+      expect(await place.ha([], {programName})).toMatchSnapshot({exit: 107, stdout: ''});
       expect(orders(daemon)).toEqual([]);
     });
 
@@ -433,10 +420,8 @@ describe('under the name of a service', () => {
     const refused = await place.ha(['stop'], {programName: 'p26.opensvc.com'});
     expect(refused).toMatchObject({
       exit: 1,
-      stdout: expect.stringMatching(
-        /^\d\d:\d\d:\d\d INFO {4}P26\.OPENSVC\.COM {9}a cluster manager controls this service: /,
-      ),
-      stderr: 'To do this through the cluster manager: ha stop p26.opensvc.com\n',
+      stdout: naming(/^\d\d:\d\d:\d\d INFO {4}P26\.OPENSVC\.COM {9}\w/, 'cluster manager controls'),
+      stderr: naming(/: ha stop p26\.opensvc\.com\n$/),
     });
     expect(orders(daemon)).toEqual([]);
     const forced = await place.ha(['stop', '--cluster'], {programName: 'p26.opensvc.com'});

@@ -28,15 +28,8 @@ describe.skipIf(!existsSync(agent))('alert_file.sh', () => {
     ]) {
       expect(await deliver(alert, message, 1)).toEqual({ok: true, text: 'exit code 0'});
     }
-    expect(readFileSync(recipient, 'utf8').replaceAll('2026-11-20T22:11:00.000Z: ', '')).toBe(
-      [
-        "Node 'node2' is now 'lost'",
-        "Node 'node2' is now 'member'",
-        "Resource operation 'monitor' for 'web' on 'node1': web is down",
-        'Fencing no answer',
-        "Attribute 'LINK' on node 'node1' was updated to 'hb#1 is down'",
-        '',
-      ].join('\n'),
-    );
+    expect(
+      readFileSync(recipient, 'utf8').replaceAll('2026-11-20T22:11:00.000Z: ', ''),
+    ).toMatchSnapshot();
   });
 });

@@ -9,6 +9,7 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {withReplicas} from '../../src/drivers/drbd/reading.ts';
 import {parseStatusJson} from '../../src/drivers/drbd/status-json.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
+import {naming} from '../naming.ts';
 
 const setup = '/usr/sbin/drbdsetup';
 const canAsk = existsSync(setup) && process.getuid?.() === 0;
@@ -77,10 +78,7 @@ describe.skipIf(!canAsk)('drbdadm', {timeout: 60_000}, () => {
   });
 
   it('does not know a resource that is not in its files', async () => {
-    expect(await ask('up r9')).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining("'r9' not defined in your config") as string,
-    });
+    expect(await ask('up r9')).toMatchObject({code: 1, stderr: naming("'r9' not defined")});
   });
 
   it('names the lost host to its handler by number, and ends with the code of that', async () => {

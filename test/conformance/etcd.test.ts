@@ -22,6 +22,7 @@ import {
   untilTrue,
 } from '../arbitration/io/etcd-client.ts';
 import {hasEtcd, post, startEtcd, type Member} from '../arbitration/io/members.ts';
+import {naming} from '../naming.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'understudy-conformance-etcd-'));
 const at = (name: string): string => join(folder, name);
@@ -167,7 +168,7 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
       said = JSON.stringify(await ask(own, {kind: 'read'}));
       return said.includes('gateway');
     });
-    expect(said).toContain('must also be valid for client authentication');
+    expect(said).toEqual(naming('valid', 'client authentication'));
   });
 
   async function postOverTls(url: string, body: object): Promise<unknown> {

@@ -8,6 +8,7 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {createScriptDriver} from '../../src/drivers/script.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from '../drivers/scripts.ts';
+import {naming} from '../naming.ts';
 
 const driver = createScriptDriver({node: nodeName('node1')});
 
@@ -22,9 +23,7 @@ describe.each(['/etc/init.d/zfs-fuse', '/etc/init.d/lxc'])('%s', (script) => {
   it.skipIf(!existsSync(script))(
     'knows no status, says how it is used, and is no down',
     async () => {
-      expect(await statusOf(script)).toMatch(
-        /^unknown: .*Usage: .*: the script does not support status$/,
-      );
+      expect(await statusOf(script)).toEqual(naming(/^unknown: .*Usage: /, /support status$/));
     },
   );
 });

@@ -5,6 +5,7 @@ import {EmulatedHost} from '../drivers/emulated-host.ts';
 import {canContain, endLxcContainer, makeLxcContainer} from '../drivers/lxc-container.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {inNamespace, type Said} from './in-namespace.ts';
+import {naming} from '../naming.ts';
 
 /** What is relied on; lines of shell where c1 runs and c2 does not; how they end. */
 type Row = readonly [string, string, Partial<Said>];
@@ -71,9 +72,7 @@ describe.skipIf(!canContain)('LXC', {timeout: 120_000}, () => {
     );
     expect(left).toMatchObject({
       state: 'unknown',
-      detail: expect.stringMatching(
-        /^c2 is STOPPED, but its init process \(pid \d+\) is still running$/,
-      ) as string,
+      detail: naming(/^c2 /, 'STOPPED', 'init', /pid \d+/, 'running'),
     });
     expect(after).toMatchObject({state: 'down', detail: 'c2 is STOPPED'});
   });

@@ -7,6 +7,7 @@ import {spawn, spawnSync, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
+import {naming} from '../naming.ts';
 
 const missing = ['ip', 'dnsmasq', 'unshare'].filter(
   (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
@@ -119,7 +120,7 @@ describe.runIf(isRoot && missing.length === 0)('the network of a host', () => {
     sh(here, 'ip link add v0 type veth peer name v1');
     expect(carrier('v0')).toBe('Invalid argument');
     sh(here, 'ip link del v0');
-    expect(carrier('v0')).toBe('No such file or directory');
+    expect(carrier('v0')).toEqual(naming(/^No such file/));
   });
 
   test('a bridge has carrier while any port of it has, and names them as lower ones', async () => {

@@ -7,6 +7,7 @@ import {createRsyncDriver} from '../../src/drivers/sync/rsync.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor, makeFolder, until, type Folder} from '../drivers/scripts.ts';
+import {naming} from '../naming.ts';
 
 const driver = createRsyncDriver({node: nodeName('node1')});
 
@@ -51,7 +52,7 @@ describe.skipIf(!existsSync('/usr/bin/rsync'))('rsync', {timeout: 60_000}, () =>
     await rm(`${path}/src/small`);
     expect(await copied).toMatchObject({
       kind: 'done',
-      detail: expect.stringMatching(/exit code 24 .*files vanished during the transfer/) as string,
+      detail: naming('exit code 24', 'files vanished'),
     });
     expect(await readdir(`${path}/dst`)).toEqual(['big']);
   });

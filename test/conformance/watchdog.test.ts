@@ -8,6 +8,7 @@ import {gradeWatchdog} from '../../src/arbitration/watchdog.ts';
 import {openDriver} from '../../src/drivers/host/watchdog-device.ts';
 import {EmulatedWatchdog, type DriverOptions} from '../emulators/watchdog.ts';
 import {watchdogRows} from './watchdog-rows.ts';
+import {naming} from '../naming.ts';
 
 describe('a watchdog of the kernel', () => {
   test.each(watchdogRows)('$says', async ({holds}) => {
@@ -43,9 +44,9 @@ describe('a daemon that is killed, or ends well', () => {
 describe('a driver that answers nonsense', () => {
   test('knows no time-out: it is disarmed, and not used', async () => {
     const kernel = new EmulatedWatchdog({options: 0x8100, timeout: 0});
-    await expect(openDriver(kernel, 5_000)).rejects.toThrow(
-      "the watchdog's timeout can not be read back",
-    );
+    await expect(openDriver(kernel, 5_000)).rejects.toMatchObject({
+      message: naming('timeout', 'read back'),
+    });
     expect(await kernel.state()).toBe('inactive');
   });
 
@@ -61,12 +62,7 @@ describe('a driver that answers nonsense', () => {
     const facts = {identity: 'new_wdt', options: null, nowayout: null, action: null};
     const mute = {open: () => kernel.open(), call, timeout: () => kernel.timeout()};
     const device = await openDriver({...mute, facts: () => Promise.resolve(facts)}, 5_000);
-    expect(gradeWatchdog({...device, ...armed})).toEqual({
-      proof: 'P2',
-      detail:
-        'new_wdt: if the daemon is killed, ' +
-        'the watchdog might be disarmed and fail to reset the node',
-    });
+    expect(gradeWatchdog({...device, ...armed})).toMatchSnapshot({proof: 'P2'});
     await device.release();
     expect(await kernel.state()).toBe('inactive');
   });
@@ -74,9 +70,9 @@ describe('a driver that answers nonsense', () => {
   test('is open elsewhere: that is said', async () => {
     const kernel = new EmulatedWatchdog();
     await kernel.open();
-    await expect(openDriver(kernel, 5_000)).rejects.toThrow(
-      'another program has it open, for example systemd when RuntimeWatchdogSec is set (EBUSY)',
-    );
+    await expect(openDriver(kernel, 5_000)).rejects.toMatchObject({
+      message: naming('EBUSY', 'systemd', 'RuntimeWatchdogSec'),
+    });
   });
 
   test('vanishes: a feed and a release fail, and it is closed all the same', async () => {

@@ -11,6 +11,7 @@ import {importFault, saysAbsent} from '../../src/drivers/zfs/pool-text.ts';
 import {faultOfTransfer} from '../../src/zfs/transfer-faults.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {hasZfs, ZfsHost} from '../drivers/zfs/zfs-host.ts';
+import {naming} from '../naming.ts';
 
 interface Said {
   readonly code: number;
@@ -57,7 +58,7 @@ describe.skipIf(!hasZfs)('ZFS', {timeout: 120_000}, () => {
 
   it('sees no other system where the host ids are equal', async () => {
     const list = (host: ZfsHost) => host.run('zpool', 'import', '-d', disks());
-    expect(await list(node2)).toContain('last accessed by another system');
+    expect(await list(node2)).toEqual(naming('last accessed', 'another system'));
     expect(await list(twin)).toContain('pool: tank');
     expect(await list(twin)).not.toContain('another system');
   });

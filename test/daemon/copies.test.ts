@@ -104,7 +104,7 @@ describe('the files of a service', {timeout: 120_000}, () => {
     put(site.conf, 'app.d/S10web', '#!/bin/sh\nexit 0\n', 10);
     expect((await node1.ask({op: 'reload', node: null, actor: 'test'})).exit).toBe(0);
     await eventually(async () => {
-      expect(await row(node1)).toEqual({state: 'warn', logs: ['passive node needs update']});
+      expect(await row(node1)).toEqual({state: 'warn', logs: [naming(/^passive /, /update$/)]});
       expect((await node2.view()).differences).toEqual({
         node1: ['app.conf [DEFAULT] timeout: "17s" only on node1', 'app.d: only on node1'],
       });
@@ -132,7 +132,7 @@ describe('the files of a service', {timeout: 120_000}, () => {
       expect((await node1.view()).differences).toEqual({});
       expect((await node1.view()).nodes.every(({configSkew}) => !configSkew)).toBe(true);
     }, waitMs);
-    expect(await sync(node1)).toMatchObject({text: 'node2: already has the same files'});
+    expect(await sync(node1)).toMatchObject({text: naming(/^node2: already /, /same files$/)});
   });
 
   test('are named by --rid, and a name that does not exist is refused', async () => {

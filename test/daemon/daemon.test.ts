@@ -20,6 +20,7 @@ while True:
     print(one.recv(4096).decode(), flush=True)
 `;
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 let site: Site;
 beforeEach(async () => {
@@ -144,7 +145,7 @@ describe('a daemon', {timeout: 60_000}, () => {
     site.writeCluster('', 'red');
     const answer = await node1.ask({op: 'reload', node: null, actor: 'test'});
     expect(answer).toMatchObject({exit: 78});
-    expect(answer.text).toContain('files is red, but this daemon runs in cluster blue');
+    expect(answer.text).toEqual(naming(/files .*\bred\b.*\bcluster blue\b/));
   });
 
   test.runIf(hasPython)('tells systemd that it is ready, alive and stopping', async () => {

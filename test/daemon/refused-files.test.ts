@@ -6,6 +6,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {serviceName} from '../../src/kernel/ids.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site, type TestDaemon} from './harness.ts';
+import {naming} from '../naming.ts';
 
 let site: Site;
 beforeEach(async () => {
@@ -34,8 +35,8 @@ test(
     const node1 = await site.daemon('node1').up();
     site.writeCluster('[hb#2]\ntype = pigeon');
     expect((await node1.ask(reload)).exit).toBe(78);
-    expect(await alarmOf(node1)).toMatch(
-      /^CONFIG_REFUSED: .*, so after a restart this daemon .*: cluster\.conf:\d+:/,
+    expect(await alarmOf(node1)).toEqual(
+      naming(/^CONFIG_REFUSED: /, 'restart', /: cluster\.conf:\d+:/),
     );
     site.writeCluster();
     await shows(node1, /^$/);
@@ -62,9 +63,7 @@ test('a daemon that died comes back with what it had accepted', {timeout: 3 * wa
   await node1.up();
   await node1.says('disk have errors, so the daemon started with the files accepted on');
   await node1.reaches('web', 'STARTED');
-  expect(await alarmOf(node1)).toMatch(
-    /^CONFIG_FORMER: .*because the files on disk have an error: cluster\.conf:\d+:/,
-  );
+  expect(await alarmOf(node1)).toEqual(naming(/^CONFIG_FORMER: /, /: cluster\.conf:\d+:/));
   expect(site.calls()).toEqual(['start by node1']);
   site.writeCluster('# two');
   await shows(node1, /the files on disk are correct/);

@@ -21,6 +21,7 @@ import {Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';
 import {canMount, smallDisk} from './small-disk.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 const web = serviceName('web');
 const unfreeze: Command = {verb: 'unfreeze', scope: {kind: 'service', service: web}};
@@ -168,7 +169,7 @@ describe.runIf(canMount)('a state directory whose disk', {timeout: 60_000}, () =
         scope: {kind: 'service', service: serviceName('db')},
       });
       expect(refused).toMatchObject({exit: 1});
-      expect(refused.text).toMatch(/^db is unfrozen on node1\n.*could not be saved.*ENOSPC/);
+      expect(refused.text).toEqual(naming(/^db .*\bunfrozen .*node1\n.*saved.*ENOSPC/));
       await eventually(async () => {
         const alarms = (await node1.view()).alarms.map((alarm) => alarm.text).join();
         expect(alarms).toContain('ENOSPC');

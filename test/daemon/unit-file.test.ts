@@ -9,6 +9,7 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {hasNspawn, startMachine, type Machine} from '../drivers/systemd-machine.ts';
 import {eventually} from '../eventually.ts';
+import {naming} from '../naming.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 /** A machine boots in seconds; beside all other tests in a minute. */
@@ -161,9 +162,7 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
     await replaced(pid);
     await isStarted();
     expect(await order()).toEqual([]);
-    expect((await ha('status')).split('\n')[0]).toMatch(
-      /because the files on disk have an error: web\.conf:\d+:/,
-    );
+    expect((await ha('status')).split('\n')[0]).toEqual(naming('on disk', /error: web\.conf:\d+:/));
     // Nothing was kept: as after a first install.
     await inside('systemctl stop ha; rm /var/lib/ha/accepted-files.json; systemctl start ha || :');
     const ended = 'systemctl show --property=ActiveState,ExecMainStatus,NRestarts --value ha';

@@ -4,6 +4,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {expect, onTestFinished, test} from 'vitest';
+import {naming} from '../naming.ts';
 
 const program = fileURLToPath(new URL('../../bin/ha', import.meta.url));
 /** The story has a deadline for each step; this only ends a demo that hangs. */
@@ -66,19 +67,7 @@ test('the demo plays its takeover and sees each step from outside', {timeout: de
   const steps = played.text.split('\n').filter((line) => /^\d\. /.test(line));
   expect(played.text).toContain('The demo succeeded: 9 of 9 steps were confirmed.');
   expectExit(played, 0);
-  expect(steps).toMatchInlineSnapshot(`
-    [
-      "1. two daemons start, with the service frozen on both",
-      "2. ha unfreeze web on node1: web starts there",
-      "3. ha unfreeze web on node2: node2 stands by",
-      "4. kill -9: node1 and its service are gone",
-      "5. silence: node2 no longer hears node1",
-      "6. proof: node2 waits until the disk lease has expired",
-      "7. takeover: the service runs on node2",
-      "8. node1 comes back, and the service stays on node2",
-      "9. ha switch web --to node1: back to node1",
-    ]
-  `);
+  expect(steps).toMatchSnapshot();
   const frozen = played.text.slice(0, played.text.indexOf('\n2. '));
   expect(frozen, 'nothing moves while it is frozen').not.toMatch(/START_READY|STARTING|STARTED/);
   expectNothingLeft(played);
@@ -93,8 +82,8 @@ test(
     const launcher = join(directory, 'broken');
     writeFileSync(launcher, '#!/bin/sh\n[ "$1" = status ] && exit 3\n[ "$1" = stop ]\n');
     const played = await play(['--once', '--launcher', launcher]).ended;
-    expect(played.text).toContain('Step 2 failed: ha unfreeze web on node1: web starts there');
-    expect(played.text).toContain('HTTP is answered by node1; seen: nobody for');
+    expect(played.text).toEqual(naming(/Step 2 failed: /, 'ha unfreeze web'));
+    expect(played.text).toEqual(naming(/HTTP .* node1; seen: nobody/));
     expectExit(played, 1);
     expectNothingLeft(played);
   },

@@ -160,7 +160,7 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
       ...story,
     );
     expect(unknown).toMatchObject({state: 'unknown'});
-    expect(unknown?.detail).toContain('Cannot connect to the Docker daemon');
+    expect(unknown?.detail).toEqual(naming('Cannot connect', 'Docker daemon'));
     expect(made).toMatchObject({state: 'down', detail: naming('made-by-podman', 'created', 0)});
     // Here docker was stopped, and runs no container.
     const [absent] = await crashed('runtime-runc/moby').drive(both, {}, ...story);

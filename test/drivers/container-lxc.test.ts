@@ -130,7 +130,9 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     expect(down?.detail).toMatchSnapshot();
     const detail = expect.stringMatching(/^10\.98\.76\.54\/32 is up on lo(?:, |$)/) as string;
     expect(start).toMatchObject({kind: 'done', detail});
-    expect(start?.lines.join('\n')).toContain('output: ip addr add 10.98.76.54/32 dev lo');
+    expect(start?.lines.join('\n')).toEqual(
+      naming(/output: ip /, 'addr add 10.98.76.54/32 dev lo'),
+    );
     expect(up).toMatchObject({state: 'up', detail: naming('10.98.76.54')});
     expect(end.map(({kind, state}) => kind ?? state)).toEqual(['done', 'down']);
     const [refused] = await host.drive(both.replace('= lo', '= eth7'), {}, 'start ip#1');
@@ -145,7 +147,7 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     const [, probe, start] = await host.drive(both, {}, ...steps);
     expect(probe).toMatchObject({state: 'unknown'});
     expect(start).toMatchObject({kind: 'failed', untouched: true});
-    expect(start?.detail).toContain('the program could not be run in the container: ');
+    expect(start?.detail).toEqual(naming(/not be run\b.* container: /));
     expect(start?.detail).toContain('Failed to exec "/sbin/app"');
   });
 
@@ -179,8 +181,8 @@ describe.skipIf(!canEmulate || !canContain)('what runs inside of it', {timeout: 
     expect(existsSync(root('/srv/data/tmp'))).toBe(true);
     const [stopped, seen] = await host.drive(all, {}, 'stop fs#3', 'probe fs#3');
     expect(stopped).toMatchObject({kind: 'done'});
-    expect(stopped?.lines.join('\n')).toMatch(
-      /^sending SIGTERM to the processes that use \S+: \d+ \(sleep: folder\)$/m,
+    expect(stopped?.lines.join('\n')).toEqual(
+      naming(/SIGTERM .* \S+: \d+ \(sleep: folder\)(?:\n|$)/),
     );
     expect(seen).toMatchObject({state: 'down'});
     const rest = ['stop fs#2', 'probe fs#2', 'stop fs#1', 'stop container#0', 'probe fs#2'];

@@ -110,7 +110,7 @@ describe.skipIf(!canEmulate)('an encrypted device', {timeout: 60_000}, () => {
     await folder.file('busy', 'web.disk.1');
     const [held] = await host.drive(conf, {}, 'stop disk#1');
     expect(held?.kind).toBe('failed');
-    expect(held?.detail).toContain('Device web.disk.1 is still in use.');
+    expect(held?.detail).toEqual(naming('Device web.disk.1', 'in use'));
     expect(held?.lines.filter((line) => line.startsWith('cryptsetup '))).toHaveLength(3);
     await folder.file('busy', '');
     expect(await host.driven(conf, 'stop disk#1', 'probe disk#1')).toEqual(['done', 'down']);

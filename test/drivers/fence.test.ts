@@ -5,6 +5,7 @@ import {fenceNode, powerOf} from '../../src/drivers/fence.ts';
 import {fenceMetadata} from '../../src/drivers/host/fence-metadata.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {makeFolder, type Folder} from './scripts.ts';
+import {naming} from '../naming.ts';
 
 let folder: Folder;
 const secret = 'S3cret!';
@@ -83,7 +84,7 @@ describe('an agent', () => {
     const method = await agent('liar', 'exit 0');
     const {report} = await fence(level(method, {timeoutMs: 3_000}));
     expect(report).toMatchObject({off: false, level: null});
-    expect(report.detail).toContain('the node is still on');
+    expect(report.detail).toEqual(naming('still on'));
   });
 
   test.each([
@@ -193,9 +194,7 @@ esac`;
 
   test('that can not be asked proves nothing either', async () => {
     const {report} = await fenceFirst([level(await agent('mute', 'exit 1'))]);
-    expect(report.detail).toContain(
-      'does not report whether node2 is on or off, so it might not control node2',
-    );
+    expect(report.detail).toEqual(naming('node2', 'on or off', 'not control'));
   });
 });
 
@@ -300,7 +299,7 @@ describe('a command', () => {
   test('without a status is believed, because that is written out', async () => {
     const {report} = await fence(level(await command('exit 0', null)));
     expect(report.off).toBe(true);
-    expect(report.detail).toContain('accepted without a status check');
+    expect(report.detail).toEqual(naming('accepted', 'without', 'status check'));
     expect((await fence(level(await command('exit 1', null)))).report.off).toBe(false);
   });
 });

@@ -94,7 +94,7 @@ describe('a disk', () => {
   test('with an answer that is half understood is unknown', async () => {
     await folder.file('disk/garbage', '');
     expect(await on().probe()).toMatchObject({state: 'unknown'});
-    expect((await on().probe()).detail).toContain('the output can not be parsed');
+    expect((await on().probe()).detail).toEqual(naming('output', 'not be parsed'));
     expect(await on().start()).toMatchObject({kind: 'failed', untouched: true});
   });
 
@@ -155,7 +155,7 @@ describe('a multipath disk', () => {
     const seen = await on(multipath()).probe();
     expect(seen).toMatchObject({state: 'up'});
     expect(seen.detail).toContain('only 1 of 2 paths registered');
-    expect(seen.detail).toContain('/dev/sda does not answer');
+    expect(seen.detail).toEqual(naming(/\/dev\/sda \w+ not answer/));
   });
 
   test('with no living path is not started', async () => {

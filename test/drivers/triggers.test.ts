@@ -4,6 +4,7 @@ import {createRegistry} from '../../src/drivers/registry.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
 import {contextFor, fsResource, makeFolder, scriptResource, type Folder} from './scripts.ts';
+import {naming} from '../naming.ts';
 
 let folder: Folder;
 let fails: readonly string[];
@@ -49,7 +50,9 @@ test('commands around a resource leave its driver what else it can do', async ()
   const triggers: Trigger[] = [{action: 'start', moment: 'pre', command}];
   const one = fsResource({device, mountPoint: folder.path, triggers});
   const context = {...contextFor(one), isElsewhere: false};
-  expect(await driverFor(one).obstacle?.(one, context)).toBe(`${device}: no such device or file`);
+  expect(await driverFor(one).obstacle?.(one, context)).toEqual(
+    naming(`${device}:`, 'no such device'),
+  );
   const plain = fsResource();
   const lost = Object.keys(driverFor(plain)).filter((key) => !(key in driverFor(one)));
   expect(lost).toEqual([]);

@@ -3,6 +3,7 @@
 import {describe, expect, test} from 'vitest';
 import {answerOf} from './threepar/commands.ts';
 import {pairOfArrays, roleOf, setLinks, settle, type State} from './threepar/state.ts';
+import {naming} from '../naming.ts';
 
 class Pair {
   readonly state: State;
@@ -80,7 +81,7 @@ describe('two arrays', () => {
     expect(pair.say(failover)).toBe('Error: target array1 is not failed\n');
     setLinks(pair.state, 'down');
     expect(pair.say('array2: showrcopy links -csvtable -nohdtot')).toContain('array1,0:2:4,');
-    expect(pair.say(reverse)).toBe('Error: target array1 can not be reached\n');
+    expect(pair.say(reverse)).toMatchSnapshot();
     expect(pair.say(failover)).toContain('failover started with tasks: 2572');
     expect(pair.sides).toBe('Primary Stopped Stopped, Primary-Rev Stopped Stopped');
     expect(pair.say(failover)).toBe('Error: group MYRCG.r12345 is Primary-Rev\n');
@@ -134,6 +135,6 @@ describe('two arrays', () => {
       }
     });
     pair.say(stop);
-    expect(pair.say(reverse)).toContain('vv1 has not been synchronized');
+    expect(pair.say(reverse)).toEqual(naming('vv1', 'not been synchronized'));
   });
 });

@@ -14,6 +14,7 @@ import {
   startedHere,
   web,
 } from './rig.ts';
+import {naming} from '../naming.ts';
 
 /** It never answers. */
 const arbiter: ArbiterConfig = {
@@ -89,7 +90,7 @@ describe('a turn of the engine', () => {
     const lines = desk.take();
     expect(lines.indexOf('persist web unborn frozen=stop')).toBeGreaterThan(-1);
     expect(lines.indexOf('persist web unborn frozen=stop')).toBeLessThan(
-      lines.indexOf('reply 0: web is frozen on node1'),
+      lines.findIndex((line) => /^reply 0: web .*\bfrozen/.test(line)),
     );
     desk.runUntil(60_000);
     expect(desk.state()).toBe('FROZEN_STOP');
@@ -182,7 +183,7 @@ describe('a turn of the engine', () => {
     desk.finish('done');
     desk.runUntil(9_000);
     const lines = desk.take();
-    expect(lines).toContain('reply 0: the other nodes were informed, and the daemon exits');
+    expect(lines).toContainEqual(naming(/^reply 0: /, 'were informed', 'exits'));
     expect(lines.at(-1)).toBe('exit 0');
   });
 

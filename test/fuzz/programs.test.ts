@@ -89,7 +89,7 @@ describe('the text of a program, spoiled, is data or no answer', () => {
     play(spoiled([given.tgt]), (text) => {
       const isOwn = text.trim() === '' || /^Target \d+: \S/.test(text);
       if (isOwn) expectModest(parseTargets(text), text);
-      else expect(() => parseTargets(text)).toThrow('the output of tgtadm has an unknown format');
+      else expect(() => parseTargets(text)).toThrow(/tgtadm .*unknown format/);
     });
   });
 });

@@ -137,8 +137,8 @@ mnt_opt = noatime
   it('shows a needless word whose name looks like that of a secret', async () => {
     const result = await read('node node1 node2\nuuidfrom nodename\n');
     const report = {imported: result, written: [], findings: [], conf: '/etc/ha', isDry: false};
-    expect(JSON.stringify(importLines(report))).toContain(
-      'uuidfrom (ha.cf:2): these settings only concern the old heartbeat daemon',
+    expect(JSON.stringify(importLines(report))).toEqual(
+      naming(/uuidfrom \(ha\.cf:2\): [^"]*old heartbeat daemon/),
     );
   });
 

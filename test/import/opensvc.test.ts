@@ -184,9 +184,9 @@ describe('a service', () => {
       lines.filter((one) => one.startsWith(`${name}: `));
     expect(of('web')).toEqual([]);
     expect(of('db')).toEqual([
-      expect.stringContaining('rename the container test..db.container.0 to db.container.0 '),
-      expect.stringMatching(/volume#1 .* \/srv\/NAME\.test\.vol\.CLUSTER, where NAME is/),
-      expect.stringContaining('{fqdn} has a different value'),
+      naming('rename', 'test..db.container.0 to db.container.0'),
+      naming('volume#1', '/srv/NAME.test.vol.CLUSTER'),
+      naming('{fqdn}', 'different value'),
     ]);
     expect(of('test-web')[0]).toContain('test..web.container.0 to test-web.container.0 ');
     expect(of('test-web')[3]).toEqual(naming('test-web', '{name}'));

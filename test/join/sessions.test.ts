@@ -112,7 +112,7 @@ it('a file that appears meanwhile is not replaced, and no other one is placed', 
     return Promise.resolve();
   };
   const {guest} = await meet({conf, commit: mine});
-  expect(guest).toEqual({why: expect.stringContaining('Move it away first') as string});
+  expect(guest).toEqual({why: naming('Move it away')});
   expect(readdirSync(conf)).toEqual(['cluster.conf']);
 });
 

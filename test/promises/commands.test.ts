@@ -42,12 +42,6 @@ describe('a promise that is not kept', () => {
       'ha status --cold': '0 done',
       'ha status': '0 done',
     };
-    expect(await broken(answers, {to: 'scripts', ask: answerTo}, '0.0')).toMatchInlineSnapshot(`
-      [
-        ""ha frobnicate": 0.0 promised "0 done" to scripts, and now it is gone, or refused",
-        ""ha status --cold": 0.0 promised "0 done" to scripts, and now it is gone, or refused",
-        ""ha status": 0.0 promised "0 done" to scripts, and now it says "3 unreachable"",
-      ]
-    `);
+    expect(await broken(answers, {to: 'scripts', ask: answerTo}, '0.0')).toMatchSnapshot();
   });
 });

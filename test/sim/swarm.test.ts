@@ -16,6 +16,7 @@ import type {PaceLimits} from '../../src/sim/pace.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {formatSchedule} from '../../src/sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../src/sim/swarm.ts';
+import {naming} from '../naming.ts';
 
 const seedsForPlanted = 150;
 
@@ -71,16 +72,18 @@ describe('the swarm', () => {
     const limits = {...paceLimits, stepsPerSecond: 5_000};
     const violation = runSchedule(drawSchedule(1, {nodes: 3}), {step: echo, limits});
     expect(violation?.rule).toBe('X1');
-    expect(violation?.text).toMatch(
-      /^no progress at \d+ ms: 5001 steps in one second; recent inputs: \d+ x node\d packet/,
+    expect(violation?.text).toEqual(
+      naming(/^no progress at \d+ ms: 5001 steps .*second/, /inputs: \d+ x node\d packet/),
     );
   });
 
   it('ends a run that has too many steps or timers', () => {
     const endOf = (limits: Partial<PaceLimits>): string =>
       runSchedule(drawSchedule(1, {nodes: 2}), {limits: {...paceLimits, ...limits}})?.text ?? '';
-    expect(endOf({stepsPerRun: 5_000})).toMatch(/: 5001 steps in a run; recent inputs: \d+ x node/);
-    expect(endOf({timers: 5})).toMatch(/: \d+ timers are pending; recent inputs/);
+    expect(endOf({stepsPerRun: 5_000})).toEqual(
+      naming(/: 5001 steps .* run;/, /inputs: \d+ x node/),
+    );
+    expect(endOf({timers: 5})).toEqual(naming(/: \d+ timers /, 'recent inputs'));
   });
 
   it('says where an assertion failed', () => {

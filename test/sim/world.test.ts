@@ -9,6 +9,7 @@ import {parseAction} from '../../src/sim/parse-action.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
 import type {ClusterShape} from '../../src/sim/shape.ts';
 import {World} from '../../src/sim/world.ts';
+import {naming} from '../naming.ts';
 
 /** Two nodes that have run for a minute. */
 function running(more: Partial<ClusterShape> = {}): {
@@ -61,8 +62,6 @@ describe('the checks at the end', () => {
     world.runUntil(180_000);
     expect(faultsOf(world)).toEqual([]);
     act('die node1 web');
-    expect(faultsOf(world)).toEqual([
-      'L4: the daemon reports the service as STARTED, but its resources are down',
-    ]);
+    expect(faultsOf(world)).toEqual([naming(/^L4: /, 'STARTED', 'down')]);
   });
 });

@@ -82,12 +82,7 @@ describe('hb -s', () => {
       mediaPids: {'hb#1': 25633, 'hb#3': 25636},
       media: [multicast(), disk({sentAgeMs: 640, peers: [peerLink({ageMs: 2_900})]})],
     });
-    expect(openhaLinks(view, lines, date)).toBe(
-      'interface eth0:239.131.50.10:1234 pid 25633 status UP, updated at @20:59:57\n' +
-        `interface ${device}:0 pid 25636 status UP, updated at @20:59:57\n` +
-        'interface eth0:239.131.50.10:4321 pid 25633 status UP, updated at @20:59:57\n' +
-        `interface ${device}:2 pid 25636 status UP, updated at @20:59:55\n`,
-    );
+    expect(openhaLinks(view, lines, date).replaceAll(device, 'DEVICE')).toMatchSnapshot();
   });
 
   test('is DOWN for receivers of a silent node, and for a medium that is unknown', () => {

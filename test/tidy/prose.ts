@@ -7,25 +7,6 @@ import {textsOf} from '../screens/pinned.ts';
 import {codeOnly} from './code-only.ts';
 import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
 
-/** How many such assertions a folder of test/ still has. A number may only fall. */
-const quotesLeft: Readonly<Record<string, number>> = {
-  arrays: 1,
-  cli: 8,
-  conformance: 11,
-  daemon: 28,
-  demo: 3,
-  drivers: 95,
-  emulators: 2,
-  engine: 3,
-  failover: 12,
-  fuzz: 1,
-  import: 2,
-  join: 1,
-  promises: 1,
-  sim: 6,
-  status: 1,
-};
-
 /** Four words in a row are a sentence. */
 const sentence = /(?:\b[a-z']+[,:;.]? ){3,}[a-z']+\b/gi;
 /** What an operator types is a value. */
@@ -79,15 +60,8 @@ export function findQuotes(files: readonly TextFile[]): readonly string[] {
     });
 }
 
-/** Folders with more quotes than they are allowed. */
-export function checkQuotes(files: readonly TextFile[], left = quotesLeft): readonly string[] {
-  const folders = Map.groupBy(findQuotes(files), (place) => place.split('/')[1]!);
-  return [...folders].flatMap(([folder, places]) => {
-    const most = left[folder] ?? 0;
-    const why = `quotes a sentence (test/${folder} has ${places.length}, at most ${most})`;
-    return places.length > most ? places.map((place) => `${place}: ${why}`) : [];
-  });
-}
+export const checkQuotes: Check = (files) =>
+  findQuotes(files).map((place) => `${place}: quotes a sentence of the product`);
 
 /** Pinned texts of a test file that is gone. */
 export const checkPinned: Check = (files) => {

@@ -13,6 +13,7 @@ import type {ProxyConfig} from '../../../src/config/proxy/proxy-file.ts';
 import {Bench} from '../../emulators/threepar/bench.ts';
 import {makeCertificate, Proxy, type ProxyFacts} from '../../emulators/threepar/proxy.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 const uuid = '3b2c325d-4321-6789-b32f-b987654cb092874a';
 const rule = {
@@ -175,10 +176,8 @@ describe('a proxy', {timeout: 60_000}, () => {
     await expect
       .poll(said)
       .toEqual([
-        expect.stringMatching(
-          /server\.key does not belong to this certificate; the previous certificate/,
-        ),
-        'the configuration was reloaded',
+        naming('server.key', 'belong', 'previous certificate'),
+        naming('configuration', 'reloaded'),
       ]);
     expect(await ask(ofBefore, 'showrcopy links')).toMatchObject({code: 0});
     // Written into, so that it stays the file of its user.

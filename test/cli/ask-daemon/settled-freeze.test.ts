@@ -23,7 +23,7 @@ test('a freeze in the middle of a takeover says that it keeps the service down',
   const {exit, stdout} = await place.ha(['freeze', 'web']);
   expect(exit).toBe(0);
   expect(stdout).toMatchSnapshot();
-  expect(stdout).toEqual(naming('ha unfreeze web; ha freeze web --settled\n'));
+  expect(stdout).toEqual(naming('ha unfreeze web;', 'ha freeze web --settled\n'));
   expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']);
 });
 

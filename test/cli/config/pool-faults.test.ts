@@ -17,7 +17,7 @@ test('says that the host ids of two nodes are equal, and what to type', async ()
   const alarm = {code: 'HOST_ID', severity: 'critical', text, remedies: [], ageMs: 0} as const;
   await serve(place, {...healthy(), alarms: [alarm]});
   const {stdout} = await place.ha(['check']);
-  expect(stdout).toContain('host id ZFS could import a pool here while another node uses it');
+  expect(stdout.split('\n').filter((line) => line.includes('host id'))).toMatchSnapshot();
   expect(stdout).toContain(text);
   expect(stdout).toEqual(naming('rm -f /etc/hostid; zgenhostid'));
   const json = JSON.parse((await place.ha(['check', '--json'])).stdout) as {hostIds: unknown};

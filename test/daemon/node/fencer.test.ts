@@ -7,6 +7,7 @@ import type {Input} from '../../../src/engine/index.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {makeFolder, type Folder} from '../../drivers/scripts.ts';
 import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
 
 const node = nodeName('node2');
 let folder: Folder;
@@ -112,7 +113,7 @@ test('a shot that throws has an end, and it proves nothing', async () => {
       report: {
         off: false,
         level: null,
-        detail: 'fencing node2 failed: it is broken',
+        detail: naming('node2', 'failed', 'it is broken'),
         durationMs: expect.any(Number),
       },
     },

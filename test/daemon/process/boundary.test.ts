@@ -13,6 +13,7 @@ import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import {lastThrown, order as orderIn, plantable, type PlantOrder, type Told} from './plants.ts';
+import {naming} from '../../naming.ts';
 
 const [web, db, app] = [serviceName('web'), serviceName('db'), serviceName('app')];
 const flag = serviceName('flag');
@@ -221,14 +222,9 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     site.writeCluster(surroundings().replace('[ping]', 'priority = 7\n[ping]'));
     const partial = await node1.ask(reload);
     expect(partial.exit).toBe(1);
-    expect(partial.text.split('\n').slice(0, 6)).toEqual([
-      'a part of this daemon could not apply the new configuration; to try again: ha daemon reload',
-      'configuring the heartbeat links and disks failed: planted in Media.apply',
-      'configuring the arbiter failed: planted in Arbiter.apply',
-      'configuring the connections to the peers failed: planted in Peers.apply',
-      'configuring the sync resources failed: planted in Copies.apply',
-      expect.stringMatching(/^configuration reloaded: 4 services, digest/),
-    ]);
+    const lines = partial.text.split('\n');
+    expect(lines.slice(0, 5)).toMatchSnapshot();
+    expect(lines[5]).toEqual(naming('reloaded', '4 services', 'digest'));
     await eventually(async () => {
       const reasons = (await node1.records()).map(({cause}) => cause.reason);
       expect(reasons).toContain('config-partial');

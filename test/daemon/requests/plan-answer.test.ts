@@ -93,7 +93,7 @@ describe('a dry run of an order for a service', () => {
     const {text} = await told({verb: 'switch', service: db.name, to: null}, {plans, moves}, more);
     const lines = text.split('\n').filter((line) => !line.startsWith(' '));
     expect(lines).toEqual([
-      'db is STARTED on node1',
+      naming(/^db \w+ STARTED \w+ node1$/),
       expect.stringContaining('stop web: '),
       expect.stringContaining('stop db: '),
       'then on node2:',

@@ -14,6 +14,7 @@ import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import type {FreezeInfo, ServiceFacts} from '../../../src/engine/state/saved-state.ts';
 import {canMount, smallDisk} from '../small-disk.ts';
+import {naming} from '../../naming.ts';
 
 let directory = '';
 const stores: FactsStore[] = [];
@@ -154,7 +155,7 @@ describe('the facts of a node', () => {
     const reading = await readFacts(directory, here);
     expect(reading).toMatchObject({
       kind: 'corrupt',
-      error: {message: expect.stringContaining('too large for a state file (4194305 bytes)')},
+      error: {message: naming('too large', '4194305 bytes')},
     });
   });
 

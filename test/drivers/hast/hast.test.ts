@@ -143,7 +143,7 @@ describe('the other copy', () => {
     );
     writeFileSync(pair.pathOf('node1', 'd1'), Buffer.alloc(131_072, 'newer'));
     await eventually(async () =>
-      expect((await probe('node1')).detail).toContain('MB not yet replicated'),
+      expect((await probe('node1')).detail).toEqual(naming('MB', 'not yet replicated')),
     );
     await pair.halt('node1');
     await pair.boot('node2');

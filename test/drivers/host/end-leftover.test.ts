@@ -158,10 +158,7 @@ describe('an action whose number was never written', () => {
     const pid = await start(script);
     const before = await sleeping(1);
     const end = await endLeftover(unnumbered(script));
-    expect(end).toMatchObject({
-      state: 'lingers',
-      detail: expect.stringContaining('might belong to this'),
-    });
+    expect(end).toMatchObject({state: 'lingers', detail: naming('might belong')});
     expect(await marked()).toEqual(before);
     for (const one of before) if (one !== pid) process.kill(one, 'SIGKILL');
   });

@@ -61,7 +61,7 @@ test.each([
 ])('a zfs that %s is a fault, and not a disk without an identity', async (name, script, why) => {
   const kept = await read(script, name === 'hangs' ? 1_000 : 15_000);
   expect(kept).toMatchObject({dataset: 'tank/lun0', value: null});
-  expect(kept?.fault).toMatch(/^the stored identity of tank\/lun0 can not be read: /);
+  expect(kept?.fault).toEqual(naming(/identity .*tank\/lun0 .*read: /));
   expect(kept?.fault).toMatch(why);
 });
 

@@ -4,6 +4,7 @@ import {unlink} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Answer} from '../../cluster/kit/drive.ts';
 import {hasBtrfs, makeBtrfsPair, type BtrfsPair} from './btrfs-pair.ts';
+import {naming} from '../../naming.ts';
 
 const conf = '[sync#1]\ntype = btrfs\nsrc = data:srv/web\ntarget = nodes\n';
 
@@ -33,7 +34,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await drive('node1', 1, start)).toMatchObject({kind: 'done'});
     const first = await drive('node1', 1, ['copy sync#1 node2']);
     expect(first).toMatchObject({kind: 'done'});
-    expect(first.detail).toMatch(/^data:srv\/web is up to date as of /);
+    expect(first.detail).toEqual(naming(/^data:srv\/web /, 'up to date'));
     await pair.at('node1', 'echo two >>srv/web/file');
     const handed = await drive('node1', 1, stop);
     expect(handed.detail).toBe('node2 has all data');
@@ -41,7 +42,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
 
     expect(await drive('node2', 2, start)).toMatchObject({
       kind: 'done',
-      detail: "data:srv/web has all of the service's data",
+      detail: naming(/^data:srv\/web has all /),
     });
     expect(await read('node2')).toBe('one\ntwo\n');
     await pair.at('node2', 'echo three >>srv/web/file');
@@ -60,12 +61,12 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const gone = {gone: ['node1'], proof: 'P4'};
     const refused = await drive('node2', 2, start, gone);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toMatch(/^data:srv\/web is a copy as of .* is missing\. To keep/);
+    expect(refused.detail).toEqual(naming(/^data:srv\/web /, 'a copy', 'missing', 'To keep'));
     expect(await drive('node2', 2, start, {...gone, forced: true})).toMatchObject({kind: 'done'});
     expect(await read('node2')).toBe('one\n');
     // What node1 wrote last is still there, and is not used without an order.
     const late = await drive('node1', 3, start, {gone: ['node2'], proof: 'P4'});
-    expect(late.detail).toMatch(/might be out of date: the service might have run on another node/);
+    expect(late.detail).toEqual(naming('out of date', 'another node'));
     expect(await read('node1')).toBe('one\ntwo\n');
   });
 
@@ -77,9 +78,9 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     await drive('node1', 3, start);
     await pair.at('node1', 'echo two >>srv/web/file');
     const kept = await drive('node2', 4, [...start, ...stop], {forced: true});
-    expect(kept.detail).toBe('the last changes were not sent: another node might have newer data');
+    expect(kept.detail).toEqual(naming('not sent', 'newer data'));
     const late = await drive('node1', 5, start);
-    expect(late.detail).toMatch(/might be out of date: the service might have run on another node/);
+    expect(late.detail).toEqual(naming('out of date', 'another node'));
     expect(await drive('node1', 5, start, {forced: true})).toMatchObject({kind: 'done'});
     expect(await read('node1')).toBe('one\ntwo\n');
   });
@@ -88,7 +89,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const other = conf.replace('data:', 'absent:');
     const [handed] = await pair.node1.drive(other, {epoch: 1}, ...stop);
     expect(handed).toMatchObject({kind: 'done'});
-    expect(handed!.detail).toMatch(/^the last changes were not sent: .*absent/);
+    expect(handed!.detail).toEqual(naming(/not sent: .*absent/));
   });
 
   test('goes on after the clock was set back', async () => {
@@ -130,7 +131,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is not final if a part of the service may still write', async () => {
     await drive('node1', 1, start);
     const handed = await drive('node1', 1, stop, {stillRuns: true});
-    expect(handed.detail).toMatch(/^node2 may lack the last changes, because the service did/);
+    expect(handed.detail).toEqual(naming(/^node2 may lack /, 'the service did'));
     await pair.at('node1', 'echo late >>srv/web/file');
     expect(await drive('node2', 2, start)).toMatchObject({kind: 'failed', untouched: true});
     // Once all of it has ended, the next stop sends the rest.
@@ -144,8 +145,8 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     await drive('node1', 1, start);
     const refused = await drive('node2', 3, start, {gone: ['node1'], proof: 'P4'});
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toMatch(
-      /^data:srv\/web on this node was never used by the service, and nothing was replicated to it/,
+    expect(refused.detail).toEqual(
+      naming(/^data:srv\/web /, 'never used', 'nothing was replicated'),
     );
     expect(await drive('node2', 3, start)).toMatchObject({kind: 'failed', untouched: true});
     // The section was added while the service was running, so only its copy shows the last start.
@@ -166,14 +167,10 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is not begun on an empty subvolume if the section came while the service ran', async () => {
     await pair.at('node2', 'mkdir srv && btrfs subvolume create srv/web');
     // This stop knows of no start with this subvolume.
-    expect((await drive('node1', 5, stop)).detail).toBe(
-      'nothing to send, because this node only has a replica',
-    );
+    expect((await drive('node1', 5, stop)).detail).toEqual(naming(/^nothing to send/, 'replica'));
     const refused = await drive('node2', 6, start);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain(
-      'start web on the node where it last ran, then run: ha switch web',
-    );
+    expect(refused.detail).toEqual(naming('last ran', 'ha switch web'));
     expect(await drive('node1', 7, start)).toMatchObject({kind: 'done'});
     expect((await drive('node1', 7, stop)).detail).toBe('node2 has all data');
     expect(await drive('node2', 8, start)).toMatchObject({kind: 'done'});
@@ -190,9 +187,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     for (const forced of [false, true]) {
       const refused = await drive('node2', 2, start, {gone: ['node1'], proof: 'P4', forced});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
-      expect(refused.detail).toContain(
-        'no complete replica. To get a replica, start web on the node where',
-      );
+      expect(refused.detail).toEqual(naming('no complete replica', 'start web'));
     }
     await unlink(`${pair.folder.path}/cut`);
     expect(await drive('node1', 1, ['copy sync#1 node2'])).toMatchObject({kind: 'done'});
@@ -206,8 +201,6 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await pair.at('node2', 'ls .ha/web.sync.1/received')).toMatch(/^\S+\.e1\.whole\n$/);
     await pair.at('node1', 'btrfs subvolume create srv/web/inner');
     const refused = await drive('node1', 1, ['copy sync#1 node2']);
-    expect(refused.detail).toMatch(
-      /^the subvolume srv\/web\/inner would be missing from the replica/,
-    );
+    expect(refused.detail).toEqual(naming('subvolume srv/web/inner', 'missing'));
   });
 });

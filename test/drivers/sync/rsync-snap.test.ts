@@ -8,6 +8,7 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {EmulatedHost, type DriveOptions} from '../emulated-host.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
 import {hasBtrfs} from './btrfs-pair.ts';
+import {naming} from '../../naming.ts';
 
 const call = promisify(execFile);
 let folder: Folder;
@@ -118,7 +119,7 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
     const meanwhile = 'mv web/data web/former; mkdir web/data';
     const [answer] = await drive({meanwhile}, 'copy sync#1');
     expect(answer?.kind).toBe('failed');
-    expect(answer?.detail).toContain('data/ was replaced, and is not in the snapshot');
+    expect(answer?.detail).toEqual(naming('data/', 'replaced', 'snapshot'));
     expect(await snapshots()).toBe('');
   });
 
@@ -126,12 +127,12 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
     const record = 'ls -d web/.ha_snap_* >>../seen';
     const hang = 'exec tail -f /dev/null';
     const [late] = await drive({meanwhile: `${record}; ${hang}`, deadlineMs: 8_000}, 'copy sync#1');
-    expect(late?.detail).toMatch(/^rsync: not finished within 8s/);
+    expect(late?.detail).toEqual(naming(/^rsync: /, 'within 8s'));
     expect(await snapshots()).toBe('');
     // The signal cancels the copy and kills this shell, so the shell records the snapshot first.
     const meanwhile = `${record}; kill -USR2 $(cat ../pid); ${hang}`;
     const [stop] = await drive({meanwhile}, 'cancel sync#1');
-    expect(stop?.detail).toMatch(/^the current run was ended: rsync: cancelled/);
+    expect(stop?.detail).toEqual(naming(/ended: rsync: cancelled/));
     expect(await snapshots()).toBe('');
     expect(await sh('grep -c ha_snap ../seen')).toBe('2');
   });
@@ -159,7 +160,7 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
       const name = /web\/\.ha_snap_\w+/.exec(plan?.detail ?? '')?.[0];
       await sh(`btrfs subvolume ${made} ${name}`);
       const [copy, stop] = await drive({}, 'copy sync#1', 'stop sync#1');
-      expect(copy?.detail).toContain('is not a read-only snapshot of');
+      expect(copy?.detail).toEqual(naming(/not a read-only/, 'snapshot'));
       expect([copy?.kind, stop?.kind]).toEqual(['failed', 'done']);
       expect(await snapshots()).toBe(name);
     },

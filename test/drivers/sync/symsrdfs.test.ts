@@ -126,19 +126,14 @@ describe('a start', () => {
 
 test('verbs go the way of the pair, and back', {timeout: 60_000}, async () => {
   expect(await verb(first, 'quiesce')).toBe('done: DG1 is R1, Suspended');
-  expect(await verb(second, 'start')).toContain('lacks the data written since replication stopped');
+  expect(await verb(second, 'start')).toEqual(naming('lacks', 'since replication stopped'));
   expect(await verb(first, 'resume')).toBe('done: DG1 is R1, Synchronized');
   expect(await verb(second, 'break')).toBe('done: DG1 is R2, Split');
-  expect(await verb(second, 'update')).toMatch(
-    new RegExp(
-      '^failed: DG1 is R2 on this node, and the pair state is Split; ' +
-        'the action "update" is not possible',
-    ),
+  expect(await verb(second, 'update')).toEqual(
+    naming(/^failed: DG1 /, 'R2', 'Split', '"update"', 'not possible'),
   );
   expect(await verb(first, 'update')).toBe('done: DG1 is R1, Synchronized');
-  expect(await verb(first, 'swap')).toMatch(
-    /^failed: .*, but the swap must run on a node that uses the R2 array/,
-  );
+  expect(await verb(first, 'swap')).toEqual(naming(/^failed: /, 'swap', 'R2 array'));
   expect(await verb(second, 'swap')).toBe('done: DG1 is R1, Synchronized');
   expect(await sent()).toEqual(['suspend', 'resume', 'split', 'establish', 'failover -establish']);
 });

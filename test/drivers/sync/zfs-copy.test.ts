@@ -9,6 +9,7 @@ import {parseRetention, type KeepRule} from '../../../src/kernel/retention.ts';
 import {emptyDataset, type Snap} from '../../emulators/openzfs/dataset.ts';
 import {makeFolder} from '../scripts.ts';
 import {makeZfsRig, zfsCopy, type ZfsRig} from './zfs-rig.ts';
+import {naming} from '../../naming.ts';
 
 let rig: ZfsRig;
 
@@ -33,9 +34,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const broken = await rig.copy();
     expect(rig.told).toEqual(['38 % of 13 B']);
     expect(broken).toMatchObject({kind: 'failed'});
-    expect(broken.detail).toMatch(
-      /incomplete stream.*: the transfer was interrupted; the next sync resumes/,
-    );
+    expect(broken.detail).toEqual(naming('incomplete stream', 'interrupted', 'resumes'));
     const {name} = rig.source().snapshots[0]!;
     sent();
     rig.source().data += ' four';
@@ -78,8 +77,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       expect(await startOn('node2', 2, forced)).toMatchObject({
         kind: 'failed',
         untouched: true,
-        detail:
-          'the first transfer to dr/site/a did not finish, so the service can not use this replica',
+        detail: naming('dr/site/a', 'first transfer', 'not finish'),
       });
     }
     expect(await startOn('node1', 2)).toMatchObject({kind: 'done'});
@@ -171,7 +169,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(await loss()).toBeNull();
     rig.source().properties['ha:copy'] = 'web/sync#1';
     rig.source().snapshots.push(snapshot(1_800, 'x'));
-    expect(await loss()).toMatch(/^tank\/a is a copy as of .* in the last 30 min is missing$/);
+    expect(await loss()).toEqual(naming(/^tank\/a /, 'a copy', '30 min', 'missing'));
     rig.source().snapshots.push(snapshot(1_200, 'x'.repeat(2_048)), snapshot(600, ''));
     expect(await loss()).toMatch(/in the last 10 min \(an estimated 1\.0 KiB\) is missing/);
   });
@@ -185,9 +183,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       words.includes('ha:run') ? {code: 1, out: '', err: 'I/O error\n'} : run(words, how);
     const refused = await start();
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toContain(
-      'could not read the epoch (start number) in which the service last wrote to tank/a: ',
-    );
+    expect(refused.detail).toEqual(naming('not read', 'epoch', 'tank/a:'));
     node1.run = run;
     expect(await start()).toMatchObject({kind: 'done'});
   });
@@ -198,7 +194,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     const origin = originOf(zfsCopy, zfsCopy, false);
     await driver.start(origin, rig.context());
     const handed = await driver.stop(origin, rig.context({stillRuns: true}));
-    expect(handed.detail).toMatch(/^node2 may lack the last changes, because the service did/);
+    expect(handed.detail).toMatchSnapshot();
     expect(rig.target().properties['ha:final']).toBe('0');
     // The application can still write here.
     expect(rig.source().properties).toMatchObject({'readonly': 'off', 'ha:run': '7'});
@@ -239,8 +235,8 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       rig.source().data = 'one two';
       const {kind, detail, asOfMs} = await rig.copy();
       expect(kind).toBe('failed');
-      expect(detail).toMatch(`, but dr/site/a could not be ${what}: zfs set: cannot set property`);
-      expect(detail).toMatch(/^dr\/site\/a is up to date as of .*"zfs allow" there$/);
+      expect(detail).toEqual(naming(`${what}: zfs set:`, 'cannot set property'));
+      expect(detail).toEqual(naming(/^dr\/site\/a /, 'up to date', '"zfs allow"'));
       expect(asOfMs).toBe(rig.target().snapshots.at(-1)!.created * 1_000);
       // The holds have moved on all the same, so old snapshots do not pile up.
       expect(rig.target()).toMatchObject({data: 'one two', snapshots: [{tags: ['ha.web.sync.1']}]});
@@ -258,7 +254,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       const handed = await driver.stop(origin, rig.context({log: (one) => void logged.push(one)}));
       expect(handed).toMatchObject({kind: 'done', detail: 'node2 has all data'});
       expect(rig.target().properties['ha:final']).toBe('7');
-      expect(logged.join('\n')).toMatch(/^node2: dr\/site\/a .* could not be made read-only: /m);
+      expect(logged.join('\n')).toEqual(naming(/(?:^|\n)node2: dr\/site\/a .* not .* read-only: /));
     });
   });
 
@@ -277,9 +273,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     test('a later start asks the other node, and is refused if that is out', async () => {
       const refused = await startWith({epoch: 3, ...gone});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
-      expect(refused.detail).toMatch(
-        /^tank\/a on this node was never used by the service, and nothing was replicated to it/,
-      );
+      expect(refused.detail).toMatchSnapshot();
       expect(rig.source().properties['ha:run']).toBeUndefined();
       expect(await startWith({epoch: 3})).toMatchObject({kind: 'done'});
     });
@@ -297,9 +291,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       node2.run(['zfs', 'snapshot', `${zfsCopy.dst}@ha.web.sync.1.2026-11-20T22:47:07.123Z`]);
       const refused = await startWith({epoch: 3});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
-      expect(refused.detail).toMatch(
-        /^tank\/a on this node was never used by the service, and nothing was replicated to it/,
-      );
+      expect(refused.detail).toMatchSnapshot();
     });
 
     test('a start is refused once the other node has noted that it uses its own', async () => {
@@ -333,14 +325,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     rig.pair.node2.run(['zfs', 'clone', `dr/site/a@${second!.name}`, 'dr/look']);
 
     const forecast = await rig.copier.forecast!(zfsCopy, nodeName('node2'), rig.context());
-    expect(forecast.map((line) => line.replaceAll(/ha\.web\.\S+Z/g, 'OURS'))).toEqual([
-      'would send tank/a from @OURS to @NEW, with intermediate snapshots',
-      'here, tank/a@OURS is kept: held',
-      'on node2, dr/site/a@OURS is kept: held',
-      'on node2, dr/site/a@OURS is kept: cloned as dr/look',
-      'on node2, dr/site/a@OURS would be deleted: no retention rule keeps it',
-      'on node2, dr/site/a@OURS is kept: held',
-    ]);
+    expect(forecast.map((line) => line.replaceAll(/ha\.web\.\S+Z/g, 'OURS'))).toMatchSnapshot();
     expect(rig.target().snapshots).toHaveLength(4);
     await rig.copy();
     expect(rig.target().snapshots.slice(0, 2)).toEqual([first, second]);

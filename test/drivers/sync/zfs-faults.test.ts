@@ -8,6 +8,7 @@ import {parseWords} from '../../../src/zfs/permit.ts';
 import {emptyDataset, type Snap} from '../../emulators/openzfs/dataset.ts';
 import type {Cut} from '../../emulators/openzfs/pair.ts';
 import {makeZfsRig, zfsCopy, type ZfsRig} from './zfs-rig.ts';
+import {naming} from '../../naming.ts';
 
 /** In our own name space, and none of ours. */
 const byHand = 'ha.web.sync.1.before-the-upgrade';
@@ -159,7 +160,7 @@ const faults: readonly Fault[] = [
     mend: async (rig, typed) => {
       rig.pair.meanwhile = () => undefined;
       const next = await rig.copy();
-      expect(next.detail).toContain('dr/site/a has @other, which tank/a does not have');
+      expect(next.detail).toEqual(naming('dr/site/a has @other', 'tank/a'));
       said = next.detail;
       typed();
     },

@@ -7,6 +7,7 @@ import {makeFolder, until, type Folder} from '../scripts.ts';
 import {openWay, type SshWay} from './ssh-way.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 const megabyte = 1024 * 1024;
 
@@ -75,7 +76,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     await write('a/b/c d/file', 'one');
     const first = await copy('a');
     expect(first).toMatchObject({kind: 'done'});
-    expect(first.detail).toMatch(/^dr\/site\/a is up to date as of \d{4}-.*, child datasets: 2$/);
+    expect(first.detail).toEqual(naming(/^dr\/site\/a /, 'up to date', / \d{4}-/, /datasets: 2$/));
     expect(await readCopy('dr/site/a/b/c d', 'file')).toBe('one');
     const listed = await node2.run(
       'zfs',
@@ -116,14 +117,12 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     await node2.run('sh', '-c', `echo x > ${folder.path}/node2/dr/site/w/theirs`);
     const refused = await copy('w');
     expect(refused.kind).toBe('failed');
-    expect(refused.detail).toMatch(
-      /modified since most recent snapshot: the copy on node2 was changed/,
-    );
+    expect(refused.detail).toEqual(naming('modified since', 'node2 was changed'));
     expect(await node2.run('cat', `${folder.path}/node2/dr/site/w/theirs`)).toBe('x\n');
 
     await node2.run('zfs', 'snapshot', 'dr/site/w@mine');
     const ahead = await copy('w');
-    expect(ahead.detail).toContain('dr/site/w has @mine, which tank/w does not have');
+    expect(ahead.detail).toEqual(naming('dr/site/w has @mine', 'tank/w'));
     const [, command = ''] = /"(zfs rollback [^"]+)"/.exec(ahead.detail) ?? [];
     await node2.run(...command.split(' '));
     expect(await copy('w')).toMatchObject({kind: 'done'});
@@ -134,12 +133,8 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     await node2.run('zfs', 'create', '-p', 'dr/site/s');
     await node2.run('sh', '-c', `echo x > ${folder.path}/node2/dr/site/s/theirs`);
     const refused = await copy('s');
-    expect(refused.detail).toContain(
-      'dr/site/s exists on the receiver, but is not a copy of tank/s',
-    );
-    expect(refused.detail).toContain(
-      'run this on the receiver: "zfs rename dr/site/s dr/site/s.old"',
-    );
+    expect(refused.detail).toEqual(naming('dr/site/s exists', 'not a copy', 'tank/s'));
+    expect(refused.detail).toEqual(naming('receiver: ', '"zfs rename dr/site/s dr/site/s.old"'));
     expect(await node2.run('cat', `${folder.path}/node2/dr/site/s/theirs`)).toBe('x\n');
   });
 
@@ -147,10 +142,10 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     await node1.run('zfs', 'create', 'tank/f');
     const big = ['if=/dev/urandom', `of=${folder.path}/node1/tank/f/big`, 'bs=1M', 'count=80'];
     await node1.run('dd', ...big);
-    expect((await copy('f', 'nosuch/f')).detail).toMatch(/a pool or dataset is missing/);
-    expect((await copy('f', 'small/f')).detail).toMatch(/out of space.* free some space there/);
+    expect((await copy('f', 'nosuch/f')).detail).toEqual(naming('pool or dataset', 'missing'));
+    expect((await copy('f', 'small/f')).detail).toEqual(naming('out of space', 'free'));
     await way.close();
-    expect((await copy('f')).detail).toMatch(/node2 can not be reached by ssh now/);
+    expect((await copy('f')).detail).toEqual(naming('node2', 'not be reached', 'ssh'));
     await way.open();
     expect(await copy('f')).toMatchObject({kind: 'done'});
   });
@@ -197,9 +192,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     // A dataset of somebody who had the same idea for a name.
     await node2.run('zfs', 'create', '-o', 'canmount=off', 'dr/site/v.trial');
     for (const step of ['begin', 'end']) {
-      expect((await trial(step, 'sync#1')).detail).toContain(
-        'v.trial exists, but is not a test clone of',
-      );
+      expect((await trial(step, 'sync#1')).detail).toEqual(naming('v.trial exists', 'test clone'));
     }
     await node2.run('zfs', 'destroy', 'dr/site/v.trial');
 
@@ -212,14 +205,12 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     expect(await copy('v', undefined, '')).toMatchObject({kind: 'done'});
     expect(await node2.run('cat', file)).toBe('mine\n');
 
-    expect((await trial('begin', 'sync#1')).detail).toMatch(
-      /^a test of dr\/site\/v@\S+ is already running/,
+    expect((await trial('begin', 'sync#1')).detail).toEqual(
+      naming(/dr\/site\/v@\S+/, 'already running'),
     );
     const kept = await snapshots(node2, 'dr/site/v');
     expect(kept).toHaveLength(2);
-    expect((await trial('move', 'sync#1', '9h')).detail).toContain(
-      'there is no snapshot from 9h or earlier',
-    );
+    expect((await trial('move', 'sync#1', '9h')).detail).toEqual(naming('no snapshot', '9h'));
     expect(await node2.run('cat', file)).toBe('mine\n');
     expect(await trial('move', 'sync#1', kept[1]!.split('@')[1]!)).toMatchObject({kind: 'done'});
     expect(await node2.run('cat', file)).toBe('three\n');
@@ -229,6 +220,6 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     expect(await copy('v', undefined, '')).toMatchObject({kind: 'done'});
     expect(await snapshots(node2, 'dr/site/v')).toHaveLength(1);
     const [nothing] = await node1.drive(conf('v'), {}, 'begin sync#1');
-    expect(nothing!.detail).toContain('node1 has no replica of sync#1');
+    expect(nothing!.detail).toEqual(naming('node1', 'no replica', 'sync#1'));
   });
 });

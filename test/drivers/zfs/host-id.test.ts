@@ -10,6 +10,7 @@ import {isDisk, lastUser, newestUser} from '../../../src/drivers/host/pool-label
 import type {RunResult} from '../../../src/drivers/host/run.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
+import {naming} from '../../naming.ts';
 
 const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 
@@ -149,7 +150,7 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     const [, node2] = hosts as [ZfsHost, ZfsHost];
     const [refused, seen] = await node2.drive(conf, {proof: 'P4'}, 'start disk#1', 'probe disk#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused?.detail).toContain('this host and node1 have the same host id, 4030201, so ZFS');
+    expect(refused?.detail).toEqual(naming('node1', 'same host id', 4030201));
     expect(refused?.lines).toEqual([]);
     expect(seen?.state).toBe('down');
     // ZFS itself sees no other system: nothing but the comparison keeps the two apart.
@@ -172,7 +173,7 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
       '/run/HA_CONF/',
     );
     const {hostIds} = JSON.parse(await ha('check', '--json')) as {hostIds: unknown};
-    expect(hostIds).toEqual(['tank: this host and node1 have the same host id, 4030201']);
+    expect(hostIds).toEqual([naming(/^tank: /, 'node1', 'same host id', 4030201)]);
   });
 
   it('comes back to the host that had it last', async () => {
@@ -181,10 +182,8 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     await node1.run('rm', '/etc/hostid');
     const [start] = await node1.drive(conf, {}, 'start disk#1');
     expect(start?.kind).toBe('done');
-    expect(start?.lines[0]).toBe(
-      'this host has no host id. ' +
-        'Importing tank is still allowed, because this host was the last to use the pool. ' +
-        'To correct the host id: rm -f /etc/hostid; zgenhostid',
+    expect(start?.lines[0]).toEqual(
+      naming('no host id', 'tank', 'still allowed', 'rm -f /etc/hostid; zgenhostid'),
     );
   });
 
@@ -195,10 +194,7 @@ describe.skipIf(!hasZfs)('a pool that two hosts of one host id see', {timeout: 1
     hosts.push(again);
     const [refused] = await again.drive(conf, {}, 'start disk#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused?.detail).toContain(
-      'This host is also named node1, but has a different host id. ' +
-        'If no other host is named node1',
-    );
+    expect(refused?.detail).toEqual(naming('named node1', 'different host id'));
     const [taken] = await again.drive(conf, {proof: 'P4'}, 'start disk#1');
     expect(taken?.kind).toBe('done');
   });

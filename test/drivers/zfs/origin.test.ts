@@ -12,6 +12,7 @@ import {makeFolder, until, type Folder} from '../scripts.ts';
 import {openWay, type SshWay} from './ssh-way.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, () => {
   let folder: Folder;
@@ -76,7 +77,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await node2.run('sh', '-c', `zfs receive -u tank/web <${folder.path}/stream`);
     const [refused] = await start(node2, 1);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused!.detail).toMatch(/^tank\/web is a copy as of /);
+    expect(refused!.detail).toEqual(naming(/^tank\/web /, 'a copy as'));
     await node2.run('zfs', 'destroy', '-r', 'tank/web');
     await node1.run('zfs', 'destroy', 'tank/web@daily');
   });
@@ -93,7 +94,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     const undone = ['start sync#1src', 'stop sync#1src'];
     const there = await node2.drive(kept, {...limit, epoch: 3, forced: true}, ...undone);
     expect(kinds(there)).toEqual(['done', 'done']);
-    expect(there[1]!.detail).toContain('node1 lacks the last changes');
+    expect(there[1]!.detail).toEqual(naming('node1 lacks'));
     expect(await node1.run('cat', '/run/kept/file')).toBe('newer\n');
   });
 
@@ -118,7 +119,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     // It dies now: nothing is handed over.
     const [refused] = await start(node2, 6);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused!.detail).toMatch(/^tank\/web is a copy as of .* --node node2 --force$/);
+    expect(refused!.detail).toEqual(naming(/^tank\/web /, 'a copy as', / --node node2 --force$/));
     expect(kinds(await start(node2, 7, {forced: true}))).toEqual(['done', 'done']);
     expect(await read(node2)).toBe('one\ntwo\nthree\n');
     await write(node2, 'four');
@@ -127,11 +128,9 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await node1.run('zfs', 'unmount', 'tank/web');
     const [copied] = await drive(node2, 7, {}, 'copy sync#1 node1');
     expect(copied).toMatchObject({kind: 'failed'});
-    expect((await stop(node2, 7))[1]!.detail).toContain('node1 lacks the last changes');
+    expect((await stop(node2, 7))[1]!.detail).toEqual(naming('node1 lacks'));
     const [behind] = await start(node1, 8);
-    expect(behind!.detail).toContain(
-      'tank/web might be out of date: the service might have run on another node more recently',
-    );
+    expect(behind!.detail).toEqual(naming('tank/web', 'out of date', 'another node'));
 
     // Back again, once somebody gave that up.
     expect(kinds(await start(node2, 9))).toEqual(['done', 'done']);
@@ -161,8 +160,8 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     expect(kinds(await step(2, 'start'))).toEqual(['done']);
     expect(await node1.run('zfs', 'get', '-Ho', 'value', 'readonly', `tank/${name}`)).toBe('off\n');
     expect(handed!.kind).toBe('done');
-    expect(handed!.detail).toContain(
-      `node2 has all data; tank/${name} could not be turned into a read-only replica: zfs set: `,
+    expect(handed!.detail).toEqual(
+      naming('node2 has all', `tank/${name}`, 'read-only replica', 'zfs set:'),
     );
   });
 
@@ -170,7 +169,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await toNode2.close();
     const [stopped, handed] = await stop(node1, 10);
     expect(kinds([stopped!, handed!])).toEqual(['done', 'done']);
-    expect(handed!.detail).toContain('node2 lacks the last changes');
+    expect(handed!.detail).toEqual(naming('node2 lacks'));
     expect(kinds(await start(node1, 11))).toEqual(['done', 'done']);
   });
 
@@ -190,6 +189,6 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await node1.run('touch', '/run/broken');
     const [handed] = await drive(node1, 12, {}, 'stop sync#1src');
     expect(handed!.kind).toBe('done');
-    expect(handed!.detail).toMatch(/^the last changes were not sent: /);
+    expect(handed!.detail).toEqual(naming(/^[^:]* not sent: /));
   });
 });

@@ -17,6 +17,7 @@ import {freePort} from '../../free-port.ts';
 import {makeFolder} from '../scripts.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
 import {hasSshd} from '../../sshd.ts';
+import {naming} from '../../naming.ts';
 
 const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const conf = '[sync#1]\ntype = zfs\nsrc = tank/a\ntarget = nodes\n';
@@ -90,9 +91,9 @@ it.skipIf(!hasZfs || !hasSshd)(
       expect(listed).toMatch(/^tank\/a@ha\.web\.sync\.1\.\S+\n$/);
       const ask = (line: string): Promise<string> =>
         run(node1, [`HA_COPY=zfs ssh -o BatchMode=yes node2 ${line}`]);
-      await expect(ask('id')).rejects.toThrow(
-        'refused: this command is not allowed, because replication does not need it: id',
-      );
+      await expect(ask('id')).rejects.toMatchObject({
+        message: naming(/refused: .*not allowed.*: id\b/),
+      });
       await expect(ask('zfs list tank/secret')).rejects.toThrow('only tank/a is allowed');
       // Whatever else root sends there goes as it always did, here to nowhere.
       await expect(run(node1, ['ssh -o BatchMode=yes node2 id'])).rejects.toThrow('verification');
@@ -101,7 +102,7 @@ it.skipIf(!hasZfs || !hasSshd)(
       await folder.file('secret.key', makeSecret(), 0o600);
       await folder.file('web.conf', `[DEFAULT]\nnodes = node1 node2\n${conf}`);
       const checked = run(node1, [`ha dr check-user --nodename node1 --conf ${path} || :`]);
-      expect(await checked).toMatch(/FAULT\nnode2: ZFS replication logs in as root/);
+      expect(await checked).toEqual(naming(/FAULT\nnode2: ZFS .* as root/));
     } finally {
       await Promise.all(hosts.map((host) => host.crash()));
       await folder.remove();

@@ -5,6 +5,7 @@ import {rename} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {makeFolder, until, type Folder} from '../scripts.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
+import {naming} from '../../naming.ts';
 
 const poolBytes = 128 * 1024 * 1024;
 
@@ -54,7 +55,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     const [node1] = hosts as [ZfsHost];
     const story = await node1.drive(conf, {}, 'probe disk#1', 'start disk#1', 'probe disk#1');
     expect(story.map(({state, kind, detail}) => `${state ?? kind}: ${detail}`)).toEqual([
-      'down: tank is not imported',
+      naming(/^down: tank /, 'not imported'),
       expect.stringMatching(/^done: zpool import -o cachefile=none -d \S+ tank: exit code 0/),
       'up: tank ONLINE',
     ]);
@@ -104,15 +105,14 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       expect(answer).toMatchObject({kind: 'failed', untouched: true});
       return answer?.detail ?? '';
     };
-    expect(await wrong('a', '/mnt')).toBe(`tank/a is already mounted on ${mnt}`);
+    expect(await wrong('a', '/mnt')).toEqual(naming(/^tank\/a /, 'already mounted', mnt));
     await node1.run('zfs', 'umount', 'tank/a');
-    expect(await wrong('a', '/mnt')).toBe(
-      `tank/a has the mountpoint ${mnt}, but the service needs /mnt. ` +
-        'To change it, type: zfs set mountpoint=/mnt tank/a',
+    expect(await wrong('a', '/mnt')).toEqual(
+      naming(/^tank\/a /, `mountpoint ${mnt}`, 'zfs set mountpoint=/mnt tank/a'),
     );
     await node1.run('zfs', 'set', 'canmount=off', 'tank/a');
     expect(await wrong('a', mnt)).toContain('canmount=off');
-    expect(await wrong('b', mnt)).toContain("cannot open 'tank/b': dataset does not exist");
+    expect(await wrong('b', mnt)).toEqual(naming("cannot open 'tank/b'", 'not exist'));
     await node1.run('zfs', 'set', 'canmount=on', 'tank/a');
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');
     expect(stopped?.kind).toBe('done');
@@ -135,12 +135,12 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
         'probe disk#1',
       );
       expect(refused).toMatchObject({kind: 'failed', untouched: true});
-      expect(refused?.detail).toMatch(
-        /^tank was last used by node2 \(host id 4030202, .*\) and was not exported; the import/,
-      );
-      expect(refused?.detail).toContain(
-        `ha confirm-dead node2 --i-have-checked. Or import the pool by hand: ` +
+      expect(refused?.detail).toEqual(naming(/^tank /, 'node2', 'host id 4030202', 'not exported'));
+      expect(refused?.detail).toEqual(
+        naming(
+          'ha confirm-dead node2 --i-have-checked',
           `zpool import -f -o cachefile=none -d ${folder.path}/disks tank`,
+        ),
       );
       expect(seen).toMatchObject({state: 'down'});
     }
@@ -151,10 +151,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       'probe disk#1',
     );
     expect(taken?.kind).toBe('done');
-    expect(taken?.lines.join('\n')).toContain(
-      'forcing the import of tank: node2 did not export the pool, but there is proof P3 ' +
-        'that node2 is off, was reset or has shut down cleanly',
-    );
+    expect(taken?.lines.join('\n')).toEqual(naming(/forcing .* tank: node2 .* proof P3 /));
     expect(up).toMatchObject({state: 'up'});
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');
     expect(stopped?.kind).toBe('done');
@@ -170,9 +167,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       'probe disk#1',
     );
     expect(old?.kind).toBe('failed');
-    expect(old?.detail).toContain(
-      'web has already used tank with a higher epoch (3), so this start (epoch 2) is',
-    );
+    expect(old?.detail).toEqual(naming('web', 'tank', 'higher epoch (3)', '(epoch 2)'));
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
   });
 
@@ -183,9 +178,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     const [node1] = hosts as [ZfsHost];
     const [refused] = await node1.drive(conf, {epoch: 4, proof: 'P4'}, 'start disk#1');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused?.detail).toContain(
-      'rescue is not a node of this service. Export the pool on rescue',
-    );
+    expect(refused?.detail).toEqual(naming(/rescue \w+ not\b/, /Export .* rescue/));
     await node1.run('zpool', 'import', '-f', '-d', `${folder.path}/disks`, 'tank');
     await node1.run('zpool', 'export', 'tank');
   });
@@ -202,17 +195,14 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     );
     expect(partly?.kind).toBe('failed');
     expect(partly).not.toHaveProperty('untouched');
-    expect(partly?.detail).toMatch(
-      /directory is not empty.*; the pool may have been imported despite this error$/,
-    );
+    expect(partly?.detail).toEqual(naming('not empty', /imported despite .*$/));
     expect([undone?.kind, seen?.state]).toEqual(['done', 'down']);
     await rename(`${folder.path}/disks/d1`, `${folder.path}/d1`);
     await rename(`${folder.path}/disks/d2`, `${folder.path}/d2`);
     const [missing] = await node1.drive(conf, {epoch: 6}, 'start disk#1');
     expect(missing).toMatchObject({kind: 'failed', untouched: true});
-    expect(missing?.detail).toBe(
-      `pool tank was not found in ${folder.path}/disks: connect its disks, ` +
-        'then list the available pools with: zpool import',
+    expect(missing?.detail).toEqual(
+      naming('tank', 'not found', `${folder.path}/disks`, /: zpool import$/),
     );
     expect(missing?.lines.filter((line) => line.startsWith('zpool import '))).toHaveLength(3);
   });

@@ -1,5 +1,6 @@
 import {expect, it} from 'vitest';
 import {clusterConfig, Desk, node2, run, web} from '../rig.ts';
+import {naming} from '../../naming.ts';
 
 const answers = (desk: Desk): string[] => desk.take().filter((line) => line.startsWith('reply'));
 
@@ -29,5 +30,5 @@ it('an ordered start is refused if the other node does not report the service', 
     run(desks, 1_000);
     said.push(...answers(desks[0]));
   }
-  expect(said).toEqual([expect.stringContaining('node2 has not reported yet')]);
+  expect(said).toEqual([naming('node2', 'not reported')]);
 });

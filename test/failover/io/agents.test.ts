@@ -81,7 +81,7 @@ describe('an agent', () => {
     await write('vague', 'case "$1" in monitor) exit 2;; esac; exit 0');
     const outcome = await rig.run(serviceOf([agent('vague', {}, {startMs: 500, stopMs: 500})]));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain('may still run here');
+    expect(outcome.detail).toEqual(naming('may still run'));
   });
 
   test('without metadata runs all the same', async () => {
@@ -120,8 +120,8 @@ esac`,
     expect(await rig.run(serviceOf([agent('sick')]))).toMatchObject({kind: 'done'});
     const diary = (await folder.read('resource.d/own/sick.diary')).trim().split('\n');
     expect(diary.filter((line) => line === 'start' || line === 'stop')).toEqual(['stop', 'start']);
-    expect(rig.lines.map(({line}) => line)).toContain(
-      'the probe reports this resource as failed; stopping it first',
+    expect(rig.lines.map(({line}) => line)).toContainEqual(
+      naming('probe', 'failed', 'stopping it first'),
     );
   });
 
@@ -129,9 +129,7 @@ esac`,
     await write('stuck', 'case "$1" in monitor|stop) exit 1;; esac; exit 0');
     const outcome = await rig.run(serviceOf([agent('stuck', {}, {stopMs: 500})]));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toContain(
-      'the failed resource must be stopped before it can start, but the stop failed',
-    );
+    expect(outcome.detail).toEqual(naming('failed resource', 'the stop failed'));
     expect(rig.lines.map(({line}) => line).filter((line) => line.endsWith(' start'))).toEqual([]);
   });
 });

@@ -5,6 +5,7 @@ import type {ServiceConfig} from '../../../src/config/types.ts';
 import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {makeRig, statefulScript} from './rig.ts';
+import {naming} from '../../naming.ts';
 
 const size = 6;
 const numbers = Array.from({length: size}, (_, index) => index + 1);
@@ -116,7 +117,7 @@ describe('a start of six steps', () => {
         const web = await service(name);
         const outcome = await rig.run(web);
         expect(outcome).toMatchObject({kind: 'failed', clean: true});
-        expect(outcome.detail).toMatch(/^the start was cancelled; undone: /);
+        expect(outcome.detail).toEqual(naming(/^[^;]* cancelled; undone: /));
         expect(await upOf(name)).toEqual([]);
         const starts = rig.progress.filter((one) => one.service === web.name);
         expect(starts.filter((one) => one.phase === 'done' && one.action === 'undo')).toHaveLength(

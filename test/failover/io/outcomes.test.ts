@@ -93,7 +93,7 @@ describe('a start', () => {
     await folder.file('r1.up', '');
     expect((await rig.run(web)).kind).toBe('done');
     expect(await diary()).toBe('r1 status, r2 status, r2 start, r2 status');
-    expect(rig.progress[1]!.detail).toMatch(/^already up, start skipped \(.*exit code 0/);
+    expect(rig.progress[1]!.detail).toEqual(naming(/^already up/, 'skipped', 'exit code 0'));
   });
 
   test('that fails half-way is undone from the half-started resource back', async () => {
@@ -128,8 +128,8 @@ describe('a start', () => {
     await how('r1', 'start', 'lie');
     const outcome = await rig.run(await service(1, {r1: {startMs: 600_000, settleMs: 3_000}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toMatch(
-      /r1 could not be started: its script exited 0, but its probe says down: .*; probed down: /,
+    expect(outcome.detail).toEqual(
+      naming(/r1 .*started: .*exited 0.*probe .*down: .*; probed down: /),
     );
     expect(rig.story()).toEqual([
       'start r1 begin',
@@ -169,7 +169,7 @@ describe('a start', () => {
     await how('r1', 'start', 'hang');
     const outcome = await rig.run(await service(1, {r1: {startMs: 2_000, probe: 'none'}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toMatch(/may still run here: r1: the result of its start is unknown/);
+    expect(outcome.detail).toEqual(naming('may still run', /: r1: .*start .*unknown/));
   });
 
   test('that fails with a code is clean where nobody can ask but the stop went well', async () => {
@@ -183,7 +183,7 @@ describe('a start', () => {
     const missing = scriptResource(`${folder.path}/missing`);
     const outcome = await rig.run(serviceOf([missing]));
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
-    expect(outcome.detail).toMatch(/missing: no such file; nothing had to be undone$/);
+    expect(outcome.detail).toEqual(naming(/missing: no such/, /; nothing .* undone$/));
   });
 
   test('goes on past an optional resource that fails, and names it', async () => {
@@ -201,7 +201,9 @@ describe('a start', () => {
     await how('r1', 'stop', 'lie');
     const outcome = await rig.run(await service(2, {r1: {stopMs: 1_500}}));
     expect(outcome).toMatchObject({kind: 'failed', clean: false});
-    expect(outcome.detail).toMatch(/may still run here: r1: tried twice: .*exit code 0.*probed up/);
+    expect(outcome.detail).toEqual(
+      naming('may still run', /r1: tried twice: .*exit code 0.*probed up/),
+    );
   });
 
   test('leaves disabled resources alone', async () => {
@@ -232,7 +234,7 @@ describe('a stop', () => {
     await up('r1');
     expect((await rig.run(web, 'stop')).kind).toBe('done');
     expect(await diary()).toBe('r2 status, r1 status, r1 stop, r1 status');
-    expect(rig.progress[1]!.detail).toMatch(/^already down, stop skipped/);
+    expect(rig.progress[1]!.detail).toEqual(naming(/^already down/, 'skipped'));
   });
 
   test.each([

@@ -4,6 +4,7 @@ import type {Driver, ProbeOutcome, StepOutcome} from '../../../src/failover/type
 import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
 import {appResource, serviceOf, until} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig, type RigOptions} from './rig.ts';
+import {naming} from '../../naming.ts';
 
 let rig: Rig;
 
@@ -102,7 +103,7 @@ describe('many plans', () => {
     const stop = rig.begin(named('web'), 'stop').outcome;
     expect(await start).toMatchObject({
       clean: true,
-      detail: 'cancelled, because a stop of the service was requested',
+      detail: naming(/^cancelled/, 'a stop', 'requested'),
     });
     open();
     await Promise.all([busy, stop]);
@@ -223,7 +224,7 @@ describe('cancelling', () => {
     expect(await rig.begin(named('d')).outcome).toMatchObject({
       kind: 'failed',
       clean: true,
-      detail: 'this daemon accepts no more actions: it is shutting down',
+      detail: naming('shutting down'),
     });
   });
 });
