@@ -3,8 +3,10 @@
  * Otherwise an endless loop would use up all memory.
  */
 
+import {nextDueMs} from '../engine/index.ts';
 import type {Input} from '../engine/state/types.ts';
 import type {NodeName} from '../kernel/ids.ts';
+import type {Turn} from './observer.ts';
 
 export interface PaceLimits {
   /**
@@ -14,6 +16,11 @@ export interface PaceLimits {
   readonly stepsPerInstant: number;
   /** Maximum number of steps within one simulated second. */
   readonly stepsPerSecond: number;
+  /**
+   * Maximum number of turns within one simulated second in which an engine decides nothing and asks
+   * for the next turn at once. Late timers slow such a loop down, so the other limits miss it.
+   */
+  readonly spinsPerSecond: number;
   /** Maximum number of steps in the whole run. */
   readonly stepsPerRun: number;
   /** Maximum number of pending timers. A cancelled timer still counts until its due time. */
@@ -24,6 +31,7 @@ export interface PaceLimits {
 export const paceLimits: PaceLimits = {
   stepsPerInstant: 20_000,
   stepsPerSecond: 100_000,
+  spinsPerSecond: 300,
   stepsPerRun: 20_000_000,
   timers: 500_000,
 };
@@ -59,6 +67,7 @@ export class Pace {
   #second = -1;
   #stepsNow = 0;
   #stepsThisSecond = 0;
+  #spinsThisSecond = 0;
   #steps = 0;
 
   constructor(limits: PaceLimits) {
@@ -72,10 +81,16 @@ export class Pace {
   }
 
   /** Call this for each turn of an engine. */
-  turn(turn: {readonly node: NodeName; readonly input: Input; readonly atMs: number}): void {
+  turn(turn: Turn): void {
     this.#recent[this.#recentAt] = turn;
     this.#recentAt = (this.#recentAt + 1) % recentMax;
     this.#step(turn.atMs);
+    const {engine, input, effects, atMs} = turn;
+    if (input.type !== 'tick' || effects.length > 0 || nextDueMs(engine) > engine.nowMs) return;
+    this.#spinsThisSecond += 1;
+    if (this.#spinsThisSecond > this.#limits.spinsPerSecond) {
+      this.#end('spinsPerSecond', atMs, `${this.#spinsThisSecond} idle turns in one second`);
+    }
   }
 
   #step(atMs: number): void {
@@ -84,7 +99,7 @@ export class Pace {
       this.#instantMs = instantMs;
       this.#stepsNow = 0;
       const second = Math.floor(atMs / 1_000);
-      if (second !== this.#second) this.#stepsThisSecond = 0;
+      if (second !== this.#second) this.#stepsThisSecond = this.#spinsThisSecond = 0;
       this.#second = second;
     }
     this.#stepsNow += 1;

@@ -77,6 +77,16 @@ describe('the swarm', () => {
     );
   });
 
+  it('ends a run whose engine spins, although late timers slow it down', () => {
+    const step: StepFunction = (engine, input, nowMs) => {
+      const effects = engineStep(engine, input, nowMs);
+      if (nowMs > 20_000 && nowMs < 23_000) engine.dueMs = nowMs;
+      return effects;
+    };
+    const violation = runSchedule(drawSchedule(1, {nodes: 2}), {step});
+    expect(violation).toMatchObject({rule: 'X1', kind: 'spinsPerSecond'});
+  });
+
   it('ends a run that has too many steps or timers', () => {
     const endOf = (limits: Partial<PaceLimits>): string =>
       runSchedule(drawSchedule(1, {nodes: 2}), {limits: {...paceLimits, ...limits}})?.text ?? '';

@@ -22,7 +22,6 @@ const patienceMsMax = 3_600_000;
 /** Moves the service if its clients can not reach it here. Called for a service that runs here. */
 export function followClients(engine: Engine, service: ServiceRuntime): void {
   const {reach} = service;
-  reach.waiting = reach.dueMs = null;
   if (service.state !== 'STARTED' || engine.moves.length > 0) return;
   reach.isLeft = false;
   if (reach.sinceMs === null) return;

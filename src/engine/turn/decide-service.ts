@@ -39,6 +39,8 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   // A wait that has run out must not wake the engine again. A stopped service renews its own.
   const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
+  // The wait for clients only exists while `followClients` renews it.
+  service.reach.waiting = service.reach.dueMs = null;
   keepHolders(engine, service);
   tendLook(engine, service);
   leaveMoved(engine, service);
