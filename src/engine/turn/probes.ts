@@ -35,6 +35,7 @@ import {isReviewing} from './stall.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
+import {frozenOf} from '../state/facts.ts';
 
 /**
  * A stopped service is probed less often than a running one. These probes only find services that
@@ -244,12 +245,13 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /**
- * Handles a service that was started here and never stopped, and whose probe now says "down". It
- * is stopped before it counts as stopped. While this node or the cluster is frozen, it counts as
- * running instead. A frozen service gets its stop when its freeze ends. Returns true if handled.
+ * Handles a service that was started here and never stopped, and whose probe now says "down". It is
+ * stopped before it counts as stopped. During a freeze it counts as running instead, and gets its
+ * stop by order or when the freeze ends. Returns true if handled.
  */
 function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
-  if (probe.state !== 'down' || service.freeze !== null || !owesStop(engine, service)) return false;
+  if (probe.state !== 'down' || !owesStop(engine, service)) return false;
+  if (frozenOf(service) === 'stop') return false;
   const detail = 'the service was started here and not stopped since, but its probe says down';
   if (!isHandsOff(engine, service)) {
     const why = cause('found-stopped', `${detail}; stopping what may be left of it`);
