@@ -26,6 +26,7 @@ import type {Engine} from '../state/state.ts';
 import {clientsFirst} from '../placement/with-clients.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {removed} from '../../ownership/own-conditions.ts';
 
 /**
  * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
@@ -69,6 +70,9 @@ export function chooseTarget(
   to: NodeName | null,
 ): number | ReturnType<typeof answer> {
   const {nodes, name} = service.config;
+  if (service.config.removed === true) {
+    return answer(exitCodes.failed, `${name}: ${removed.cause.detail}. Type: ha stop ${name}`);
+  }
   if (to === engine.node) return answer(exitCodes.done, `${name} runs on ${to} already`);
   if (to !== null && !nodes.includes(to)) {
     return answer(
