@@ -111,9 +111,7 @@ const peer = fields<PeerEvidence>({
   disks: listOf(disk),
   left: flag,
   keepingMs: orNull(number),
-  confirmedDead: orNull(
-    fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text, saved: optional(flag)}),
-  ),
+  confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text})),
   outdated: optional(flag),
   twinMs: optional(number),
   hearsay: optional(

@@ -156,9 +156,9 @@ export interface PeerEvidence {
   readonly keepingMs: number | null;
   /**
    * The operator who confirmed that the peer is dead. Null if nobody did, or if the peer has shown
-   * a sign of life since then. `saved`: an earlier daemon received the confirmation.
+   * a sign of life since then.
    */
-  readonly confirmedDead: {readonly by: string; readonly saved?: true} | null;
+  readonly confirmedDead: {readonly by: string} | null;
   /**
    * Set if the peer's goodbye, fencing or confirmation may be outdated: the peer could have been
    * started again, and have taken a lease that this node can not see.

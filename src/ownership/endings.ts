@@ -24,7 +24,7 @@ export function savedEnding(
 ): Pick<PeerRuntime, 'state' | 'confirmedDead' | 'latestLife'> {
   const saved = facts.confirmed?.find((one) => one.node === node);
   if (saved === undefined) return {state: 'joining', confirmedDead: null, latestLife: 0};
-  return {state: 'dead', confirmedDead: {...saved, saved: true}, latestLife: saved.incarnation};
+  return {state: 'dead', confirmedDead: saved, latestLife: saved.incarnation};
 }
 
 /** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
@@ -43,11 +43,7 @@ export function confirm(engine: Engine, peer: PeerRuntime, by: string): void {
 
 /** Saves the confirmations of the nodes that belong to the cluster. */
 export function saveConfirmations(engine: Engine): void {
-  const confirmed = [...engine.peers.values()].flatMap(({confirmedDead}) => {
-    if (confirmedDead === null) return [];
-    const {node, by, incarnation, bootId} = confirmedDead;
-    return [{node, by, incarnation, bootId}];
-  });
+  const confirmed = [...engine.peers.values()].flatMap(({confirmedDead}) => confirmedDead ?? []);
   if (confirmed.length + (engine.facts.confirmed?.length ?? 0) > 0) remember(engine, {confirmed});
 }
 

@@ -116,7 +116,7 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     disks,
     left: peer.left,
     keepingMs: peer.keepingUntilMs === null ? null : peer.keepingUntilMs - engine.nowMs,
-    confirmedDead: confirmationEvidence(peer),
+    confirmedDead: peer.confirmedDead === null ? null : {by: peer.confirmedDead.by},
     ...(twinMs > 0 ? {twinMs} : {}),
     ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
@@ -124,12 +124,6 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.heardThisLife,
   };
-}
-
-function confirmationEvidence({confirmedDead}: PeerRuntime): PeerEvidence['confirmedDead'] {
-  if (confirmedDead === null) return null;
-  const {by, saved} = confirmedDead;
-  return saved === true ? {by, saved} : {by};
 }
 
 /**

@@ -79,21 +79,16 @@ function judgeWords(peer: PeerEvidence): Part | null {
     const detail = `${peer.node} stopped its services and shut down cleanly`;
     return take('P4', 'clean-leave', detail, 'D15');
   }
-  const confirmed = confirmation(peer);
-  // The peer may have come back while no daemon ran here. So a saved confirmation only counts after
-  // this daemon has listened for a dead time: see `judgeProof`.
-  if (confirmed !== null) return peer.confirmedDead?.saved === true ? null : confirmed;
+  // A confirmation counts once this node has listened long enough to notice a sign of life.
+  if (peer.confirmedDead !== null && peer.outdated !== true) {
+    const detail = `${peer.confirmedDead.by} confirmed that ${peer.node} is dead`;
+    return briefSilence(peer) ?? take('P4', 'operator-confirmed-dead', detail, 'D23');
+  }
   if (peer.keepingMs !== null && peer.keepingMs > 0) {
     const detail = `${peer.node} announced maintenance and left its services running`;
     return {...refusal('wait', 'peer-maintenance', detail, 'D16'), waitMs: peer.keepingMs};
   }
   return null;
-}
-
-function confirmation({node, confirmedDead, outdated}: PeerEvidence): Part | null {
-  if (confirmedDead === null || outdated === true) return null;
-  const detail = `${confirmedDead.by} confirmed that ${node} is dead`;
-  return take('P4', 'operator-confirmed-dead', detail, 'D23');
 }
 
 /** Adds to a refusal why the peer's goodbye, fencing or confirmation did not count (rule D24). */
@@ -120,6 +115,10 @@ function judgeSilence(peer: PeerEvidence): Part | null {
       'and the version of ha on both nodes';
     return refusal('refuse', 'auth-failing', detail, 'D1');
   }
+  return briefSilence(peer);
+}
+
+function briefSilence(peer: PeerEvidence): Part | null {
   const waitMs = Math.max(0, ...peer.links.map(restOfLink), ...peer.disks.map(restOfDisk));
   if (waitMs === 0) return null;
   const detail =
@@ -134,8 +133,6 @@ function judgeSilence(peer: PeerEvidence): Part | null {
  */
 function judgeProof(question: JudgeQuestion): Part {
   const {peer} = question;
-  const confirmed = confirmation(peer);
-  if (confirmed !== null) return confirmed;
   if (peer.fence === 'confirmed' && peer.outdated !== true) {
     return enough(question, take('P4', 'fenced', `${peer.node} was fenced and is off`, 'D10'));
   }

@@ -61,6 +61,8 @@ const situations: readonly Situation[] = [
 const exceptions: ReadonlyMap<string, string> = new Map([
   // A member whose frames cannot be verified is off all the same once it was cut off.
   ['signatures fail + fenced', 'take fenced P4 D10'],
+  // A sign of life may still be on its way.
+  ['confirmed + silent briefly', 'wait peer-silent-briefly P0 D2'],
   // A node that is cut itself, or was told to wait, fences nobody.
   ['not fenced yet + isolated', 'refuse isolated P0 D3'],
   ['not fenced yet + maintenance over', 'refuse peer-maintenance P0 D16'],

@@ -143,3 +143,16 @@ describe('the last slot of a dead node, read when the disk is back,', () => {
     expect(stage.view('node2')?.nodes.map(({state}) => state)).toEqual(['dead', 'alive']);
   });
 });
+
+describe('a false confirmation to a daemon that has just started', () => {
+  it('starts nothing before the slot could be seen to change', () => {
+    const stage = running('disks=1', 'data', [
+      'cut * *>*',
+      'kill-daemon node2',
+      'start-daemon node2',
+    ]);
+    stage.order('node2', {verb: 'confirm-dead', node: stage.engine('node1').node});
+    stage.run(30_000);
+    expect([stateOn(stage, 'node1'), stateOn(stage, 'node2')]).toEqual(['STARTED', 'STOPPED']);
+  });
+});

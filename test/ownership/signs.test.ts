@@ -56,8 +56,8 @@ describe.each(Object.entries(endings))('%s', (_name, ending) => {
   });
 });
 
-describe('a saved confirmation', () => {
-  const confirmedDead = {by: 'root', saved: true} as const;
+describe('a confirmation', () => {
+  const confirmedDead = {by: 'root'};
 
   it('counts after a dead time of silence, also during maintenance', () => {
     const links = [{...silentLink, watchedMs: 1_000}];

@@ -41,8 +41,7 @@ export interface PeerRuntime {
   /** True if the last daemon on the other node has announced its shutdown. */
   left: boolean;
   keepingUntilMs: number | null;
-  /** `saved`: an earlier daemon received the confirmation. */
-  confirmedDead: (Confirmation & {readonly saved?: true}) | null;
+  confirmedDead: Confirmation | null;
   /**
    * Set when a node that was confirmed dead comes back: until when its absence had allowed this
    * node to run services. That leaves it time to acknowledge our heartbeats.
