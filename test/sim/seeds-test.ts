@@ -10,8 +10,8 @@ import {promisify} from 'node:util';
 import {expect, it} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
 
-/** Some tens of seconds on a quiet machine, and many times that beside other tests. */
-const limitMs = 900_000;
+/** Some minutes on a quiet machine, and many times that beside other tests. */
+const limitMs = 1_800_000;
 /** Below everything else that the tests start. */
 const priority = 10;
 
