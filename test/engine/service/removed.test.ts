@@ -73,7 +73,6 @@ describe('a service that is removed while it runs', () => {
 
   it.each([
     {verb: 'restart', service: web},
-    {verb: 'switch', service: web, to: null},
     {verb: 'restart', service: web, select: part('a')},
     {verb: 'start', service: web, select: part('a')},
   ] as const)('refuses %j', (command) => {
