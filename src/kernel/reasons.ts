@@ -49,7 +49,7 @@ export const reasons = {
     'another node has been silent since this daemon started, and might have newer data',
   'disk-wait': "the other node's disk lease has not expired yet",
   'disk-unreadable':
-    'this node can not read or write the shared disk, so it can not check the disk lease',
+    'the shared disk has failed or can not be trusted, so it proves no expired lease',
   'ping-unanswered':
     'the ping targets do not answer, so this node might be cut off from the network',
   'quorum-granted':
