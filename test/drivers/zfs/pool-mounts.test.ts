@@ -94,7 +94,8 @@ describe.skipIf(!hasZfs)('the file systems of a pool', {timeout: 120_000}, () =>
     await drive('', 'start disk#1');
     await host.run('zfs', 'create', '-o', `mountpoint=${folder.path}/d`, 'tank/d');
     expect(await drive('', 'probe disk#1')).toMatchObject([{state: 'up'}]);
-    await host.run('zfs', 'destroy', 'tank/d');
+    // zfs-fuse calls a dataset busy until it has finished the unmount.
+    await expect.poll(() => host.run('zfs', 'destroy', 'tank/d')).toBeDefined();
     expect(await drive('', 'probe disk#1')).toMatchObject([{state: 'up'}]);
     await host.run('zfs', 'umount', 'tank/a');
     expect(await drive('', 'probe disk#1')).toMatchObject([{state: 'unknown', unfit: true}]);
