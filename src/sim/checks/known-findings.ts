@@ -97,7 +97,7 @@ export const knownFindings: readonly KnownFinding[] = [
   },
   {
     name: 'frozen-node-taken-over',
-    what: 'After `ha freeze --node`, the services of that node are still taken over.',
+    what: 'After a node is frozen, its services are still taken over.',
     explains: ({frozenTakeover}) => frozenTakeover?.frozen === 'node',
   },
   {
