@@ -62,7 +62,9 @@ describe('a stop that fails', () => {
     await pair.untilState('node1', 'STOP_FAILED');
     await pair.untilRefuses('node2', 'peer-stop-failed');
     expect(pair.starts()).toEqual(['node1']);
-    expect((await pair.status('node1')).codes).toContain('STOP_FAILED');
+    await waitFor('node1 raises its alarm', async () =>
+      (await pair.status('node1')).codes.includes('STOP_FAILED'),
+    );
     const takeover = await pair.ha('node2', 'takeover', serviceName, '--yes');
     expect(takeover.code).toBe(106);
     expect(pair.starts()).toEqual(['node1']);
