@@ -30,6 +30,7 @@ describe('the goodbye of a clone', () => {
     site.run(20_000);
     const clone = site.boot('node1', {incarnation: 2, disk: new Map(site.original.disk)});
     site.run(20_000);
+    expect([clone.desk.state(), site.other.desk.state()]).toEqual(['STOPPED', 'STOPPED']);
     clone.desk.command({verb: 'shutdown', keep: false, keepMs: 0});
     site.run(1_000);
     site.end(clone);
