@@ -57,7 +57,7 @@ export const words: readonly Defect[] = [
     file: 'fsm/service-machine.ts',
     find: "'clear': {guard: 'confirmed', target: 'FOUND_STOPPED', actions: 'thenRest'},",
     replace: "'clear': {target: 'FOUND_STOPPED', actions: 'thenRest'},",
-    by: {scenario: 'stop-failed-then-silent'},
+    by: {test: 'test/fsm/service-machine.test.ts', title: 'STOP_FAILED on clear is'},
   },
   {
     name: 'unfreeze believes without a probe',
