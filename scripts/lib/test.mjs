@@ -1,6 +1,7 @@
 // `npm test`: checks, then the tests, then the names of those that did not run and why. A skip is
 // tolerated on a developer's machine only: where CI is set it is a failure.
 
+import {spawnSync} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
@@ -53,6 +54,19 @@ function conclude(totals, {lintFailed}) {
   return passed > 0 && failed.length === 0 && errors === 0 && !refused && !lintFailed;
 }
 
+/**
+ * Root runs the tests in a process namespace of their own. A daemon that resets its node can then
+ * end the tests, but not this machine.
+ */
+function apart() {
+  if (process.platform !== 'linux' || process.getuid() !== 0) return [];
+  const unshare = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  // A container may forbid it, and is such a namespace already.
+  if (spawnSync(unshare[0], [...unshare.slice(1), 'true']).status !== 0) return [];
+  // The shell stays, as process 1, and takes in those whose parent has ended.
+  return [...unshare, 'bash', '-c', '"$@"; exit', 'bash'];
+}
+
 async function vitest(args, totalsPath, part) {
   const reporters = ['--reporter=default', `--reporter=${reporter}`];
   const extra = {
@@ -61,7 +75,7 @@ async function vitest(args, totalsPath, part) {
     HA_TEST_TOTALS: totalsPath,
     NODE_COMPILE_CACHE: compiled,
   };
-  return run(['vitest', 'run', ...reporters, ...args], extra);
+  return run([...apart(), 'vitest', 'run', ...reporters, ...args], extra);
 }
 
 /**
