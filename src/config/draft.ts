@@ -90,6 +90,7 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
     nodes: nodes.map(nodeName),
     takeover: cluster.get('takeover') ?? 'proven',
     stopFailed: cluster.get('stop_failed') ?? 'fence',
+    ...neverReset(cluster, nodes),
     timing,
     links,
     disks: media.disks.map((disk) => disk.config),
@@ -156,6 +157,14 @@ function readMedia(sources: MediaSources): MediaDraft {
   report('HA_CONF_TOO_MANY', excess.config.place, message);
   const kept = links.slice(0, mediaMax);
   return {links: kept, disks: disks.slice(0, mediaMax - kept.length)};
+}
+
+function neverReset(
+  cluster: Section<typeof clusterKeys>,
+  nodes: readonly string[],
+): Pick<ClusterConfig, 'neverReset'> {
+  const named = nodes.filter((node) => cluster.get('guard_reset', node) === false);
+  return named.length === 0 ? {} : {neverReset: named.map(nodeName)};
 }
 
 function peerPorts(

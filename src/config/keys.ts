@@ -14,6 +14,7 @@ export const clusterKeys = {
   nodes: {type: 'names', fallback: 'the `nodes` file'},
   takeover: {type: 'choice', choices: ['proven', 'manual'], fallback: '`proven`'},
   stop_failed: {type: 'choice', choices: ['fence', 'latch'], fallback: '`fence`'},
+  guard_reset: {type: 'boolean', fallback: 'yes', scoped: true},
   no_quorum: {type: 'choice', choices: quorumPolicies, fallback: '`ignore`'},
   profile: {type: 'choice', choices: ['default', 'fast'], fallback: '`default`'},
   beat: {type: 'duration', minMs: 50, maxMs: minuteMs, fallback: '1s, fast 200ms'},

@@ -400,6 +400,8 @@ export interface ClusterConfig {
   readonly arbiter: ArbiterConfig | null;
   /** The quorum settings. Null if services do not depend on a majority. */
   readonly quorum: QuorumConfig | null;
+  /** The nodes with `guard_reset = no`. Absent if there are none. */
+  readonly neverReset?: readonly NodeName[];
   /** The TCP port of each node for connections between the nodes. */
   readonly peerPort: ReadonlyMap<NodeName, number>;
   /**

@@ -6,6 +6,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../kernel/words.ts';
+import type {Grip} from '../kernel/grip.ts';
 import type {Hint} from '../kernel/hint.ts';
 import type {ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {Grounds} from './grounds.ts';
@@ -308,6 +309,11 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    * obstacle exists.
    */
   obstacle?(resource: Config, context: ObstacleContext): Promise<string | null>;
+  /**
+   * Returns how the guard can end the resource as it is now, also before and during its start.
+   * Changes nothing. Without this function, only the resource's own stop or a reset ends it.
+   */
+  grip?(resource: Config, context: DriverContext): Promise<Grip>;
   start(resource: Config, context: DriverContext): Promise<StepOutcome>;
   stop(resource: Config, context: DriverContext): Promise<StepOutcome>;
 }

@@ -6,7 +6,8 @@
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import {leaderOf, signalOwn, type Leader} from '../host/own-processes.ts';
+import {leaderOf, signalOwn} from '../host/own-processes.ts';
+import type {Leader} from '../../kernel/grip.ts';
 
 /**
  * How long to wait for the end of a killed process, ms. Only a process that hangs in the kernel

@@ -6,7 +6,7 @@
 import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
-import type {Leader} from './own-processes.ts';
+import type {Leader} from '../../kernel/grip.ts';
 
 export class LeaderRecords {
   readonly #folder: BootFolder;

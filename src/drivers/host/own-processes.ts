@@ -7,6 +7,7 @@
  */
 
 import {readdir, readFile, readlink} from 'node:fs/promises';
+import type {Leader} from '../../kernel/grip.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 
 export interface OwnProcess {
@@ -17,14 +18,6 @@ export interface OwnProcess {
    * process may get the same one.
    */
   readonly started: number;
-}
-
-/** The first process of a program. All its other processes are in the same session. */
-export interface Leader {
-  readonly pid: number;
-  readonly started: number;
-  /** The path of the executable that the process was running when it was last checked. */
-  readonly exe: string;
 }
 
 /** How the processes are recognized: by variables (`NAME=VALUE`), or by the session of `leader`. */

@@ -1,0 +1,44 @@
+/**
+ * How the guard ends a resource without its driver (docs/safety.md). A grip is plain data, made
+ * while the resource runs, so that the last steps need neither the daemon nor the configuration.
+ */
+
+export interface Grip {
+  /** Removed first, so that no client reaches a program that is being killed. */
+  readonly addresses?: readonly HeldAddress[];
+  /**
+   * Orders to another manager, such as systemd. Each has an absolute path or a name in our fixed
+   * PATH, and must exit with 0.
+   */
+  readonly commands?: readonly (readonly string[])[];
+  /** Killed with SIGKILL. */
+  readonly processes?: readonly ProcessSet[];
+  /** True if nothing of the resource is left after these steps. */
+  readonly isWhole: boolean;
+}
+
+export interface HeldAddress {
+  /** IPv4 or IPv6, without a prefix. It is removed from every interface that has it. */
+  readonly address: string;
+}
+
+export type ProcessSet =
+  /** The processes of a cgroup and of those below it. `group` is its directory. */
+  | {readonly group: string}
+  /**
+   * Without cgroups: the processes that have all of `marks` (`NAME=VALUE`) in their environment,
+   * and those in the session of `leader`.
+   */
+  | {readonly marks: readonly string[]; readonly leader: Leader | null};
+
+/** The first process of a program. All its other processes are in the same session. */
+export interface Leader {
+  readonly pid: number;
+  /** Start time in ticks since boot. */
+  readonly started: number;
+  /** The path of the executable that the process was running when it was last checked. */
+  readonly exe: string;
+}
+
+/** The grip on a resource that the guard can not end. */
+export const noGrip: Grip = {isWhole: false};
