@@ -11,6 +11,10 @@ export type Reach = 'always' | 'measured' | 'never';
 
 const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
   'ip': 'always',
+  'fs.flag': 'always',
+  'fs.directory': 'always',
+  'fs.volume': 'always',
+  'fs.handover': 'always',
   'app.simple': 'always',
   'container.image': 'always',
   'container.lxc': 'always',

@@ -9,6 +9,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../failover/types.ts';
+import {joinGrips, noGrip, type Grip} from '../kernel/grip.ts';
 import {withRest} from './call.ts';
 import {refused, timed} from './outcome.ts';
 import {answer} from './verdict.ts';
@@ -42,6 +43,7 @@ export class ChangedResources {
     return {
       ...driver,
       probe: (resource, context) => this.#probe(driver, resource, context),
+      ...(driver.grip && {grip: (resource, context) => this.#grip(driver, resource, context)}),
       start: (resource, context) =>
         timed(async () => {
           const sinceMs = performance.now();
@@ -66,6 +68,14 @@ export class ChangedResources {
           return seen.state === 'down' ? outcome : driver.stop(resource, rest());
         }),
     };
+  }
+
+  /** Also holds what was started with the old settings. */
+  async #grip(driver: Driver, resource: ResourceConfig, context: DriverContext): Promise<Grip> {
+    const own = (await driver.grip?.(resource, context)) ?? noGrip;
+    const former = this.#formerOf(resource, context);
+    if (former === null) return own;
+    return joinGrips([own, (await this.#driverOf(former).grip?.(former, context)) ?? noGrip]);
   }
 
   async #probe(

@@ -6,6 +6,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
+import {noGrip} from '../kernel/grip.ts';
 import {attempt, settled} from './host/faults.ts';
 
 const code = 'defect';
@@ -44,6 +45,13 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
       ),
     start: act('start'),
     stop: act('stop'),
+    ...guardedExtras(driver, what),
+  };
+}
+
+/** The functions that a driver may lack. */
+function guardedExtras(driver: Driver, what: (action: string) => string): Partial<Driver> {
+  return {
     ...(driver.foresee && {
       foresee: (resource, action, context) =>
         settled(
@@ -58,6 +66,14 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
           what('start check'),
           async () => driver.obstacle!(resource, context),
           () => null,
+        ),
+    }),
+    ...(driver.grip && {
+      grip: (resource, context) =>
+        settled(
+          what('grip'),
+          async () => driver.grip!(resource, context),
+          () => noGrip,
         ),
     }),
     ...(driver.prepare && {

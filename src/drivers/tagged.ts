@@ -4,6 +4,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
+import {emptyGrip} from '../kernel/grip.ts';
 import {neutral} from './verdict.ts';
 
 const leftAlone: StepOutcome = {
@@ -19,5 +20,6 @@ export function withTags(driver: Driver, {tags}: ResourceConfig): Driver {
     : driver;
   if (!tags.includes('noaction')) return asked;
   const act = async (): Promise<StepOutcome> => leftAlone;
-  return {...asked, describe: () => [], foresee: async () => [], start: act, stop: act};
+  const grip = async () => emptyGrip;
+  return {...asked, describe: () => [], foresee: async () => [], grip, start: act, stop: act};
 }

@@ -42,3 +42,16 @@ export interface Leader {
 
 /** The grip on a resource that the guard can not end. */
 export const noGrip: Grip = {isWhole: false};
+
+/** The grip on a resource that leaves nothing behind that could write or answer. */
+export const emptyGrip: Grip = {isWhole: true};
+
+/** The grip on a resource that consists of several parts. */
+export function joinGrips(parts: readonly Grip[]): Grip {
+  return {
+    addresses: parts.flatMap(({addresses = []}) => addresses),
+    commands: parts.flatMap(({commands = []}) => commands),
+    processes: parts.flatMap(({processes = []}) => processes),
+    isWhole: parts.every(({isWhole}) => isWhole),
+  };
+}

@@ -6,6 +6,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import {emptyGrip} from '../../kernel/grip.ts';
 import {withRest} from '../call.ts';
 import {refused, timed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
@@ -31,6 +32,8 @@ export function insideContainer(
     // A dry run shows only the generic commands from `describe`. Working out the exact commands
     // would require inspecting devices and files inside the container.
     foresee: async (resource, action) => describe(resource, action),
+    // The resource ends with its container.
+    grip: async () => emptyGrip,
     async probe(resource, context) {
       const sinceMs = performance.now();
       const seen = await look(resource, context);

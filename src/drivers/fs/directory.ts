@@ -7,6 +7,7 @@
 import type {DirectoryResource} from '../../config/resources/fs-directory.ts';
 import type {VolumeResource} from '../../config/resources/volume.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import {emptyGrip} from '../../kernel/grip.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
@@ -39,6 +40,7 @@ function folderDriver(host: DriverHost): Omit<Driver<Folder>, 'type'> {
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
     probe: (resource, context) => probe({host, resource, context}),
+    grip: async () => emptyGrip,
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
   };

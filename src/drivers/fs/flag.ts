@@ -8,6 +8,7 @@
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from '../../config/resources/fs-flag.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
+import {emptyGrip} from '../../kernel/grip.ts';
 import type {DriverHost} from '../call.ts';
 import {BootFolder, faultOf} from '../host/boot-folder.ts';
 import {timed, type Untimed} from '../outcome.ts';
@@ -23,6 +24,7 @@ export function createFlagDriver(host: DriverHost): Driver<FlagResource> {
       `# the file ${pathOf(resource)} is ${action === 'start' ? 'made' : 'removed'}`,
     ],
     probe: (resource) => probe(flags, resource.name),
+    grip: async () => emptyGrip,
     start: ({name}) => timed(() => done(flags.pathOf(name), () => flags.make(name))),
     stop: ({name}) => timed(() => done(flags.pathOf(name), () => flags.remove(name))),
   };

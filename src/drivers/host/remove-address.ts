@@ -1,18 +1,74 @@
 /** Removes an address of a service without its driver. The guard uses this at its deadline. */
 
-import {spawn} from 'node:child_process';
-import {networkInterfaces} from 'node:os';
 import type {HeldAddress} from '../../kernel/grip.ts';
-import {fixedPath} from './fixed-path.ts';
+import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
+import {openAddressNetlink, type AddressNetlink, type KernelAddress} from './address-netlink.ts';
+import {isListedByProgram, removeByProgram} from './address-programs.ts';
 
-/** Begins the removal, and does not wait. `hasAddress` shows the result. */
-export function removeAddress({address}: HeldAddress): void {
-  const options = {stdio: 'ignore', env: {PATH: fixedPath}, timeout: 1_000} as const;
-  spawn('ip', ['addr', 'flush', 'to', address], options).on('error', () => undefined);
+interface Listing {
+  readonly byHex: Map<string, readonly KernelAddress[]>;
+  /** The interfaces on which a removal may still take other addresses with it. */
+  readonly shared: Set<number>;
 }
 
-/** Throws if the addresses can not be listed. */
-export function hasAddress({address}: HeldAddress): boolean {
-  const all = Object.values(networkInterfaces()).flat();
-  return all.some((one) => one?.address === address);
+let netlink: AddressNetlink | null = null;
+/** Kept until the calling code yields, so that a thousand removals need only one list. */
+let listing: Listing | null = null;
+
+/** Loads what a removal needs, so that it later needs no disk and starts no program. */
+export async function prepareRemoval(): Promise<void> {
+  netlink ??= await openAddressNetlink();
+  listed();
+}
+
+/** Begins the removal, and does not wait. `hasAddress` shows the result. Never throws. */
+export function removeAddress(held: HeldAddress): void {
+  try {
+    const address = parsed(held);
+    if (!removeByNetlink(address)) removeByProgram(address);
+  } catch {
+    // `hasAddress` finds the address, or throws too.
+  }
+}
+
+/** Also sees an interface that is down or has no carrier. Throws if that can not be found out. */
+export function hasAddress(held: HeldAddress): boolean {
+  const address = parsed(held);
+  return listed()?.byHex.has(hexOf(address)) ?? isListedByProgram(address);
+}
+
+/** False if the addresses can not be listed in this way. */
+function removeByNetlink(address: IpAddress): boolean {
+  const known = listed();
+  if (netlink === null || known === null) return false;
+  const hex = hexOf(address);
+  let isConfirmed = true;
+  for (const one of known.byHex.get(hex) ?? []) {
+    const leads = address.family === 4 && !one.isSecondary;
+    if (leads && known.shared.delete(one.index)) netlink.keepSecondaries(one.index);
+    if (!netlink.remove(one)) isConfirmed = false;
+  }
+  if (isConfirmed) known.byHex.delete(hex);
+  else listing = null;
+  return true;
+}
+
+function listed(): Listing | null {
+  if (listing !== null) return listing;
+  const all = netlink?.list() ?? null;
+  if (all === null) return null;
+  const shared = new Set(all.filter((one) => one.isSecondary).map(({index}) => index));
+  listing = {byHex: Map.groupBy(all, ({hex}) => hex), shared};
+  queueMicrotask(() => (listing = null));
+  return listing;
+}
+
+function parsed({address}: HeldAddress): IpAddress {
+  const found = parseAddress(address);
+  if (found === null) throw new Error(`${address} is not an address`);
+  return found;
+}
+
+function hexOf({bytes}: IpAddress): string {
+  return Buffer.from(bytes).toString('hex');
 }

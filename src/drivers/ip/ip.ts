@@ -12,6 +12,7 @@ import type {
   ProbeOutcome,
   StepOutcome,
 } from '../../failover/types.ts';
+import {noGrip, type Grip} from '../../kernel/grip.ts';
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
@@ -52,6 +53,7 @@ export function createIpDriver(host: DriverHost): Driver<IpResource> {
     probe: (resource, context) => driver.probe(resource, context),
     heed: concernsAddress,
     obstacle: (resource, context) => driver.obstacle(resource, context),
+    grip: (resource, context) => driver.grip(resource, context),
     start: (resource, context) => timed(() => driver.start(resource, context)),
     stop: (resource, context) => timed(() => driver.stop(resource, context)),
   };
@@ -205,6 +207,12 @@ class IpDriver {
     if (typeof seat === 'string') return seat;
     if (context.isElsewhere) return null;
     return (await this.#conflictOfAll(context, {isLook: true}))?.detail ?? null;
+  }
+
+  async grip(resource: IpResource, context: DriverContext): Promise<Grip> {
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return noGrip;
+    return {addresses: [{address: address.text}], isWhole: true};
   }
 
   async stop(resource: IpResource, context: DriverContext): Promise<Untimed> {

@@ -5,6 +5,7 @@
 
 import type {HandOverResource} from '../../config/resources/sync-rsync.ts';
 import type {Driver} from '../../failover/types.ts';
+import {emptyGrip} from '../../kernel/grip.ts';
 import type {DriverHost} from '../call.ts';
 import {settled} from '../host/faults.ts';
 import {timed, type Untimed} from '../outcome.ts';
@@ -22,6 +23,7 @@ export function createHandOverDriver({folders}: DriverHost): Driver<HandOverReso
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    grip: async () => emptyGrip,
     start: ({copy}, context) => timed(async () => folders?.().takeOver(copy, context) ?? alone),
     stop: ({copy}, context) =>
       timed(async () => {

@@ -1,0 +1,71 @@
+/** What the drivers of the registry give the guard, through all their wrappers. */
+
+import {describe, expect, test} from 'vitest';
+import {reachOf} from '../../src/config/guard.ts';
+import {baseDefaults} from '../../src/config/resources/base.ts';
+import type {IpResource} from '../../src/config/resources/ip.ts';
+import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
+import {createRegistry} from '../../src/drivers/registry.ts';
+import {emptyGrip, noGrip} from '../../src/kernel/grip.ts';
+import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {parseAddress} from '../../src/kernel/ip-address.ts';
+import {contextFor} from './scripts.ts';
+
+const registry = () => createRegistry({node: nodeName('node1')});
+
+function ip(name: string, changes: Partial<IpResource> = {}): IpResource {
+  const times = {startMs: 5_000, stopMs: 5_000, probeMs: 5_000};
+  const own = {name, address: parseAddress(name), device: 'lo', label: null, prefix: 8};
+  const common = {...baseDefaults, rid: resourceId('ip#1'), place: {file: 'web.conf', line: 1}};
+  return {...common, ...times, ...own, type: 'ip', checkCarrier: false, ...changes};
+}
+
+const gripOf = (resource: ResourceConfig, {driverFor} = registry()) =>
+  driverFor(resource).grip?.(resource, contextFor(resource));
+
+describe('the grip on an address', () => {
+  test.each([
+    ['192.0.2.10', '192.0.2.10'],
+    ['2001:DB8:0::10', '2001:db8::10'],
+    ['localhost', expect.stringMatching(/^(?:127\.0\.0\.1|::1)$/)],
+  ])('is known before the start: %s', async (name, address: unknown) => {
+    expect(await gripOf(ip(name))).toEqual({addresses: [{address}], isWhole: true});
+  });
+
+  test('also has the address that was started before the configuration changed', async () => {
+    const drivers = registry();
+    const old = ip('127.0.0.1');
+    expect((await drivers.driverFor(old).probe(old, contextFor(old))).state).toBe('up');
+    expect(await gripOf(ip('192.0.2.10'), drivers)).toMatchObject({
+      addresses: [{address: '192.0.2.10'}, {address: '127.0.0.1'}],
+      isWhole: true,
+    });
+  });
+
+  test('passes the triggers', async () => {
+    const triggers = [{action: 'start', moment: 'pre', command: ['/bin/true']}] as const;
+    expect((await gripOf(ip('192.0.2.10', {triggers})))?.addresses).toHaveLength(1);
+  });
+
+  test('takes nothing from the host if it is in a container, or must be left alone', async () => {
+    expect(await gripOf(ip('192.0.2.10', {encap: true}))).toEqual(emptyGrip);
+    expect(await gripOf(ip('192.0.2.10', {tags: ['noaction']}))).toEqual(emptyGrip);
+  });
+});
+
+test('a grip that throws is none', async () => {
+  const broken = Object.defineProperty(ip('192.0.2.10'), 'address', {
+    get: () => {
+      throw new Error('planted');
+    },
+  });
+  expect(await gripOf(broken)).toEqual(noGrip);
+});
+
+test('a type that the configuration calls out of reach has no grip', () => {
+  const {driverFor} = registry();
+  const types = Object.keys(resourceKinds) as ResourceConfig['type'][];
+  const all = types.map((type) => ({...ip('192.0.2.10'), type}) as ResourceConfig);
+  const gripped = all.filter((one) => driverFor(one).grip !== undefined);
+  expect(gripped.filter((one) => reachOf(one) === 'never').map(({type}) => type)).toEqual([]);
+});
