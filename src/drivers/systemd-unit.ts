@@ -37,6 +37,12 @@ export interface Unit {
   readonly hasJob: boolean;
   /** The units that stop before this one during a shutdown. */
   readonly before: readonly string[];
+  /** `Type=` of a service. */
+  readonly type: string;
+  /** True if the unit stays active without a process (`RemainAfterExit=`). */
+  readonly remains: boolean;
+  /** True if no socket, timer or other unit starts it again, and no other unit is a part of it. */
+  readonly isAlone: boolean;
 }
 
 export const shownProperties = [
@@ -51,7 +57,15 @@ export const shownProperties = [
   'ControlGroup',
   'Job',
   'Before',
+  'Type',
+  'RemainAfterExit',
+  'TriggeredBy',
+  'UpheldBy',
+  'ConsistsOf',
+  'BusName',
 ] as const;
+
+const ties = ['TriggeredBy', 'UpheldBy', 'ConsistsOf', 'BusName'] as const;
 
 /** Parses the output of `systemctl show`. Null if the output can not be parsed. */
 export function readUnit(name: string, output: string): Unit | null {
@@ -77,6 +91,9 @@ export function readUnit(name: string, output: string): Unit | null {
     controlGroup: text('ControlGroup'),
     hasJob: !['', '0'].includes(text('Job')),
     before: (found.get('Before') ?? '').split(' '),
+    type: text('Type'),
+    remains: text('RemainAfterExit') === 'yes',
+    isAlone: ties.every((key) => text(key) === ''),
   };
 }
 

@@ -8,7 +8,9 @@
 import type {SystemdResource} from '../config/resources/systemd.ts';
 import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
+import {noGrip, type Grip} from '../kernel/grip.ts';
 import {call, withRest, type DriverHost} from './call.ts';
+import {unitGrip} from './systemd-grip.ts';
 import {holdUnit, letGoOfUnit} from './systemd-order.ts';
 import type {RunResult} from './host/run.ts';
 import {codeOf, outcomeOf, sentence} from './outcome.ts';
@@ -27,6 +29,8 @@ interface Order {
   readonly host: DriverHost;
   readonly resource: SystemdResource;
   readonly context: DriverContext;
+  /** For each unit, what systemd has last said of it, and the grip that follows from that. */
+  readonly known: Map<string, {readonly unit: Unit; grip?: Promise<Grip>}>;
 }
 
 type Verb = 'start' | 'stop' | 'reset-failed';
@@ -35,13 +39,15 @@ const ownUnit = process.env['HA_UNIT'];
 
 export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
   const loops = new RestartLoops();
+  const known: Order['known'] = new Map();
   return {
     type: 'app.systemd',
     label: ({unit}) => unit,
     describe: ({unit}, action) => [`systemctl ${action} ${unit}`],
-    probe: (resource, context) => probe({host, resource, context}, loops),
-    start: (resource, context) => start({host, resource, context}),
-    stop: (resource, context) => stop({host, resource, context}),
+    probe: (resource, context) => probe({host, resource, context, known}, loops),
+    grip: (resource, context) => grip({host, resource, context, known}),
+    start: (resource, context) => start({host, resource, context, known}),
+    stop: (resource, context) => stop({host, resource, context, known}),
   };
 }
 
@@ -50,6 +56,13 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
+}
+
+async function grip(order: Order): Promise<Grip> {
+  const {known, resource} = order;
+  if (!known.has(resource.unit)) await show(order);
+  const last = known.get(resource.unit);
+  return last === undefined ? noGrip : (last.grip ??= unitGrip(program(order), last.unit));
 }
 
 async function start(order: Order): Promise<StepOutcome> {
@@ -143,6 +156,7 @@ async function act(
   options: readonly string[] = [],
 ): Promise<StepOutcome> {
   const result = await systemctl(order, verb, options);
+  order.known.delete(order.resource.unit);
   const {deadlineMs} = order.context;
   return outcomeOf({program: `systemctl ${verb} ${order.resource.unit}`, result, deadlineMs});
 }
@@ -173,7 +187,10 @@ async function show(order: Order): Promise<Shown> {
   const {deadlineMs} = context;
   const isGood = result.kind === 'exited' && result.code === 0;
   const unit = isGood ? readUnit(resource.unit, result.stdout) : null;
-  if (unit !== null) return {unit};
+  if (unit !== null) {
+    order.known.set(resource.unit, {unit});
+    return {unit};
+  }
   const said = sentence({program: `systemctl show ${resource.unit}`, result, deadlineMs});
   return isGood
     ? {unit: null, code: 'unreadable', fault: `${said}: the output can not be parsed`}

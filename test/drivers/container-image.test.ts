@@ -6,6 +6,8 @@ import {EmulatedHost} from './emulated-host.ts';
 import {busybox} from './lxc-container.ts';
 import {canRunImages, runOptions, makePodmanStore, type PodmanStore} from './podman-store.ts';
 
+const slowly = {timeout: 60_000};
+
 describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, () => {
   let store: PodmanStore;
   let host: EmulatedHost;
@@ -61,11 +63,41 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     expect(await ask('ps', '--all', '--format', '{{.Names}}')).not.toContain('web.container.2');
   });
 
+  it('is ended by the guard through its cgroup', async () => {
+    const conf = section(20, 'command = sleep 1000\n');
+    const [, , seized] = await host.drive(conf, {}, ...steps(20, 'start', 'probe', 'seize'));
+    expect(seized?.kind).toBe('done');
+    expect(seized?.grip).toEqual({processes: [{group: naming('libpod-')}], isWhole: true});
+    await expect.poll(() => host.driven(conf, 'probe container#20'), slowly).toEqual(['down']);
+  });
+
+  it('is ended by the guard for good although it has a restart policy', async () => {
+    const conf = section(21, 'command = sleep 1000\n');
+    const byHand = ['--restart', 'always', '--name', 'web.container.21', '--network', 'none'];
+    await ask('create', ...byHand, ...runOptions.split(' '), 'box:1', 'sleep', '1000');
+    const story = steps(21, 'start', 'probe', 'seize', 'probe');
+    expect(await host.driven(conf, ...story)).toEqual(['done', 'up', 'done', 'down']);
+    const format = '{{.State.Status}} {{.RestartCount}}';
+    expect(await ask('container', 'inspect', '--format', format, 'web.container.21')).toBe(
+      'exited 0\n',
+    );
+  });
+
+  it('is ended by the guard before any probe has seen it, and may be absent', async () => {
+    const conf = section(22, 'command = sleep 1000\n');
+    const story = steps(22, 'seize', 'start', 'seize', 'probe');
+    expect(await host.driven(conf, ...story)).toEqual(['done', 'done', 'done', 'down']);
+  });
+
   it('is not taken for another one whose id begins with its name', async () => {
     const id = await ask('run', '--detach', ...runOptions.split(' '), 'box:1', 'sleep', '1000');
     const name = id.slice(0, 6);
     const conf = section(5, `name = ${name}\ncommand = sleep 1000\nrm = yes\n`);
-    expect(await host.driven(conf, ...steps(5, 'probe', 'stop'))).toEqual(['down', 'done']);
+    expect(await host.driven(conf, ...steps(5, 'probe', 'seize', 'stop'))).toEqual([
+      'down',
+      'done',
+      'done',
+    ]);
     expect(await ask('container', 'inspect', '--format', '{{.State.Status}}', id.trim())).toBe(
       'running\n',
     );

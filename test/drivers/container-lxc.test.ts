@@ -50,6 +50,19 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
     expect(answers.map(({kind, state}) => kind ?? state)).toEqual(['done', 'done', 'down']);
   });
 
+  it('is ended by the guard, also before a probe has seen it, and may be absent', async () => {
+    expect(await host.driven(container, 'seize container#0')).toEqual(['done']);
+    await make();
+    const story = ['start', 'seize', 'probe', 'start', 'probe', 'seize', 'probe'];
+    const answers = await host.drive(container, {}, ...story.map((one) => `${one} container#0`));
+    const words = answers.map(({kind, state}) => kind ?? state);
+    expect(words).toEqual(['done', 'done', 'down', 'done', 'up', 'done', 'down']);
+    expect(answers[5]?.grip).toMatchObject({
+      processes: [{group: naming('lxc.payload.c1')}],
+      isWhole: true,
+    });
+  });
+
   it('is down where it is on no disk of this node, and up where it runs without it', async () => {
     const [missing, refused] = await host.drive(
       container,

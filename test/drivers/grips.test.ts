@@ -5,10 +5,12 @@ import {reachOf} from '../../src/config/guard.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {IpResource} from '../../src/config/resources/ip.ts';
 import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
+import {call} from '../../src/drivers/call.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {emptyGrip, noGrip} from '../../src/kernel/grip.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {parseAddress} from '../../src/kernel/ip-address.ts';
+import {seize} from '../cluster/kit/seize.ts';
 import {contextFor} from './scripts.ts';
 
 const registry = () => createRegistry({node: nodeName('node1')});
@@ -51,6 +53,28 @@ describe('the grip on an address', () => {
     expect(await gripOf(ip('192.0.2.10', {encap: true}))).toEqual(emptyGrip);
     expect(await gripOf(ip('192.0.2.10', {tags: ['noaction']}))).toEqual(emptyGrip);
   });
+});
+
+test('the grip on a copy ends its transfer, and no program of another resource', async () => {
+  const copy = {
+    ...ip('192.0.2.10'),
+    type: 'task.rsync',
+    rid: 'sync#1',
+  } as unknown as ResourceConfig;
+  const cancel = new AbortController();
+  const context = contextFor(copy, {signal: cancel.signal});
+  const begin = async (resource: ResourceConfig) => {
+    const {promise, resolve: onSpawn} = Promise.withResolvers<number>();
+    const order = {host: {node: nodeName('node1')}, resource, context, onSpawn};
+    const ended = call({...order, action: 'run', argv: ['sleep', '100']});
+    await promise;
+    return {ended};
+  };
+  const [transfer, other] = [await begin(copy), await begin(ip('192.0.2.10'))];
+  expect(await seize((await gripOf(copy)) ?? noGrip)).toBe('done');
+  cancel.abort();
+  expect((await other.ended).kind).toBe('aborted');
+  expect((await transfer.ended).signal).toBe('SIGKILL');
 });
 
 test('a grip that throws is none', async () => {

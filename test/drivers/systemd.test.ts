@@ -33,6 +33,12 @@ const rest = {
   ControlGroup: '',
   Job: '',
   Before: '',
+  Type: 'simple',
+  RemainAfterExit: 'no',
+  TriggeredBy: '',
+  UpheldBy: '',
+  ConsistsOf: '',
+  BusName: '',
 };
 
 function shown(change: Partial<typeof rest>): string {

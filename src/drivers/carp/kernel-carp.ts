@@ -43,6 +43,10 @@ export function createKernelCarp(host: DriverHost): CarpWays {
   return {
     describe: (resource, action) => [argvFor(resource, action).join(' ')],
     probe: (resource, context) => probe(order(resource, context)),
+    async grip(resource) {
+      const [program = '', ...words] = argvFor(resource, 'stop');
+      return {commands: [[host.programs?.[program] ?? program, ...words]], isWhole: true};
+    },
     start: (resource, context) => timed(() => turn(order(resource, context), 'start')),
     stop: (resource, context) => timed(() => turn(order(resource, context), 'stop')),
   };

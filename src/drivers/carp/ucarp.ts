@@ -11,6 +11,7 @@ import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
+import {joinGrips, noGrip, type Grip} from '../../kernel/grip.ts';
 import {sameNetwork} from '../../kernel/ip-address.ts';
 import {createSimpleAppDriver} from '../app-simple.ts';
 import {withRest, type DriverHost} from '../call.ts';
@@ -53,6 +54,7 @@ export function createUcarp(host: DriverHost): CarpWays {
         ? [argvFor(resource, 'ADDRESS').join(' ')]
         : ['send SIGTERM to ucarp, which then removes the address'],
     probe: (resource, context) => ucarp.probe(resource, context),
+    grip: (resource, context) => ucarp.grip(resource, context),
     start: (resource, context) => timed(() => ucarp.start(resource, context)),
     stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
   };
@@ -110,6 +112,13 @@ class Ucarp {
     const detail = `${held.detail}, ucarp is ${program.detail}`;
     if (rivals === null) return answer('up', detail);
     return {...answer('up', `${rivals} (${detail})`), impaired: true};
+  }
+
+  async grip(resource: CarpResource, context: DriverContext): Promise<Grip> {
+    return joinGrips([
+      (await this.#addresses.grip?.(addressOf(resource), context)) ?? noGrip,
+      (await this.#program.grip?.(programOf(resource, ''), context)) ?? noGrip,
+    ]);
   }
 
   async start(resource: CarpResource, context: DriverContext): Promise<Untimed> {

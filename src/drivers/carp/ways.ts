@@ -3,4 +3,4 @@
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {Driver} from '../../failover/types.ts';
 
-export type CarpWays = Pick<Driver<CarpResource>, 'describe' | 'probe' | 'start' | 'stop'>;
+export type CarpWays = Pick<Driver<CarpResource>, 'describe' | 'probe' | 'grip' | 'start' | 'stop'>;

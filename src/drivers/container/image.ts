@@ -16,6 +16,7 @@ import {variableOf} from '../../kernel/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../stored.ts';
 import {answer, neutral} from '../verdict.ts';
 import {engineOf} from './engine.ts';
+import {runningGrip, startingGrip, type Running} from './image-grip.ts';
 import {leftOf, unseenEnd} from './left-behind.ts';
 import {shutdownSeconds} from './shutdown.ts';
 
@@ -24,6 +25,8 @@ interface Order {
   readonly resource: ImageContainer;
   readonly context: DriverContext;
   readonly sinceMs: number;
+  /** The containers that ran when they were last looked at, by `keyOf`. */
+  readonly running: Map<string, Running>;
   /**
    * The container's environment variables whose values come from stored files. They are passed only
    * to the command that creates the container.
@@ -37,10 +40,11 @@ export const engineEnvironment = {HOME: '/root'};
 const madeLabel = 'ha.made';
 
 export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
+  const running = new Map<string, Running>();
   const order = async (resource: ImageContainer, context: DriverContext): Promise<Order> => {
     const sinceMs = performance.now();
     const engine = await engineOf({host, resource, context});
-    return {host, resource: {...resource, engine}, context, sinceMs};
+    return {host, resource: {...resource, engine}, context, sinceMs, running};
   };
   const loops = new RestartLoops();
   return {
@@ -50,9 +54,18 @@ export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
     foresee: async (resource, action, context) =>
       describe((await order(resource, context)).resource, action),
     probe: async (resource, context) => probe(await order(resource, context), loops),
+    async grip(resource, context) {
+      const seen = running.get(keyOf(resource, context));
+      if (seen !== undefined) return runningGrip(host, seen);
+      return startingGrip(host, (await order(resource, context)).resource, context);
+    },
     start: (resource, context) => timed(async () => start(await order(resource, context))),
     stop: (resource, context) => timed(async () => stop(await order(resource, context))),
   };
+}
+
+function keyOf({name}: ImageContainer, {service}: DriverContext): string {
+  return `${service.name}/${name}`;
 }
 
 function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly string[] {
@@ -126,30 +139,39 @@ type Seen =
 /** States of docker and podman in which no process of the container runs. */
 const ended = ['created', 'configured', 'exited', 'stopped'];
 
+const fullId = /^[0-9a-f]{64}$/;
+
+function isAbsent({kind, stderr}: RunResult): boolean {
+  return kind === 'exited' && /no such (?:container|object)/i.test(stderr);
+}
+
 async function look(order: Order): Promise<Seen> {
   const {engine, name} = order.resource;
   const label = `{{index .Config.Labels "${madeLabel}"}}`;
-  const format = `{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}} ${label}`;
+  const state = '{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}}';
+  const format = `${state} {{.Id}} {{.State.Pid}} {{.HostConfig.RestartPolicy.Name}} ${label}`;
   const argv = [engine, 'container', 'inspect', '--format', format, name];
   const result = await engineCall(order, 'status', argv);
   const [called = '', status = '', ...rest] = result.stdout.trim().split(' ');
-  const [code = '', restarted = '', made = ''] = rest;
+  const [code = '', restarted = '', id = '', pid = '', policy = '', made = ''] = rest;
+  const key = keyOf(order.resource, order.context);
+  // Without an answer, the container is probably still what it was.
+  if (status !== '' || isAbsent(result)) order.running.delete(key);
   if (result.kind === 'exited' && result.code === 0 && status !== '') {
     // Check that the response is about our container. If no container has the requested name,
     // docker and podman treat the name as an id prefix, which may match a different container.
     if (called.replace(/^\//, '') !== name) return 'absent';
     const common = {isOurs: made === madeOf(order.resource), restarts: Number(restarted) || 0};
     if (!ended.includes(status)) {
+      if (fullId.test(id)) order.running.set(key, {engine, id, pid: Number(pid), policy});
       return {state: status === 'running' ? 'up' : 'odd', word: status, ...common};
     }
     const word = `${status} with code ${code}`;
-    const left = code === unseenEnd ? await lookBehind(order) : null;
+    const left = code === unseenEnd ? await lookBehind(order, id) : null;
     if (left !== null) return {state: 'odd', word: `${word}, and ${left}`, ...common};
     return {state: 'down', word, ...common};
   }
-  if (result.kind === 'exited' && /no such (?:container|object)/i.test(result.stderr)) {
-    return 'absent';
-  }
+  if (isAbsent(result)) return 'absent';
   const {deadlineMs} = order.context;
   return {fault: sentence({program: `${engine} inspect`, result, deadlineMs})};
 }
@@ -158,19 +180,15 @@ async function look(order: Order): Promise<Seen> {
  * Checks whether a stopped container has left processes behind. Returns null if it has not, else a
  * message for the probe result.
  */
-async function lookBehind(order: Order): Promise<string | null> {
-  const {engine, name, options} = order.resource;
+async function lookBehind(order: Order, id: string): Promise<string | null> {
+  const {engine, options} = order.resource;
   if (/--cgroups[= ]disabled/.test(options.join(' '))) {
     return (
       "the container's processes might still be running: ha can not check, because cgroups are " +
       'disabled'
     );
   }
-  const argv = [engine, 'container', 'inspect', '--format', '{{.Id}}', name];
-  const result = await engineCall(order, 'status', argv);
-  const id = result.stdout.trim();
-  if (result.kind === 'exited' && /^[0-9a-f]{64}$/.test(id)) return leftOf(id);
-  return sentence({program: `${engine} inspect`, result, deadlineMs: order.context.deadlineMs});
+  return fullId.test(id) ? leftOf(id) : `${engine} does not tell the container's id`;
 }
 
 async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
@@ -277,6 +295,7 @@ async function stop(order: Order): Promise<Untimed> {
       outcome.kind === 'done' ? outcome : await act(order, 'stop', [engine, 'kill', name]);
     if (killed.kind !== 'done') return killed;
   }
+  order.running.delete(keyOf(resource, context));
   // A container is removed only if it has certainly stopped. So its state is checked again before
   // the removal.
   const after = remove ? await look(order) : 'absent';

@@ -4,8 +4,10 @@ import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from '../../config/resources/container-lxc.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import type {Grip} from '../../kernel/grip.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
+import {groupAround} from '../host/foreign-group.ts';
 import {printable} from '../host/output.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
@@ -40,6 +42,7 @@ export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
       ),
     ],
     probe: (resource, context) => probe(order(resource, context)),
+    grip: (resource, context) => grip(order(resource, context)),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
@@ -115,6 +118,22 @@ function valuesOf(text: string): readonly string[] {
 
 function keyOf({name, folder}: LxcResource): string {
   return JSON.stringify([folder, name]);
+}
+
+/** lxc-stop exits with 2 if the container does not run. */
+const killIfRunning = '"$0" "$@" || [ $? = 2 ]';
+
+/**
+ * LXC is told in any case, because it starts a container again that reboots. The cgroup also holds
+ * a container whose monitor process has died.
+ */
+async function grip({host, resource, firsts}: Order): Promise<Grip> {
+  const program = host.programs?.['lxc-stop'] ?? 'lxc-stop';
+  const commands = [['sh', '-c', killIfRunning, program, ...lxcPlace(resource), '-k']];
+  const pid = await firsts.left(keyOf(resource));
+  const isPayload = (name: string): boolean => name.startsWith(`lxc.payload.${resource.name}`);
+  const group = pid === null ? null : await groupAround(pid, isPayload);
+  return {commands, processes: group === null ? [] : [{group}], isWhole: true};
 }
 
 async function start(order: Order): Promise<Untimed> {

@@ -8,6 +8,7 @@ import type {ContainerAddress, Plug} from '../../config/resources/ip-netns.ts';
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import type {IpAddress} from '../../kernel/ip-address.ts';
+import {emptyGrip, noGrip, type Grip} from '../../kernel/grip.ts';
 import {digestText} from '../../kernel/hash.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
@@ -39,9 +40,24 @@ export function createContainerAddressDriver(host: DriverHost): Driver<Container
     label: ({container, joined, plug}) => `${plug?.name ?? joined?.network}@${container}`,
     describe,
     probe: (resource, context) => probe(order(resource, context)),
+    grip: async (resource, context) => grip(resource, context),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
+}
+
+/** The address ends with its container, unless the network is that of something that stays. */
+function grip({container}: ContainerAddress, {service}: DriverContext): Grip {
+  const seen = new Set<string>();
+  for (let rid: string | undefined = container; rid !== undefined && !seen.has(rid);) {
+    seen.add(rid);
+    const wanted: string = rid;
+    const owner = service.resources.find((one) => one.rid === wanted);
+    if (owner === undefined || owner.standby || owner.disabled) return noGrip;
+    if (owner.tags.includes('noaction')) return noGrip;
+    rid = owner.type === 'container.image' ? owner.shared.get('--network') : undefined;
+  }
+  return emptyGrip;
 }
 
 function describe({plug, container}: ContainerAddress, action: 'start' | 'stop') {

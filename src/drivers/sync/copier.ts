@@ -11,6 +11,8 @@ import type {NodeName} from '../../kernel/ids.ts';
 import type {Progress} from '../../kernel/progress.ts';
 import type {Result} from '../../kernel/result.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
+import type {DriverHost} from '../call.ts';
+import {callsGrip} from '../calls-grip.ts';
 import {Runs} from '../runs.ts';
 import {neutral} from '../verdict.ts';
 
@@ -114,6 +116,7 @@ export interface Copier<Config extends CopyConfig = CopyConfig>
 }
 
 export function createCopier<Config extends CopyConfig>(
+  host: DriverHost,
   type: Config['type'],
   ways: CopyWays<Config>,
 ): Copier<Config> {
@@ -125,6 +128,7 @@ export function createCopier<Config extends CopyConfig>(
     describe: ({rid}, action) =>
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
     probe: async () => neutral('replication has no up or down state'),
+    grip: async (resource, context) => callsGrip(host, resource, context),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
     stop: (resource, context) => runs.end(keyOf(resource, context), context),
     within: (resource, context, work) => runs.run(keyOf(resource, context), context, work),

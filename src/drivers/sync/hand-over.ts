@@ -5,15 +5,16 @@
 
 import type {HandOverResource} from '../../config/resources/sync-rsync.ts';
 import type {Driver} from '../../failover/types.ts';
-import {emptyGrip} from '../../kernel/grip.ts';
 import type {DriverHost} from '../call.ts';
+import {callsGrip} from '../calls-grip.ts';
 import {settled} from '../host/faults.ts';
 import {timed, type Untimed} from '../outcome.ts';
 import {neutral} from '../verdict.ts';
 
 const alone: Untimed = {kind: 'done', detail: 'no daemon runs the transfers', untouched: true};
 
-export function createHandOverDriver({folders}: DriverHost): Driver<HandOverResource> {
+export function createHandOverDriver(host: DriverHost): Driver<HandOverResource> {
+  const {folders} = host;
   return {
     type: 'fs.handover',
     label: ({copy}) => `hand-over of ${copy.src.join(' ')}`,
@@ -23,7 +24,7 @@ export function createHandOverDriver({folders}: DriverHost): Driver<HandOverReso
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    grip: async () => emptyGrip,
+    grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: ({copy}, context) => timed(async () => folders?.().takeOver(copy, context) ?? alone),
     stop: ({copy}, context) =>
       timed(async () => {

@@ -87,7 +87,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
     running.set(keyOf(job), snapshots);
     return snapshots;
   };
-  const copier = createCopier<RsyncResource>('task.rsync', {
+  const copier = createCopier<RsyncResource>(host, 'task.rsync', {
     label: ({src, targets}) => `rsync ${src.join(' ')} to ${targets.join(', ')}`,
     async copy(resource, node, context) {
       const job = jobOf(resource, context);

@@ -33,7 +33,7 @@ interface Source {
 const droppedMax = 100;
 
 export function createSnapshotDriver(host: DriverHost): Copier<SnapshotResource> {
-  return createCopier('task.snapshot', {
+  return createCopier(host, 'task.snapshot', {
     label: ({fileSystem, sources, word}) =>
       `${fileSystem} ${word === null ? '' : `${word} `}snapshots of ${sources.join(', ')}`,
     copy: (resource, _node, context) =>

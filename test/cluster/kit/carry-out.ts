@@ -10,9 +10,11 @@ import {createRegistry} from '../../../src/drivers/registry.ts';
 import type {Copier} from '../../../src/drivers/sync/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
+import {noGrip} from '../../../src/kernel/grip.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {trialSteps, type TrialOrder} from '../../../src/kernel/trial.ts';
 import type {Answer} from './drive.ts';
+import {seize} from './seize.ts';
 
 export interface DriveOrder extends Grounds {
   readonly node: string;
@@ -22,6 +24,7 @@ export interface DriveOrder extends Grounds {
    * `probe RID`, `start RID`, `stop RID`; `note RID` and `copy RID NODES` as the daemon does it;
    * `lose RID` is a copy whose daemon dies before it cleans up; `cancel RID` is a copy with a
    * stop at SIGUSR2; `plan RID` is its dry run;
+   * `grip RID` tells the guard's grip, and `seize RID` applies it;
    * `begin|move|end RID [AT]` of a trial.
    */
   readonly steps: readonly string[];
@@ -81,6 +84,12 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
       continue;
     }
     const driver = driverFor(resource);
+    if (action === 'grip' || action === 'seize') {
+      const grip = (await driver.grip?.(resource, context)) ?? noGrip;
+      const kind = action === 'grip' ? 'done' : await seize(grip);
+      answers.push({kind, grip, detail: JSON.stringify(grip), lines});
+      continue;
+    }
     const answer =
       action === 'probe'
         ? await driver.probe(resource, context)

@@ -1,6 +1,7 @@
 /** The drivers of the product at work inside of a node of the harness. */
 
 import {fileURLToPath} from 'node:url';
+import type {Grip} from '../../../src/kernel/grip.ts';
 import type {ClusterNode} from '../harness/node.ts';
 
 /** An answer of a driver: `state` of a probe, `kind` of an action. */
@@ -12,6 +13,7 @@ export interface Answer {
   readonly untouched?: boolean;
   readonly adrift?: boolean;
   readonly severed?: boolean;
+  readonly grip?: Grip;
   /** Of an action. */
   readonly durationMs?: number;
   readonly lines: readonly string[];

@@ -1,5 +1,6 @@
 /** The driver against two emulated hosts of FreeBSD, in both generations of its CARP. */
 
+import {execFileSync} from 'node:child_process';
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
@@ -73,6 +74,16 @@ describe('CARP of the kernel', () => {
     await act('node2', 'stop');
     expect(await act('node1', 'start')).toMatchObject({kind: 'done'});
     expect([(await probe('node1')).state, (await probe('node2')).state]).toEqual(['up', 'down']);
+  });
+
+  it('is made the backup by the guard', async () => {
+    await act('node2', 'stop');
+    await act('node1', 'start');
+    const resource = carpResource();
+    const grip = await (await driverOf('node1')).grip?.(resource, contextFor(resource));
+    expect(grip?.isWhole).toBe(true);
+    for (const [program = '', ...words] of grip?.commands ?? []) execFileSync(program, words);
+    expect((await probe('node1')).state).toBe('down');
   });
 
   it('takes an election for no order when the other host dies', async () => {

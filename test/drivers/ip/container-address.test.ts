@@ -52,6 +52,18 @@ describe.skipIf(!canRunImages)('an address in a container of podman', {timeout: 
 
   const pause = `[container#0]\nimage = box:1\nrun_args = ${runOptions}\ncommand = sleep 1000\n`;
 
+  it('ends with its container for the guard, unless that stays', async () => {
+    const isWhole = async (lines: string) => {
+      const [told] = await host.drive(
+        `${pause}${lines}${address('ipdev = br0\n')}`,
+        {},
+        'grip ip#0',
+      );
+      return told?.grip?.isWhole;
+    };
+    expect([await isWhole(''), await isWhole('standby = yes\n')]).toEqual([true, false]);
+  });
+
   it('is on an interface that a start makes and a stop removes', async () => {
     const conf = `${pause}${address(`ipdev = br0\ngateway = 192.0.2.1\n${ping}`)}`;
     const story = [

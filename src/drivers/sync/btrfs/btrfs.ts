@@ -39,7 +39,7 @@ export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResourc
     context,
     sinceMs: performance.now(),
   });
-  return createCopier('task.btrfs', {
+  return createCopier(host, 'task.btrfs', {
     label: ({src, targets}) => `btrfs of ${src.label}:${src.path} to ${targets.join(', ')}`,
     noteUse: (resource, context) => noteRun(jobOf(resource, context)),
     begin: (resource, context) => timed(() => takeSnapshot(jobOf(resource, context), false)),

@@ -14,6 +14,7 @@ import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.t
 import {isWhole} from '../../../zfs/judge-promotion.ts';
 import type {NodeName} from '../../../kernel/ids.ts';
 import type {DriverHost} from '../../call.ts';
+import {callsGrip} from '../../calls-grip.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
@@ -41,6 +42,7 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
           ]
         : [`# send the latest changes in ${src.label}:${src.path} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     stop: (resource, context) => handOver(jobOf(resource, context)),
   };

@@ -15,6 +15,7 @@ import {finalProperty, markOf, markProperty, runProperty} from '../../../zfs/cop
 import {isWhole, lossText} from '../../../zfs/judge-promotion.ts';
 import type {Tree} from '../../../zfs/types.ts';
 import type {DriverHost} from '../../call.ts';
+import {callsGrip} from '../../calls-grip.ts';
 import {untilFree} from '../../disk/until-free.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
@@ -42,6 +43,7 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         ? [`zfs inherit -r -S readonly ${copy.src}`, `zfs inherit ${markProperty} ${copy.src}`]
         : [`# send the latest changes in ${copy.src} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     // If a start with `--force` fails, the stop that rolls it back also has the flag `forced`. In a
     // transfer, this flag allows overwriting newer data on the other nodes. A stop must not do

@@ -32,7 +32,7 @@ export function createZfsCopyDriver(host: DriverHost): Copier<ZfsCopyResource> {
     context,
     sinceMs: performance.now(),
   });
-  return createCopier('task.zfs', {
+  return createCopier(host, 'task.zfs', {
     label: ({src, targets}) => `zfs of ${src} to ${targets.join(', ')}`,
     noteUse: (resource, context) => noteRun(jobOf(resource, context)),
     begin: (resource, context) =>

@@ -1,0 +1,47 @@
+/** Finds the cgroup in which another manager, such as systemd or podman, keeps a program. */
+
+import {readFile} from 'node:fs/promises';
+
+/**
+ * The directory of the cgroup that contains the process and whose name passes `isIt`. That may be
+ * a group above the process's own. Null if there is none, if it is not mounted here, or if it also
+ * contains this process.
+ */
+export async function groupAround(
+  pid: number,
+  isIt: (name: string) => boolean,
+): Promise<string | null> {
+  const own = await pathsOf('self');
+  const mounts = await groupMounts();
+  for (const path of await pathsOf(pid)) {
+    const names = path.split('/');
+    const top = names.slice(0, names.findIndex(isIt) + 1).join('/');
+    if (top === '' || own.some((one) => `${one}/`.startsWith(`${top}/`))) continue;
+    for (const {root, point} of mounts.filter((one) => top.startsWith(`${one.root}/`))) {
+      const members = await textOf(`${point}${path.slice(root.length)}/cgroup.procs`);
+      if (members.split('\n').includes(String(pid))) return `${point}${top.slice(root.length)}`;
+    }
+  }
+  return null;
+}
+
+/** The cgroups of a process, that of version 2 first (cgroups(7)). */
+async function pathsOf(pid: number | 'self'): Promise<readonly string[]> {
+  const lines = (await textOf(`/proc/${pid}/cgroup`)).split('\n').toReversed();
+  return [...new Set(lines.flatMap((line) => /^\d+:[^:]*:(\/.*)$/.exec(line)?.[1] ?? []))];
+}
+
+/** Where cgroups are mounted, version 2 first. `root` is the group at the top of the mount. */
+async function groupMounts(): Promise<readonly {root: string; point: string}[]> {
+  const lines = (await textOf('/proc/self/mountinfo')).split('\n');
+  return [' - cgroup2 ', ' - cgroup ']
+    .flatMap((type) => lines.filter((line) => line.includes(type)))
+    .map((line) => {
+      const [, , , root = '', point = ''] = line.split(' ');
+      return {root: root === '/' ? '' : root, point};
+    });
+}
+
+function textOf(path: string): Promise<string> {
+  return readFile(path, 'utf8').catch(() => '');
+}
