@@ -224,6 +224,7 @@ export class Daemon {
       'scheduling the tasks': () => this.#tasks.apply(this.#config),
       'configuring the sync resources': () => this.#copies.apply(),
       'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
+      "setting the service manager's watchdog": () => this.#setup.manager.follow(this.#config),
     });
   }
 

@@ -7,12 +7,11 @@ import {
   isBoundByLease,
   isLeasedByMajority,
   leasesOf,
-  promiseMs,
-  promiseReserveMs,
   stopBudgetMs,
   stopReserveMs,
   feedsPerTimeout,
 } from '../config/inequalities.ts';
+import {leaseEnds, type LeaseEnds} from '../config/lease-ends.ts';
 import {mainNodes} from '../config/sites.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 
@@ -105,8 +104,8 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     mayAttest: config.watchdogs.has(owner) && !weak.has(owner),
     byMajority: isLeasedByMajority(config),
   });
-  const rights = rightsOf(ground, signs);
-  if (!isBound || rights === null) {
+  const rights = isBound ? rightsOf(ground, signs) : null;
+  if (rights === null) {
     const why = !isBound
       ? `keeps running: ${service.name} does not need a lease`
       : signs.links
@@ -133,49 +132,9 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
   return {moments, runsOn: false, stop, reserveMs, overdueMs};
 }
 
-type Range = readonly [number, number];
-
-/**
- * Returns when the active node begins to stop the service (`beginMs`), and when the service must
- * have stopped (`endMs`). Each is a pair: the earliest and the latest time after the fault. Null if
- * the node need not stop the service, because it still renews a lease or hears the other node.
- */
-function rightsOf(
-  {config, service}: Ground,
-  signs: Signs,
-): {readonly beginMs: Range; readonly endMs: Range} | null {
-  const hasLinks = config.links.length > 0;
-  const {arbiter, disks} = config;
+/** Null if the node need not stop the service: it still renews a lease, or hears the other node. */
+function rightsOf({config, service}: Ground, signs: Signs): LeaseEnds | null {
+  const {arbiter, disks, links} = config;
   const isRenewed = (disks.length > 0 && signs.disk) || (arbiter !== null && signs.arbiter);
-  if (isRenewed || (signs.links && hasLinks)) return null;
-  const {beatMs, delayMs} = config.timing;
-  const promisedMs = promiseMs(config);
-  const reserveMs = stopReserveMs(service, leasesOf(config));
-  // A peer that acknowledges a heartbeat does not take over for `promisedMs` after that heartbeat
-  // was sent. Compute when this period ends, relative to the fault. At worst, the last acknowledged
-  // heartbeat was sent two heartbeat intervals and three network delays before the fault.
-  const promise: Range = [promisedMs - 2 * beatMs - 3 * delayMs, promisedMs];
-  const {quorum} = config;
-  const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [
-    leaseMs - renewMs - ioMs,
-    leaseMs,
-  ]);
-  if (quorum?.leaseMs != null) {
-    leases.push([quorum.leaseMs - 2 * beatMs - 3 * delayMs, quorum.leaseMs]);
-  }
-  if (arbiter !== null) {
-    const {ttlMs, renewMs, timeoutMs} = arbiter;
-    leases.push([ttlMs - renewMs - timeoutMs, ttlMs]);
-  }
-  const lease: Range = [
-    Math.min(...leases.map(([fromMs]) => fromMs)),
-    Math.max(...leases.map(([, untilMs]) => untilMs)),
-  ];
-  const earlyMs = promiseReserveMs(reserveMs, promisedMs);
-  const later = (index: 0 | 1, leaseMs: number, holdMs: number): number =>
-    Math.max(lease[index] - leaseMs, promise[index] - holdMs);
-  return {
-    beginMs: [later(0, reserveMs, earlyMs), later(1, reserveMs, earlyMs)],
-    endMs: [later(0, 0, 0), later(1, 0, 0)],
-  };
+  return isRenewed || (signs.links && links.length > 0) ? null : leaseEnds(config, service);
 }

@@ -1,6 +1,6 @@
 /** One daemon as a process: a service through its life, the daemon through its deaths. */
 
-import {spawn, spawnSync} from 'node:child_process';
+import {spawn} from 'node:child_process';
 import {existsSync, readFileSync, statSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
@@ -11,14 +11,7 @@ import {Site} from './harness.ts';
 const web = serviceName('web');
 const unfreeze: Command = {verb: 'unfreeze', scope: {kind: 'service', service: web}};
 
-const hasPython = spawnSync('python3', ['--version']).status === 0;
-const receiverText = `
-import socket, sys
-one = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-one.bind(sys.argv[1])
-while True:
-    print(one.recv(4096).decode(), flush=True)
-`;
+import {hasPython, receiverText} from './notify-receiver.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';
 

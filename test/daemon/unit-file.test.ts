@@ -63,8 +63,9 @@ stop)
   mountpoint -q /srv && umount /srv || echo 'disk GONE' >>/var/order ;;
 status) mountpoint -q /srv || exit 3 ;;
 esac`,
-  // Its times alone are shorter.
-  '/etc/systemd/system/ha.service.d/test.conf': '[Service]\nWatchdogSec=3s\nRestartSec=100ms\n',
+  '/opt/broken': '#!/bin/sh\ncat /proc/uptime >>/var/tries\nexit 1',
+  // Only its time is shorter.
+  '/etc/systemd/system/ha.service.d/test.conf': '[Service]\nWatchdogSec=3s\n',
 };
 
 const db = `[Service]
@@ -141,6 +142,38 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
     await inside('systemctl stop ha');
     expect(await order()).toEqual(downOrder);
     expect(await inside('ls /run/systemd/system')).not.toContain('db.service');
+  });
+
+  test('gets the timeout of its watchdog from the daemon', {timeout: deadlineMs}, async () => {
+    const timeout = (expected: string): Promise<void> =>
+      eventually(async () => {
+        expect(await inside('systemctl show --property=WatchdogUSec --value ha')).toBe(expected);
+      });
+    await inside('systemctl start ha');
+    await isStarted();
+    await timeout('3s');
+    await inside('echo "stall = 20s" >>/etc/ha/cluster.conf; systemctl reload ha');
+    await timeout('1min');
+    const pid = await mainPid();
+    // The stall is the fault: it is longer than the timeout of the unit.
+    await inside(`kill -STOP ${pid}; sleep 4; kill -CONT ${pid}`);
+    expect(await mainPid()).toBe(pid);
+    await inside('sed -i /^stall/d /etc/ha/cluster.conf; systemctl reload ha');
+    await timeout('3s');
+    await inside('systemctl stop ha');
+    await order();
+  });
+
+  test('pauses between daemons that can not start', {timeout: deadlineMs}, async () => {
+    const broken = '/etc/systemd/system/ha.service.d/broken.conf';
+    await inside(`printf "[Service]\\nExecStart=\\nExecStart=/opt/broken\\n" >${broken}`);
+    await inside('touch /var/tries; systemctl daemon-reload; systemctl start --no-block ha');
+    const tries = async (): Promise<readonly number[]> =>
+      (await inside('cat /var/tries')).split('\n').map(Number.parseFloat);
+    await eventually(async () => expect((await tries()).length).toBeGreaterThan(3));
+    await inside(`systemctl stop ha; rm ${broken}; systemctl daemon-reload`);
+    const [, second, , fourth] = await tries();
+    expect(fourth! - second!).toBeGreaterThan(1.9);
   });
 
   test('stops a unit also where a person has ordered it', {timeout: deadlineMs}, async () => {

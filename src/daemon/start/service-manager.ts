@@ -1,5 +1,8 @@
 /** Reports the state of the daemon to systemd. Does nothing if systemd did not start the daemon. */
 
+import {hangTime} from '../../config/hang-time.ts';
+import {feedsPerTimeout} from '../../config/inequalities.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import {openNotify} from '../../drivers/host/notify-socket.ts';
 import type {Notify} from '../../drivers/host/notify-socket.ts';
 
@@ -10,6 +13,12 @@ export interface ServiceManager {
    * the same time. If there are several texts within a second, only the last one is sent.
    */
   status(text: string): void;
+  /**
+   * Fits the timeout of systemd's watchdog to the lease. Call it when the start or a reload is
+   * COMPLETE, because these may block the event loop for longer.
+   */
+  follow(config: ClusterConfig): void;
+  /** Also restores the timeout of the unit: nothing replaces a daemon that is killed in a stop. */
   stopping(): void;
   close(): void;
 }
@@ -27,12 +36,17 @@ export async function openServiceManager(
   const path = env['NOTIFY_SOCKET'];
   const notify: Notify =
     path === undefined || path === '' ? () => undefined : await openNotify(path);
-  const feedMs = watchdogMs(env) / 2;
-  const feeder = feedMs > 0 ? setInterval(() => notify('WATCHDOG=1'), feedMs) : null;
+  const unitMs = watchdogMs(env);
+  const feeder = createFeeder(notify);
+  let isFollowing = unitMs > 0;
   let latest = '';
   let pause: NodeJS.Timeout | null = null;
   return {
-    ready: (status) => notify(`READY=1\nSTATUS=${oneLine(status)}`),
+    ready: (status) => {
+      notify(`READY=1\nSTATUS=${oneLine(status)}`);
+      // Not earlier: the first feed starts the watchdog, and a slow start has `TimeoutStartSec`.
+      if (isFollowing) feeder.set(unitMs);
+    },
     status: (text) => {
       latest = text;
       pause ??= setTimeout(() => {
@@ -40,11 +54,43 @@ export async function openServiceManager(
         notify(`STATUS=${oneLine(latest)}`);
       }, statusMs);
     },
-    stopping: () => notify('STOPPING=1'),
+    follow: (config) => {
+      if (isFollowing) feeder.set(hangTime(config, unitMs).timeoutMs);
+    },
+    stopping: () => {
+      if (isFollowing) feeder.set(Math.max(unitMs, feeder.timeoutMs()));
+      isFollowing = false;
+      notify('STOPPING=1');
+    },
     close: () => {
-      if (feeder !== null) clearInterval(feeder);
+      isFollowing = false;
+      feeder.stop();
       if (pause !== null) clearTimeout(pause);
     },
+  };
+}
+
+interface Feeder {
+  set(timeoutMs: number): void;
+  timeoutMs(): number;
+  stop(): void;
+}
+
+function createFeeder(notify: Notify): Feeder {
+  let timer: NodeJS.Timeout | undefined;
+  let currentMs = 0;
+  // Each feed repeats the timeout. If the message with a longer one were lost, systemd would kill a
+  // daemon that feeds it less often.
+  const feed = (): void => notify(`WATCHDOG_USEC=${Math.round(currentMs * 1_000)}\nWATCHDOG=1`);
+  return {
+    set: (timeoutMs) => {
+      clearInterval(timer);
+      currentMs = timeoutMs;
+      timer = setInterval(feed, timeoutMs / feedsPerTimeout);
+      feed();
+    },
+    timeoutMs: () => currentMs,
+    stop: () => clearInterval(timer),
   };
 }
 
