@@ -167,7 +167,7 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
   test('pauses between daemons that can not start', {timeout: deadlineMs}, async () => {
     const broken = '/etc/systemd/system/ha.service.d/broken.conf';
     await inside(`printf "[Service]\\nExecStart=\\nExecStart=/opt/broken\\n" >${broken}`);
-    await inside('touch /var/tries; systemctl daemon-reload; systemctl start --no-block ha');
+    await inside('touch /var/tries; systemctl daemon-reload; systemctl restart --no-block ha');
     const tries = async (): Promise<readonly number[]> =>
       (await inside('cat /var/tries')).split('\n').map(Number.parseFloat);
     await eventually(async () => expect((await tries()).length).toBeGreaterThan(3));
