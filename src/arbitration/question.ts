@@ -113,6 +113,7 @@ const peer = fields<PeerEvidence>({
   keepingMs: orNull(number),
   confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text})),
   outdated: optional(flag),
+  unguarded: optional(oneOf(['service', 'frozen'])),
   twinMs: optional(number),
   hearsay: optional(
     fields<NonNullable<PeerEvidence['hearsay']>>({node: text, ageMs: number, restMs: number}),

@@ -164,6 +164,8 @@ export interface PeerEvidence {
    * started again, and have taken a lease that this node can not see.
    */
   readonly outdated?: true;
+  /** Set if the peer has said that the service may outlive its lease, or is frozen. */
+  readonly unguarded?: 'service' | 'frozen';
   /** Set if a second machine may be using the peer's name: for how many more ms that is assumed. */
   readonly twinMs?: number;
   /**

@@ -1,6 +1,9 @@
 /** What the configuration alone tells about the guard's hold on a service (docs/safety.md). */
 
-import type {ResourceConfig, ServiceConfig} from './types.ts';
+import {lastStepsMs} from '../kernel/ending.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import {leasesOf, waitMarginMs} from './inequalities.ts';
+import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from './types.ts';
 
 /**
  * - `always`: the guard can end the resource.
@@ -46,4 +49,47 @@ export function leasedResources({resources}: ServiceConfig): readonly ResourceCo
     ({disabled, starts, standby, encap, tags}) =>
       !disabled && starts && !standby && !encap && !tags.includes('noaction'),
   );
+}
+
+/** True if any service could need a guard. */
+export function needsGuard(config: ClusterConfig): boolean {
+  const hasLease = leasesOf(config).length > 0;
+  return config.services.some(
+    ({serviceClass}) => serviceClass === 'address' || (hasLease && serviceClass !== 'none'),
+  );
+}
+
+/**
+ * True if the heartbeats do not leave this machine, as in `ha demo`. A reset would then end every
+ * node, so these nodes promise each other no more than the ordinary stop.
+ */
+export function sharesMachine({links}: Pick<ClusterConfig, 'links'>): boolean {
+  const isLocal = ({iface, address}: LinkEnd): boolean =>
+    iface === 'lo' || iface === 'lo0' || address?.startsWith('127.') === true;
+  return links.some(({kind, loopback, ends}) => {
+    return (kind === 'multicast' && loopback) || [...ends.values()].some(isLocal);
+  });
+}
+
+/** What in the configuration keeps the guard from resetting the node, or null. */
+export function resetBarrier(config: ClusterConfig, node: NodeName): string | null {
+  if (config.neverReset?.includes(node) === true) return 'cluster.conf has guard_reset = no';
+  if (config.watchdogs.get(node)?.selfFence === 'exit') return '[watchdog] has self_fence = exit';
+  return sharesMachine(config) ? 'the nodes share one machine' : null;
+}
+
+/**
+ * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
+ * at that very moment, so the last steps must be over by then. The other leases have a margin.
+ */
+export function arbiterLeadMs(reserveMs: number): number {
+  return Math.min(lastStepsMs, reserveMs / 2);
+}
+
+/**
+ * The guard's deadline lies this long after the end of a promise. The node that gave it waits half
+ * a lease longer for the stop, but if it gave it on a disk, only until that lease has expired.
+ */
+export function promiseSlackMs(leaseMs: number, promisedMs: number): number {
+  return Math.max(0, Math.min(leaseMs / 2, leaseMs + waitMarginMs - promisedMs) - lastStepsMs);
 }

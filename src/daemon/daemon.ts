@@ -11,6 +11,7 @@ import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
 import {nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
+import type {GuardReport} from '../guard/types.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {Hint} from '../kernel/hint.ts';
@@ -89,6 +90,8 @@ export class Daemon {
   #config: ClusterConfig;
   #keys: readonly ClusterKey[];
   #engine: Engine | null = null;
+  /** What the guard has reported before the engine exists. */
+  readonly #guardReports: GuardReport[] = [];
   #server: UnixServer | null = null;
   #viewFile: ViewFile | null = null;
   readonly #files: ConfFiles;
@@ -108,16 +111,7 @@ export class Daemon {
       submit: (effects, done) => this.#submit(effects, done),
     });
     const give = (input: Input): boolean => this.#loop.give(input);
-    this.#services = createLocalServices({
-      options,
-      prepared,
-      log,
-      wallMs: () => setup.clocks().wallMs,
-      config: () => this.#config,
-      hostIds: () => this.#copies.hostIds().others,
-      folders: () => this.#copies.folders(),
-      give,
-    });
+    this.#services = this.#createServices();
     this.#media = new Media({node: this.#node, give, log});
     this.#watchdog = new Watchdog({
       report: (report) => this.#loop.give({type: 'watchdog', report}),
@@ -166,6 +160,7 @@ export class Daemon {
     this.#server = server.value;
     await writePid(pidFilePath(options.run), prepared.bootId);
     for (const [line, level] of levelsOf(prepared.findings)) log[level](line);
+    await inTurn({'finding the guard': () => this.#services.guard.open(this.#config)});
     this.#media.apply(this.#config);
     this.#arbiter.apply(this.#config);
     this.#startEngine();
@@ -220,6 +215,7 @@ export class Daemon {
   /** Applies the configuration to the components that the engine does not need. */
   #follow(): Promise<readonly string[]> {
     return inTurn({
+      'starting the guard': () => this.#services.guard.apply(this.#config),
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
       'scheduling the tasks': () => this.#tasks.apply(this.#config),
       'configuring the sync resources': () => this.#copies.apply(),
@@ -238,6 +234,28 @@ export class Daemon {
     for (const effect of effects) {
       if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);
     }
+  }
+
+  #createServices(): LocalServices {
+    const {options, prepared, log, life, clocks} = this.#setup;
+    return createLocalServices({
+      options,
+      prepared,
+      log,
+      wallMs: () => clocks().wallMs,
+      config: () => this.#config,
+      hostIds: () => this.#copies.hostIds().others,
+      folders: () => this.#copies.folders(),
+      give: (input) => this.#loop.give(input),
+      guard: {
+        setup: {run: options.run, state: options.state, version: life.version},
+        service: (name) => this.#engine?.byName.get(name),
+        report: (report) => {
+          if (this.#engine === null) this.#guardReports.push(report);
+          else this.#loop.give({type: 'guard', report});
+        },
+      },
+    });
   }
 
   #createExecutor(): Executor {
@@ -263,6 +281,7 @@ export class Daemon {
       runner: this.#services.runner,
       media: this.#media,
       watchdog: this.#watchdog,
+      guard: this.#services.guard,
       fencer: this.#fencer,
       arbiter: this.#arbiter,
       selfFence: (method) => this.#fence(method),
@@ -359,7 +378,11 @@ export class Daemon {
     const config = this.#config;
     for (const {cause} of prepared.alarms) log.error({reason: cause.reason}, cause.detail);
     const found = {config, leftovers: leftovers.kinds(), load: loadFor(config), auth: this.#auth};
-    const {engine, effects} = startEngine(prepared, found, clocks());
+    const {engine, effects} = startEngine(
+      prepared,
+      {...found, guard: this.#guardReports},
+      clocks(),
+    );
     this.#engine = engine;
     this.#executor.submit(effects);
     leftovers.begin();
@@ -414,7 +437,7 @@ export class Daemon {
       this.#senses,
     ]);
     await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#arbiter, this.#media]);
-    await closeInTurn([this.#viewFile, this.#peers, this.#events]);
+    await closeInTurn([this.#services.guard, this.#viewFile, this.#peers, this.#events]);
     await inTurn({'closing the control socket': () => this.#server?.close()});
     await closeInTurn([journal, store, actions]);
     await inTurn({

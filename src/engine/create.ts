@@ -22,6 +22,8 @@ import {markAllDirty} from './state/state.ts';
 import type {Engine, MediumRuntime} from './state/state.ts';
 import type {ServiceFacts} from './state/saved-state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
+import {onGuard} from './proof/guard.ts';
+import {createGuard} from './state/guard.ts';
 import {factsOf} from './state/facts.ts';
 import type {PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
@@ -69,12 +71,9 @@ export function buildEngine(options: EngineOptions): Engine {
     drains: [],
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
-    leaving: 'no',
-    keepMs: 0,
-    leaveOrder: null,
-    goodbyesLeft: 0,
-    keepSequence: 0,
+    ...notLeaving,
     watchdog: createWatchdog(),
+    guard: createGuard(),
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null, reachable: null},
     arbiter: createArbiter(nowMs),
@@ -95,6 +94,7 @@ export function buildEngine(options: EngineOptions): Engine {
   });
   enterLeftovers(engine, options.leftovers ?? new Map());
   recordStart(engine);
+  for (const report of options.guard ?? []) onGuard(engine, report);
   markAllDirty(engine);
   return engine;
 }
@@ -109,6 +109,14 @@ const nothingSaid = {
   rotation: 0,
   isPartial: false,
   claimsDigest: null,
+} as const;
+
+const notLeaving = {
+  leaving: 'no',
+  keepMs: 0,
+  leaveOrder: null,
+  goodbyesLeft: 0,
+  keepSequence: 0,
 } as const;
 
 function noStall(nowMs: number) {
@@ -198,6 +206,8 @@ export function addPeer(engine: Engine, name: NodeName): void {
     isSkewed: false,
     leaseMs: 0,
     watchdogMs: 0,
+    guard: null,
+    guarded: new Set(),
     peerPort: 0,
     load: null,
     addresses: new Map(),

@@ -109,7 +109,9 @@ export class WriteAheadExecutor {
    * `done` is called when the last decision was carried out or dropped.
    */
   submit(effects: readonly Effect[], done?: () => void): void {
-    const left = this.#passDirectly(effects);
+    // The guard must hold a service before its start, and a slow disk must not end a lease.
+    for (const effect of effects) if (effect.type === 'guard') this.#perform(effect);
+    const left = this.#passDirectly(effects.filter(({type}) => type !== 'guard'));
     if (left.length === 0) {
       done?.();
       return;

@@ -89,7 +89,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   reloadServices(engine, config);
   yieldAdopted(engine, before);
   engine.claimsDigest = null;
-  engine.announce = true;
+  engine.announce = engine.guard.isStale = true;
   const why = cause('operator-order', `configuration reloaded, digest ${config.digest}`);
   record(engine, {
     kind: 'config',

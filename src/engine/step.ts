@@ -17,6 +17,7 @@ import {settleDrains} from './commands/drain.ts';
 import {answer, cause, notice, record, reply} from './state/emit.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
+import {onGuard, tendGuard} from './proof/guard.ts';
 import {onFenceResult} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
@@ -93,6 +94,8 @@ function handle(engine: Engine, input: Input): void {
       return onLeftover(engine, input);
     case 'watchdog':
       return onWatchdog(engine, input.report);
+    case 'guard':
+      return onGuard(engine, input.report);
     case 'fence-result':
       return onFenceResult(engine, input);
     case 'power':
@@ -162,6 +165,7 @@ function act(engine: Engine): void {
     wakeOverdue(engine);
     refreshAlarms(engine);
   }
+  tendGuard(engine, reading.rights, beat);
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
   if (engine.fenced !== null) return;

@@ -162,6 +162,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     claimsTotal,
     leaseMs: view.getUint32(at.lease),
     watchdogMs: view.getUint32(at.watchdog),
+    ...readGuard(view.getUint16(at.flags)),
     peerPort: view.getUint16(at.peerPort),
     load: extensions.load,
     heard,
@@ -199,12 +200,13 @@ function readHeard(
 }
 
 /**
- * Where the data of each extension begins in a heartbeat, as byte offsets. `unableAt` and `reachAt`
- * are null if that extension is absent. The extension `looks` (probe requests and responses) is a
+ * Where the data of each extension begins in a heartbeat, as byte offsets. An offset
+ * is null if that extension is absent. The extension `looks` (probe requests and responses) is a
  * table, and `looksAt` has the offset of each of its rows.
  */
 interface Extensions {
   readonly unableAt: number | null;
+  readonly unguardedAt: number | null;
   readonly reachAt: number | null;
   readonly looksAt: readonly number[];
 }
@@ -214,7 +216,14 @@ const noLooks: readonly LookNumber[] = [];
 
 function readClaims(
   view: DataView,
-  {start, count, unableAt, reachAt, looksAt}: Extensions & {start: number; count: number},
+  {
+    start,
+    count,
+    unableAt,
+    unguardedAt,
+    reachAt,
+    looksAt,
+  }: Extensions & {start: number; count: number},
 ): ServiceClaim[] | null {
   const claims: ServiceClaim[] = [];
   let position = start;
@@ -233,6 +242,7 @@ function readClaims(
       unable: unableAt !== null && hasBit(view, unableAt, index),
       looks: looksAt.length === 0 ? noLooks : readLooks(view, looksAt, index),
       reach: reachAt === null ? 'unknown' : readReach(view, reachAt, index),
+      ...(unguardedAt !== null && hasBit(view, unguardedAt, index) && {unguarded: true}),
     });
     position += layout.claimBytes;
   }
@@ -277,6 +287,7 @@ function readExtensions(
 ): (Extensions & {load: NodeLoad | null}) | DropReason {
   let position = start;
   let unableAt: number | null = null;
+  let unguardedAt: number | null = null;
   let reachAt: number | null = null;
   let looksAt: readonly number[] = noRows;
   let load: NodeLoad | null = null;
@@ -291,6 +302,7 @@ function readExtensions(
     // An extension may be longer than expected, because a newer version can add data at its end.
     // This data is ignored.
     if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
+    else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;
     } else if (type === layout.extensionLooks && claimsCount > 0) {
@@ -299,7 +311,7 @@ function readExtensions(
       load = {steps: view.getUint16(valueAt), score: view.getUint8(valueAt + 2)};
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
-  return mandatory ? 'unknown-mandatory-field' : {unableAt, reachAt, looksAt, load};
+  return mandatory ? 'unknown-mandatory-field' : {unableAt, unguardedAt, reachAt, looksAt, load};
 }
 
 /**
@@ -310,6 +322,11 @@ function rowsOf(start: number, bytes: number, claimsCount: number): readonly num
   const rowBytes = layout.lookHeadBytes + claimsCount * layout.lookBytes;
   const count = Math.min(nodesMax, Math.floor(bytes / rowBytes));
   return Array.from({length: count}, (_, row) => start + row * rowBytes);
+}
+
+function readGuard(bits: number): Pick<Frame, 'guard'> {
+  if ((bits & layout.flagBit.guard) === 0) return {};
+  return {guard: (bits & layout.flagBit.unguarded) === 0 ? 'whole' : 'partial'};
 }
 
 function readFlags(bits: number): FrameFlags {

@@ -93,7 +93,7 @@ function writeFrame(
   const end = budgetBytes - layout.tagBytes - bytesOfLoad;
   const claimsLeft = Math.max(0, frame.claims.length - claimsFrom);
   const extras = {
-    hasUnable: frame.claims.some(({unable}) => unable),
+    bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
     hasReach: frame.claims.some(tellsReach),
     lookCount: namedInLooks(frame.claims).length,
   };
@@ -107,7 +107,9 @@ function writeFrame(
     writeClaim(position, claim);
     position += layout.claimBytes;
   }
-  if (claims.some(({unable}) => unable)) position = writeUnable(position, claims);
+  for (const bitmap of bitmaps) {
+    if (claims.some(bitmap.isSet)) position = writeBitmap(position, claims, bitmap);
+  }
   if (claims.some(tellsReach)) position = writeReach(position, claims);
   const named = namedInLooks(claims);
   if (named.length > 0) position = writeLooks(position, claims, named);
@@ -131,7 +133,7 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   view.setUint32(at.cluster, auth.cluster[0]);
   view.setUint32(at.cluster + 4, auth.cluster[1]);
   view.setUint16(at.keyId, auth.signingKeyId);
-  view.setUint16(at.flags, flagsToBits(frame.flags));
+  view.setUint16(at.flags, flagsToBits(frame.flags) | guardBits[frame.guard ?? 'none']);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);
   view.setUint32(at.nonce, frame.nonce);
@@ -158,11 +160,11 @@ function writeClaim(position: number, claim: ServiceClaim): void {
 /** The size of the data about the services, including its extensions. */
 function bytesOfClaims(
   count: number,
-  extras: {readonly hasUnable: boolean; readonly hasReach: boolean; readonly lookCount: number},
+  extras: {readonly bitmapCount: number; readonly hasReach: boolean; readonly lookCount: number},
 ): number {
   if (count === 0) return 0;
-  const {hasUnable, hasReach, lookCount} = extras;
-  const bitmapBytes = hasUnable ? layout.extensionHeadBytes + Math.ceil(count / 8) : 0;
+  const {bitmapCount, hasReach, lookCount} = extras;
+  const bitmapBytes = bitmapCount * (layout.extensionHeadBytes + Math.ceil(count / 8));
   const wordBytes = Math.ceil(count / layout.reachPerByte);
   const reachBytes = hasReach ? layout.extensionHeadBytes + wordBytes : 0;
   const rowBytes = layout.lookHeadBytes + count * layout.lookBytes;
@@ -203,15 +205,25 @@ function writeLooks(
   return position;
 }
 
-/** Writes the extension `unable` and returns the position after it. */
-function writeUnable(start: number, claims: readonly ServiceClaim[]): number {
+/** The extensions that have one bit for each service. */
+const bitmaps = [
+  {type: layout.extensionUnable, isSet: ({unable}: ServiceClaim) => unable},
+  {type: layout.extensionUnguarded, isSet: ({unguarded}: ServiceClaim) => unguarded === true},
+] as const;
+
+/** Writes one of them, and returns the position after it. */
+function writeBitmap(
+  start: number,
+  claims: readonly ServiceClaim[],
+  {type, isSet}: (typeof bitmaps)[number],
+): number {
   const bytes = Math.ceil(claims.length / 8);
-  view.setUint16(start, layout.extensionUnable);
+  view.setUint16(start, type);
   view.setUint16(start + 2, bytes);
   const valueAt = start + layout.extensionHeadBytes;
   scratch.fill(0, valueAt, valueAt + bytes);
-  for (const [index, {unable}] of claims.entries()) {
-    if (unable) scratch[valueAt + (index >> 3)]! |= 0x80 >> (index & 7);
+  for (const [index, claim] of claims.entries()) {
+    if (isSet(claim)) scratch[valueAt + (index >> 3)]! |= 0x80 >> (index & 7);
   }
   return valueAt + bytes;
 }
@@ -287,6 +299,12 @@ function fits(heard: readonly Heard[], end: number): boolean {
   }
   return bytes <= end;
 }
+
+const guardBits = {
+  none: 0,
+  whole: layout.flagBit.guard,
+  partial: layout.flagBit.guard | layout.flagBit.unguarded,
+};
 
 function flagsToBits(flags: FrameFlags): number {
   const {flagBit} = layout;

@@ -71,6 +71,8 @@ export const lookBytes = 2;
  */
 export const extensionReach = 0x8004;
 export const reachPerByte = 4;
+/** Extension `unguarded`: one bit per service, as in `unable`. */
+export const extensionUnguarded = 0x8005;
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 
@@ -121,6 +123,8 @@ export const flagBit = {
   wantAll: 0x0010,
   unfit: 0x0020,
   diskless: 0x0040,
+  guard: 0x0080,
+  unguarded: 0x0100,
 } as const;
 
 /** One row of the table of fields. */
@@ -141,7 +145,9 @@ export const headerFields: readonly FieldDoc[] = [
   {
     name: 'flags',
     bytes: 2,
-    meaning: 'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, diskless=64',
+    meaning:
+      'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
+      'diskless=64, guard=128, unguarded=256',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

@@ -93,6 +93,8 @@ export interface ServiceClaim {
    * version, which does not send this field.
    */
   readonly reach: Reach;
+  /** Set if the service may outlive the sender's lease, because its guard could not end it. */
+  readonly unguarded?: true;
 }
 
 /**
@@ -147,6 +149,11 @@ export interface Frame {
    */
   readonly leaseMs: number;
   readonly watchdogMs: number;
+  /**
+   * `whole`: the sender's guard ends every leased service in time. `partial`: not those whose claim
+   * says `unguarded`. Absent if the sender promises nothing, as release 0.2.
+   */
+  readonly guard?: 'whole' | 'partial';
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */

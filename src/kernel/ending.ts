@@ -28,3 +28,12 @@ export function killGraceMs(deadlineMs: number): number {
 export function actionMsMax(deadlineMs: number): number {
   return deadlineMs + killGraceMs(deadlineMs) + unkillableMs;
 }
+
+/** After its deadline the guard gives killed processes this long to end, ms. */
+export const checkMs = 400;
+/** The guard waits this long for the disk to take the note of a reset, ms. */
+export const noteMs = 100;
+/** If the guard has not acted this long after a deadline, the daemon takes its last steps, ms. */
+export const backupMs = 250;
+/** The longest time from a deadline until the service has ended or the node is reset, ms. */
+export const lastStepsMs = backupMs + checkMs + noteMs;

@@ -68,6 +68,7 @@ export const reasons = {
   'proof-too-weak':
     "the other node is silent, but the service's class needs stronger proof that it has " +
     'stopped there',
+  'lease-unguarded': "the other node's lease has expired, but nothing there ends the service",
   'peer-stop-failed':
     'the other node failed to stop the service, so the service might still run there',
   'peer-state-unknown': 'the state of the service on the other node is not known yet',
@@ -115,6 +116,15 @@ export const reasons = {
   'lease-lost':
     'this node has lost its lease, and has also lost contact with at least one other node',
   'self-fenced': 'this node lost its lease and could not stop the service, so it resets itself',
+  'guard-stopping':
+    'the lease is about to end and the daemon does not act, so the guard runs the stop',
+  'guard-stopped': 'the guard has stopped the service before its lease ended',
+  'guard-ended': 'the lease ended before the stop, so the guard has ended the service by force',
+  'guard-unplugged': 'the daemon was silent, so the guard has removed the addresses of the service',
+  'guard-reset': 'the guard could not end the service with its lease, so it has reset this node',
+  'guard-left': 'the guard could neither end the service with its lease nor reset this node',
+  'guard-failed': 'this node has no guard, so its services may outlive their lease',
+  'guard-replaced': 'the guard had ended or did not answer, and a new one has taken its place',
   'watchdog-armed': 'the watchdog is armed: it resets this node if the lease is lost',
   'watchdog-released': 'the watchdog was disarmed, because no service on this node needs it',
   'watchdog-failed': 'this node can not arm its watchdog, or can not send keepalives to it',

@@ -23,6 +23,7 @@ import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {Rights} from './rights.ts';
 import type {Engine, MediumRuntime} from '../engine/state/state.ts';
 import {fencesOf, isSpent} from '../engine/state/fences.ts';
+import {unguardedOn} from '../engine/state/guard.ts';
 import {pingReachable} from '../engine/state/ping.ts';
 import {judgedBurst} from '../kernel/limits.ts';
 import {isOutdated} from './endings.ts';
@@ -58,7 +59,8 @@ export class Reading {
    */
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
-    const key = `${peer.name}/${serviceClass}/${takeover}`;
+    const unguarded = unguardedOn(peer, service);
+    const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}`;
     this.#judged ??= new Map();
     const known = this.#judged.get(key);
     if (known !== undefined) return known;
@@ -67,7 +69,7 @@ export class Reading {
       service,
       serviceClass,
       takeover,
-      peer: {...peerEvidence(this.#engine, peer), ...outdated},
+      peer: {...peerEvidence(this.#engine, peer), ...outdated, ...(unguarded && {unguarded})},
       own: {...this.own, configSkew: peer.isSkewed},
     };
     const judged = {question, verdict: judge(question)};

@@ -1,6 +1,6 @@
 /**
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
- * function of the evidence, and implements rules D1-D24 of docs/safety.md. It asks these questions
+ * function of the evidence, and implements rules D1-D25 of docs/safety.md. It asks these questions
  * in turn, and the first one that applies decides:
  * - Does this node have a fault itself?
  * - Does the peer show a sign of life? Any sign vetoes every proof.
@@ -154,10 +154,21 @@ function judgeProof(question: JudgeQuestion): Part {
   // So any maintenance that is seen here has run past its announced end.
   const lease =
     peer.keepingMs === null
-      ? judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)])
+      ? enforced(peer, judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)]))
       : overdue(peer);
   if (lease?.decision === 'take' && isEnough(question, lease)) return enough(question, lease);
   return judgeFence(question, lease) ?? sayFenceFailed(question, judgeRest(question, lease));
+}
+
+/** An expired lease that nothing enforces proves nothing, unless a watchdog does (rule D25). */
+function enforced({node, unguarded}: PeerEvidence, lease: Part | null): Part | null {
+  if (unguarded === undefined || lease?.decision !== 'take' || lease.proof !== 'P2') return lease;
+  const why = unguarded === 'frozen' ? 'was frozen' : 'has said that its guard can not end it';
+  const detail =
+    `the service may still run on ${node}: its lease has expired, but ${node} ${why}. ` +
+    `If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`;
+  const part = refusal('refuse', 'lease-unguarded', detail, 'D25');
+  return lease.waitMs === undefined ? part : {...part, decision: 'wait', waitMs: lease.waitMs};
 }
 
 function isEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {

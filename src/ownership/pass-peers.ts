@@ -143,7 +143,7 @@ function passPeer(question: PeerQuestion): PeerAnswer {
     return no(
       'peer-frozen',
       `according to the arbiter, the service may still run on ${peer.name}, ` +
-        `because it was frozen there or failed to stop; ${wayIfOff(peer)}`,
+        `because it was frozen or unguarded there, or failed to stop; ${wayIfOff(peer)}`,
     );
   }
   // If the peer is known to be off (it was fenced, or an operator confirmed it), no further check

@@ -19,6 +19,7 @@ import {
   promiseReserveMs,
   stopReserveMs,
 } from '../config/inequalities.ts';
+import {arbiterLeadMs, promiseSlackMs} from '../config/guard.ts';
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/sites.ts';
 import type {NodeName} from '../kernel/ids.ts';
@@ -138,6 +139,25 @@ export class Rights {
     const lease = this.#leaseMs - stopMs;
     const promise = this.#promiseMs(service) - promiseReserveMs(stopMs, this.#linkDeadMs);
     return Math.max(lease, promise);
+  }
+
+  /** The time that is reserved for the stop of the service. */
+  reserveMs(service: ServiceRuntime): number {
+    return stopReserveMs(service.config, this.#leases);
+  }
+
+  /** The last moment at which the guard can end the service before another node may start it. */
+  endsMs(service: ServiceRuntime): number {
+    const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
+    const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
+    const promisedMs = this.#promiseMs(service) + promiseSlackMs(shortestMs, this.#linkDeadMs);
+    return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
+  }
+
+  /** A number that grows by as much as a lease or a promise is extended. */
+  get stamp(): number {
+    const times = [this.#leaseMs, ...this.#promisesMs.values()];
+    return times.reduce((sum, ms) => (Number.isFinite(ms) ? sum + ms : sum), 0);
   }
 
   /** True if this node must now begin to stop the service. */

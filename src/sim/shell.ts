@@ -116,6 +116,7 @@ export class SimShell {
       case 'exit':
         onExit();
         return;
+      case 'guard':
       case 'learn-address':
       case 'notice':
       case 'progress':
@@ -190,6 +191,7 @@ export class SimShell {
       case 'abort-plan':
       case 'arm-watchdog':
       case 'feed-watchdog':
+      case 'guard':
       case 'release-watchdog':
       case 'look-power':
       case 'ask-arbiter':

@@ -73,3 +73,15 @@ describe('a confirmation', () => {
     expect(parseQuestion({...kept, peer: {...kept.peer, twinMs: 'soon'}}).ok).toBe(false);
   });
 });
+
+describe('a lease that nothing enforces', () => {
+  it.each(['service', 'frozen'] as const)('is no proof (%s)', (unguarded) => {
+    expect(ask({peer: {disks: [expiredDisk], unguarded}})).toBe('refuse lease-unguarded P0 D25');
+  });
+
+  it('leaves a watchdog and a fencing their proof', () => {
+    const watched = {...expiredDisk, watchdogMs: 5_000};
+    expect(ask({peer: {disks: [watched], unguarded: 'service'}})).toMatch(/^take \S+ P3/);
+    expect(ask({peer: {fence: 'confirmed', unguarded: 'service'}})).toMatch(/^take \S+ P4/);
+  });
+});

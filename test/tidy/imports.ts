@@ -41,7 +41,7 @@ export function roomOf(path: string): string {
   return room === 'drivers' && below === 'host' ? 'drivers/host' : room;
 }
 
-const pureCore = ['config', 'heartbeat', 'fsm', 'arbitration', 'failover', 'journal'];
+const pureCore = ['config', 'heartbeat', 'fsm', 'arbitration', 'failover', 'journal', 'guard'];
 
 /** Rooms without clock, chance, environment or operating system. */
 export const pureRooms: readonly string[] = [
@@ -68,6 +68,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'arbitration': ['kernel', 'config:types'],
   'failover': ['kernel', 'config:types'],
   'journal': ['kernel', 'config:types'],
+  'guard': ['kernel'],
   'arrays': ['kernel', 'config:types'],
   'zfs': ['kernel'],
   // What would happen: the formulas of config and the judge, over a configuration alone.
@@ -157,6 +158,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'sync',
     'config-files',
     'start',
+    'guard',
     'node',
     'loop',
     'requests',

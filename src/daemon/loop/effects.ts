@@ -13,6 +13,7 @@ import type {Effect, Input, NoticeLevel} from '../../engine/state/types.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, ServiceProbe} from '../../failover/types.ts';
+import type {GuardOrder} from '../../guard/types.ts';
 import {assert, unreachable} from '../../kernel/assert.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {DiskId, LinkId, NodeName, ServiceName} from '../../kernel/ids.ts';
@@ -35,6 +36,7 @@ export interface EffectPorts {
     feed(untilMs: number): void;
     release(): void;
   };
+  readonly guard: {order(order: GuardOrder): void};
   readonly fencer: {
     /**
      * Fences a node, trying its fence devices in order. The engine gets the result as the input
@@ -110,6 +112,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'release-watchdog':
       ports.watchdog.release();
       return;
+    case 'guard':
+      ports.guard.order(effect.order);
+      return;
     case 'fence':
       ports.fencer.begin(effect.node, effect.attempt, effect.known === true);
       return;
@@ -182,6 +187,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'arm-watchdog':
     case 'feed-watchdog':
     case 'release-watchdog':
+    case 'guard':
     case 'look-power':
     case 'ask-arbiter':
     case 'probe':
@@ -249,6 +255,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'write-slot':
     case 'learn-address':
     case 'feed-watchdog':
+    case 'guard':
     case 'ask-arbiter':
     case 'abort-plan':
     case 'notice':

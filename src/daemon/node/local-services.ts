@@ -12,6 +12,7 @@ import type {Input} from '../../engine/index.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
+import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Log} from '../log/log.ts';
 import {closeInTurn} from '../process/in-turn.ts';
@@ -29,6 +30,7 @@ export interface LocalServicesPorts {
   readonly hostIds: NonNullable<DriverHost['hostIds']>;
   readonly folders: NonNullable<DriverHost['folders']>;
   readonly give: (input: Input) => boolean;
+  readonly guard: Pick<KeeperPorts, 'setup' | 'service' | 'report'>;
 }
 
 export interface LocalServices {
@@ -36,6 +38,7 @@ export interface LocalServices {
   readonly leftovers: Leftovers;
   readonly news: ActionNews;
   readonly runner: Runner;
+  readonly guard: GuardKeeper;
   /** The configured services, and removed ones that may still have to be stopped. */
   readonly known: ReadonlyMap<ServiceName, ServiceConfig>;
   apply(config: ClusterConfig): void;
@@ -57,9 +60,10 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const {node, actions} = prepared;
   const known = new Map(config().services.map((service) => [service.name, service]));
   let labels: ResourceLabels | null = null;
+  const environment = {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run};
   const registry = createRegistry({
     node,
-    environment: {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run},
+    environment,
     actions,
     findArray: arrayIn(config),
     hostIds,
@@ -73,12 +77,18 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     log: (line) => log.warn({reason: 'left-running'}, line),
   });
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
+  const guard = new GuardKeeper({
+    ...ports.guard,
+    stopper: {node, environment},
+    driverFor: registry.driverFor,
+  });
   const runner = createRunner({
     driverFor: (resource) => registry.driverFor(resource),
     runTriggers: (call) => registry.runTriggers(call),
     leftovers,
     onProgress: (progress) => {
       news.step(progress);
+      guard.step(progress);
       give({type: 'plan-progress', progress});
     },
     onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
@@ -89,6 +99,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     leftovers,
     news,
     runner,
+    guard,
     known,
     apply({services}) {
       for (const service of services) known.set(service.name, service);

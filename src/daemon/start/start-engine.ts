@@ -6,7 +6,10 @@ import {doubtUnheard} from '../../ownership/unheard-nodes.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import type {Prepared} from './prepare.ts';
 
-type Found = Pick<Parameters<typeof createEngine>[0], 'config' | 'leftovers' | 'load' | 'auth'>;
+type Found = Pick<
+  Parameters<typeof createEngine>[0],
+  'config' | 'leftovers' | 'load' | 'auth' | 'guard'
+>;
 
 /** Returns the engine and its initial effects, starting with the alarms about damaged files. */
 export function startEngine(

@@ -14,6 +14,7 @@ import {abortPlan} from '../service/plans.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
 import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Command, Asked} from '../state/types.ts';
@@ -87,7 +88,7 @@ export function continueLeave(engine: Engine): void {
   // Delay the exit until the watchdog can be disarmed. A watchdog that is left armed would reset
   // this node after the exit. Disarming has to wait as long as a peer could take over a service
   // that keeps running here.
-  if (holdsLeave(engine) && !late) return;
+  if ((holdsLeave(engine) || guardHoldsLeave(engine)) && !late) return;
   // If the services are to keep running (`keep`), delay the exit until our record in the arbiter
   // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
   // the heartbeat. That peer can still read the record.
@@ -101,7 +102,7 @@ export function continueLeave(engine: Engine): void {
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
   const said = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
-  const text = `${said}${sayLeftArmed(engine)}`;
+  const text = `${said}${sayLeftArmed(engine)}${sayLeftGuarded(engine)}`;
   // Send the normal response even if the shutdown can not be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});

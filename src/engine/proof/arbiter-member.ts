@@ -6,6 +6,7 @@
 
 import type {MemberEntry} from '../../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
+import {isDown} from '../state/claims.ts';
 import type {Engine} from '../state/state.ts';
 import {attestedMs} from './watchdog.ts';
 
@@ -19,7 +20,9 @@ const heldMax = 64;
 export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   const held = engine.services
     .filter(({state, config}) => {
-      const stays = state === 'FROZEN_START' || state === 'STOP_FAILED';
+      const isFrozen =
+        state === 'FROZEN_START' || (engine.guard.told?.isKeep === false && !isDown(state));
+      const stays = isFrozen || state === 'STOP_FAILED' || engine.guard.unguarded.has(config.name);
       return stays && config.nodes.length > 1;
     })
     .map(({config}) => config.name)

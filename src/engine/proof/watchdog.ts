@@ -6,6 +6,7 @@
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
+import {sharesMachine} from '../../config/guard.ts';
 import {feedSlackMs, feedsPerTimeout} from '../../config/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
@@ -226,13 +227,21 @@ function feedOrFence(engine: Engine, rights: Rights): void {
     if (!isGuarded && !isBusy(service.state)) continue;
     const endMs = rights.untilMs(service);
     if (isForfeit(engine, service, rights)) return fence(engine, service, nowMs);
-    if (nowMs >= endMs && isBusy(service.state)) return fence(engine, service, endMs);
-    if (isBusy(service.state)) watchdog.rightEndsMs = Math.min(watchdog.rightEndsMs, endMs);
+    const mayOverrun = isBusy(service.state) && !isLeftToGuard(engine, service);
+    if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);
+    if (mayOverrun) watchdog.rightEndsMs = Math.min(watchdog.rightEndsMs, endMs);
     if (isGuarded) untilMs = Math.min(untilMs, proven.untilMs(service));
   }
   if (watchdog.state !== 'armed' || nowMs < watchdog.nextFeedMs || nowMs >= untilMs) return;
   watchdog.nextFeedMs = nowMs + watchdog.timeoutMs / feedsPerTimeout;
   engine.out.push({type: 'feed-watchdog', untilMs});
+}
+
+/** True if the guard ends the service in time, which is enough unless the service needs P3. */
+function isLeftToGuard({guard, config}: Engine, service: ServiceRuntime): boolean {
+  const {name} = service.config;
+  const isHeld = guard.deadlines.has(name) || guard.spent.has(name);
+  return isHeld && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
 }
 
 /**

@@ -51,7 +51,8 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const reach = reachTold(service);
   const isSame =
     said !== null && said.unable === unable && said.looks === looks && said.reach === reach;
-  if (isSame && isSameSaid(said, service)) return said;
+  const unguarded = engine.guard.unguarded.has(service.config.name);
+  if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
   const {hash, state, epoch, owner, handTo} = service;
   const part = digestPart(hash, service);
   service.said = {
@@ -63,6 +64,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     unable,
     looks,
     reach,
+    ...(unguarded && {unguarded}),
     part,
   };
   return service.said;
@@ -97,6 +99,7 @@ export function ownDigest(engine: Engine): number {
 /** Call this when our report about a service has changed. It is then sent to all nodes at once. */
 export function announceService(engine: Engine, service: ServiceRuntime): void {
   service.announceLeft = announceCopies;
+  engine.guard.changed.add(service.config.name);
   engine.claimsDigest = null;
   engine.announce = true;
 }

@@ -65,6 +65,10 @@ export interface PeerRuntime {
   isSkewed: boolean;
   leaseMs: number;
   watchdogMs: number;
+  /** What its last heartbeat said about its guard. Null if nothing. */
+  guard: 'whole' | 'partial' | null;
+  /** While `guard` is `partial`: the services that it has since reported as guarded. */
+  readonly guarded: Set<ServiceName>;
   peerPort: number;
   /** The load of the node. Null if the node did not report it. */
   load: NodeLoad | null;

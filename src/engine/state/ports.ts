@@ -1,6 +1,7 @@
 /** The data from which an engine is created. */
 
 import type {ClusterConfig} from '../../config/types.ts';
+import type {GuardReport} from '../../guard/types.ts';
 import type {Authenticator} from '../../heartbeat/types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
@@ -27,6 +28,8 @@ export interface EngineOptions {
    * engine later gets a `leftover` input.
    */
   readonly leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
+  /** What the daemon has learned of the guard so far. Absent or empty if none is needed. */
+  readonly guard?: readonly GuardReport[];
   readonly auth: Authenticator;
   /** The load of this node, for the first heartbeat. Absent or null if no service needs it. */
   readonly load?: NodeLoad | null;

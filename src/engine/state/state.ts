@@ -16,6 +16,7 @@ import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Effect, Input} from './types.ts';
 import type {Alarm} from './alarm.ts';
+import type {GuardRuntime} from './guard.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -170,6 +171,7 @@ export interface Engine {
    */
   keepSequence: number;
   readonly watchdog: WatchdogRuntime;
+  readonly guard: GuardRuntime;
   readonly ping: PingRuntime;
   /**
    * For each interface that clients need, its fault, or null if it has none. An interface whose

@@ -15,6 +15,7 @@ import type {
   PowerState,
   ServiceProbe,
 } from '../../failover/types.ts';
+import type {GuardOrder, GuardReport} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
 import type {Selection} from '../../kernel/selection.ts';
@@ -147,6 +148,7 @@ export type Input =
       readonly detail: string;
     }
   | {readonly type: 'watchdog'; readonly report: WatchdogReport}
+  | {readonly type: 'guard'; readonly report: GuardReport}
   | {
       readonly type: 'fence-result';
       readonly node: NodeName;
@@ -314,6 +316,8 @@ export type Effect =
    */
   | {readonly type: 'feed-watchdog'; readonly untilMs: number}
   | {readonly type: 'release-watchdog'}
+  /** Moves the deadlines of the guard. It is carried out before all else, and waits for no disk. */
+  | {readonly type: 'guard'; readonly order: GuardOrder}
   /**
    * Switches `node` off with its fence devices, which are tried one after the other. The result is
    * the input `fence-result`.

@@ -6,6 +6,7 @@
 import type {ServiceClass} from '../../config/types.ts';
 import type {ProofClass, Verdict} from '../../arbitration/types.ts';
 import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
+import type {GuardNews} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FaultKind} from './service.ts';
@@ -70,6 +71,8 @@ export interface NodeView {
    * to report this.
    */
   readonly fence?: FenceView | null;
+  /** What the node says about its guard. Absent if nothing, as with release 0.2. */
+  readonly guard?: 'whole' | 'partial';
 }
 
 export interface FenceView {
@@ -96,6 +99,8 @@ export interface InstanceView {
   readonly stateAgeMs: number;
   readonly epoch: number;
   readonly owner: boolean;
+  /** Set if the node has said that the service may outlive its lease there. */
+  readonly unguarded?: true;
   /** Further data about the service on this node. Null for other nodes. */
   readonly local: LocalInstanceView | null;
 }
@@ -131,6 +136,8 @@ export interface LocalInstanceView {
   readonly tries?: number;
   /** Resources that an operator has stopped. Older daemons do not send this. */
   readonly held?: readonly ResourceId[];
+  /** Absent if the guard does not hold the service. */
+  readonly hold?: HoldView;
   /** How long the current action has been running, and its time limit. */
   readonly planAgeMs: number | null;
   readonly planBudgetMs: number | null;
@@ -219,6 +226,8 @@ export interface EngineView {
   };
   /** The state of this node's watchdog. Absent if the daemon is too old to report it. */
   readonly watchdog?: WatchdogView;
+  /** The guard of this node. Absent if no service needs one, or if the daemon is too old. */
+  readonly guard?: GuardView;
   /**
    * The ping targets of this node. Null if there are none. Absent if the daemon is too old to
    * report them.
@@ -232,6 +241,27 @@ export interface EngineView {
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
   readonly joining: boolean;
+}
+
+export interface GuardView {
+  readonly state: 'holding' | 'failed';
+  /** Why it has failed. */
+  readonly detail: string;
+  readonly pid: number | null;
+  readonly replacedCount: number;
+  /** Why it would not reset this node. Null if it would. */
+  readonly noReset: string | null;
+  /** Why it would end services after `ha daemon stop --keep`. Null if it would not. */
+  readonly keepRisk: string | null;
+  readonly last: (GuardNews & {readonly ageMs: number}) | null;
+}
+
+/** How the guard of this node holds a service. */
+export interface HoldView {
+  /** The time until its deadline. */
+  readonly leftMs: number;
+  /** The resources that only their own stop or a reset ends. */
+  readonly loose: readonly string[];
 }
 
 export interface WatchdogView {

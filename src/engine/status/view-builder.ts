@@ -5,6 +5,8 @@ import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import {fenceView} from '../proof/fencing.ts';
+import {guardKeepRisk, guardWord, looseOf, noResetWhy} from '../proof/guard.ts';
+import {unguardedOn} from '../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
 import {placementSummary} from '../placement/relations.ts';
@@ -47,12 +49,27 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
       worstMs: engine.stallWorstMs,
     },
     watchdog: watchdogView(engine),
+    ...guardView(engine),
     ping: pingView(engine),
     ...(arbiter === null ? {} : {arbiter}),
     clusterFrozen: engine.facts.clusterFrozen,
     nodeFrozen: engine.facts.frozen,
     joining: [...engine.peers.values()].some((peer) => peer.state === 'joining'),
   };
+}
+
+function guardView(engine: Engine): Pick<EngineView, 'guard'> {
+  const {state, detail, pid, replacedCount, last: latest} = engine.guard;
+  if (state === 'off') return {};
+  const last = latest && {...latest.news, ageMs: Math.max(0, engine.nowMs - latest.atMs)};
+  const risks = {noReset: noResetWhy(engine), keepRisk: guardKeepRisk(engine)};
+  return {guard: {state, detail, pid, replacedCount, ...risks, last}};
+}
+
+function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {
+  const endMs = engine.guard.deadlines.get(service.config.name);
+  if (endMs === undefined) return {};
+  return {hold: {leftMs: Math.max(0, endMs - engine.nowMs), loose: looseOf(engine, service)}};
 }
 
 function watchdogView(engine: Engine): WatchdogView {
@@ -93,6 +110,7 @@ function ownNodeView(engine: Engine): NodeView {
     decisionAgeMs: 0,
     addresses: {},
     peerPort: engine.config.peerPort.get(engine.node) ?? 0,
+    ...guardWord(engine),
   };
 }
 
@@ -114,6 +132,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     addresses: Object.fromEntries(peer.addresses),
     peerPort: peer.peerPort,
     fence: fenceView(engine, peer),
+    ...(peer.guard !== null && {guard: peer.guard}),
   };
 }
 
@@ -203,6 +222,7 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
       stateAgeMs: engine.nowMs - service.sinceMs,
       epoch: service.epoch,
       owner: lastOwner(engine, service) === engine.node,
+      ...(engine.guard.unguarded.has(service.config.name) && {unguarded: true}),
       local: node === engine.node ? localView(engine, service) : null,
     };
   }
@@ -216,6 +236,7 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
       engine.nowMs - (current ? (claim?.sinceMs ?? peer.stateSinceMs) : peer.stateSinceMs),
     epoch: claim?.epoch ?? 0,
     owner: lastOwner(engine, service) === node,
+    ...(unguardedOn(peer, service.config.name) === 'service' && {unguarded: true}),
     local: null,
   };
 }
@@ -242,6 +263,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     ...(service.look.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
     ...triesView(service),
     held: [...service.held],
+    ...holdView(engine, service),
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,
   };

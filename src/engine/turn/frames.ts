@@ -13,6 +13,7 @@ import {frameBytesMax} from '../../kernel/limits.ts';
 import {ownClaim, ownDigest} from '../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
+import {guardWord} from '../proof/guard.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
@@ -178,6 +179,7 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
         ? engine.keepMs
         : config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
     watchdogMs: attestedMs(engine),
+    ...guardWord(engine),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),

@@ -159,6 +159,7 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   forgetLooks(engine, peer.name);
   forgetReach(engine, peer.name);
   peer.witness.clear();
+  peer.guarded.clear();
   peer.lifeSinceMs = engine.nowMs;
   for (const service of engine.services) service.verdicts.delete(peer.name);
   markAllDirty(engine);
@@ -230,6 +231,8 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.isSkewed = frame.configDigest !== engine.config.digest;
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;
+  peer.guard = frame.guard ?? null;
+  if (peer.guard !== 'partial') peer.guarded.clear();
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
   if (flags.leaving && !peer.left && isNow(word) && isLastWord(engine, peer)) {
@@ -267,6 +270,8 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const isMoved = noteHolder(service, {...said, state: claim.state});
     hearLooks(engine, service, {peer, claim, heard});
     hearReach(engine, service, {peer, word: claim.reach});
+    if (claim.unguarded === true) peer.guarded.delete(service.config.name);
+    else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const known = peer.claims.get(service.config.name);
     if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
       if (isMoved) persistChanged(engine, service);

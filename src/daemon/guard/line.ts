@@ -1,0 +1,138 @@
+/** The daemon's connection to one guard process. */
+
+import {readdir, rm} from 'node:fs/promises';
+import {connect, type Socket} from 'node:net';
+import {join} from 'node:path';
+import {startServant} from '../../drivers/host/start-servant.ts';
+import {lineOf, readLines, socketPrefix} from '../../guard/io/wire.ts';
+import type {FromGuard, GuardSetup, ToGuard} from '../../guard/io/wire.ts';
+import type {FoundHold, GuardNews} from '../../guard/types.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
+
+export interface LineListener {
+  news(news: GuardNews): void;
+  answered(line: GuardLine): void;
+  closed(line: GuardLine): void;
+}
+
+/** How long a guard that runs may take to greet, and a new one to begin, ms. */
+const helloMsMax = 500;
+const startMsMax = 10_000;
+const flags = ['--disable-sigusr1', '--v8-pool-size=1', '--max-semi-space-size=1'];
+
+/** The tests run the source. */
+export function programUrl(built: URL): URL {
+  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
+}
+
+export class GuardLine {
+  readonly pid: number;
+  /** Null if the guard has not greeted in time. */
+  hello: {readonly version: string; readonly found: readonly FoundHold[]} | null = null;
+  /** The orders that the guard has not answered yet. */
+  unanswered = 0;
+  /** How many answers have arrived. */
+  answers = 0;
+  readonly #path: string;
+  readonly #socket: Socket;
+  readonly #greeted = Promise.withResolvers<void>();
+
+  private constructor(run: string, pid: number, listener: LineListener) {
+    this.pid = pid;
+    this.#path = join(run, `${socketPrefix}${pid}`);
+    this.#socket = connect(this.#path).setEncoding('utf8');
+    this.#socket.on(
+      'data',
+      readLines((message) => this.#hear(message as FromGuard, listener)),
+    );
+    this.#socket.on('error', () => undefined); // `close` follows.
+    this.#socket.on('close', () => {
+      this.#greeted.resolve();
+      listener.closed(this);
+    });
+  }
+
+  /** Connects to the guards that earlier daemons have left. Normally that is one, or none. */
+  static async adopt(run: string, listener: LineListener): Promise<readonly GuardLine[]> {
+    const pids = (await readdir(run))
+      .filter((name) => name.startsWith(socketPrefix))
+      .map((name) => Number(name.slice(socketPrefix.length)))
+      .filter((pid) => Number.isSafeInteger(pid) && pid > 1);
+    const lines = pids.map((pid) => new GuardLine(run, pid, listener));
+    await Promise.all(lines.map((line) => line.#greeting(helloMsMax)));
+    for (const line of lines) if (!line.isOpen) line.kill();
+    return lines.filter((line) => line.isOpen);
+  }
+
+  static async start(
+    setup: GuardSetup,
+    listener: LineListener,
+  ): Promise<Result<GuardLine, string>> {
+    const begun = Promise.withResolvers<string | null>();
+    const servant = startServant({
+      script: programUrl(new URL('../../guard/io/main.js', import.meta.url)),
+      flags,
+      argument: JSON.stringify(setup),
+      onText: () => begun.resolve(null),
+      onEnd: (how) => begun.resolve(`the guard has ended at once (${how})`),
+    });
+    const timer = setTimeout(() => begun.resolve('the guard has not begun in time'), startMsMax);
+    const fault = await begun.promise;
+    clearTimeout(timer);
+    const line = fault === null ? new GuardLine(setup.run, servant.pid!, listener) : null;
+    if (line !== null) await line.#greeting(startMsMax);
+    if (line?.hello != null && line.isOpen) return ok(line);
+    servant.kill();
+    return err(fault ?? `the guard does not answer on its socket in ${setup.run}`);
+  }
+
+  get isOpen(): boolean {
+    return !this.#socket.destroyed && !this.#socket.connecting;
+  }
+
+  send(message: ToGuard): void {
+    if ('order' in message) this.unanswered += 1;
+    this.#socket.write(lineOf(message));
+  }
+
+  /** The open socket proves that the pid is still that of the guard. */
+  kill(): void {
+    try {
+      if (this.isOpen) process.kill(this.pid, 'SIGKILL');
+    } catch {
+      // It has just ended.
+    }
+    this.#socket.destroy();
+    rm(this.#path, {force: true}).catch(() => undefined);
+  }
+
+  /** Resolves when the guard has read everything. It ends if it holds no deadline. */
+  async close(): Promise<void> {
+    if (!this.isOpen) return;
+    await new Promise((done) =>
+      this.#socket
+        .setTimeout(helloMsMax, () => done(null))
+        .end()
+        .on('close', done),
+    );
+  }
+
+  async #greeting(ms: number): Promise<void> {
+    // After a stall the timer is due before the greeting is read.
+    const timer = setTimeout(() => setImmediate(this.#greeted.resolve), ms);
+    await this.#greeted.promise;
+    clearTimeout(timer);
+  }
+
+  #hear(message: FromGuard, listener: LineListener): void {
+    if ('hello' in message) {
+      this.hello = message.hello;
+      this.#greeted.resolve();
+    } else if ('news' in message) listener.news(message.news);
+    else {
+      this.unanswered -= 1;
+      this.answers += 1;
+      listener.answered(this);
+    }
+  }
+}

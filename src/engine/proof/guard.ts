@@ -1,0 +1,293 @@
+/**
+ * Decides which services the guard holds, and until when (docs/safety.md). A service is held from
+ * its start until it has stopped, or until no other node can take it over by a lease.
+ */
+
+import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/guard.ts';
+import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
+import type {Frame} from '../../heartbeat/types.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {Cause} from '../../kernel/words.ts';
+import {addressesEndMs, deadlineOf, isWritten, type BothRights} from '../../ownership/deadline.ts';
+import {isCountedOut} from '../../ownership/quorum.ts';
+import {Rights} from '../../ownership/rights.ts';
+import {announceService, hasHeard, isDown} from '../state/claims.ts';
+import {cause, notice, record} from '../state/emit.ts';
+import {isNodeFrozen} from '../state/guard.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+import {isMemberWritten} from './arbiter.ts';
+import {isKeepKnown, mayRun} from './watchdog.ts';
+
+/** Why the guard would not reset this node, or null if it would. */
+export function noResetWhy({config, node, guard}: Engine): string | null {
+  return resetBarrier(config, node) ?? guard.resetFault;
+}
+
+/** What our heartbeats say about the guard. */
+export function guardWord({guard, config}: Engine): Pick<Frame, 'guard'> {
+  if (guard.state === 'off' || sharesMachine(config)) return {};
+  return {guard: guard.unguarded.size === 0 ? 'whole' : 'partial'};
+}
+
+/** The resources that only their own stop or a reset ends. Until measured, all that may be such. */
+export function looseOf({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
+  const doubtful = () => leasedResources(config).filter((one) => reachOf(one) !== 'always');
+  return guard.loose.get(config.name) ?? doubtful().map(({rid}) => rid);
+}
+
+/**
+ * Gives the guard its order: about all services at each beat and when a lease was renewed, else
+ * about those that have changed. Called once per turn, before the heartbeats are sent.
+ */
+export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void {
+  const {guard, nowMs} = engine;
+  if (guard.state === 'off') return;
+  const {beatMs, stallMs} = engine.config.timing;
+  const rights = {presumed, proven: new Rights(engine, 'proven')};
+  const isRenewed = Math.abs(rights.proven.stamp - guard.stamp) >= beatMs / 2;
+  const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
+  if (!isAll && guard.changed.size === 0) return;
+  noteTold(engine);
+  const changed = [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
+  const terms = new Map<string, Term & {readonly services: ServiceName[]}>();
+  const released: ServiceName[] = [];
+  for (const service of isAll ? engine.services : changed) {
+    const term = tend(engine, service, rights);
+    if (term === null) released.push(service.config.name);
+    else {
+      const key = `${term.scope} ${term.stopMs} ${term.endMs} ${term.isStopping}`;
+      if (!terms.has(key)) terms.set(key, {...term, services: []});
+      terms.get(key)!.services.push(service.config.name);
+    }
+  }
+  if (isAll) forgetRemoved(engine);
+  if (isAll) guard.stamp = rights.proven.stamp;
+  guard.isStale = false;
+  guard.changed.clear();
+  const order = {atMs: nowMs, quietMs: beatMs + stallMs, mayReset: noResetWhy(engine) === null};
+  engine.out.push({
+    type: 'guard',
+    order: {...order, terms: [...terms.values()], released: isAll ? 'others' : released},
+  });
+}
+
+/** Updates what the engine knows of one service. Returns its term, or null if it is not held. */
+function tend(
+  engine: Engine,
+  service: ServiceRuntime,
+  rights: BothRights,
+): Omit<Term, 'services'> | null {
+  const {guard} = engine;
+  const {name} = service.config;
+  const isLeased = rights.presumed.bind(service);
+  if (isDown(service.state) || service.state === 'START_READY') {
+    for (const known of [guard.spent, guard.doomed, guard.loose]) known.delete(name);
+  }
+  if (guard.doomed.has(name) && isUp(service)) {
+    service.rightLost = true;
+    markDirty(engine, service);
+  }
+  noteUnguarded(engine, service, isLeased);
+  const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isLeased}) : null;
+  if (term === null || term.endMs <= (guard.spent.get(name) ?? -Infinity)) {
+    guard.deadlines.delete(name);
+    return null;
+  }
+  guard.spent.delete(name);
+  guard.deadlines.set(name, term.endMs);
+  return term;
+}
+
+function termOf(
+  engine: Engine,
+  service: ServiceRuntime,
+  {rights, isLeased}: {readonly rights: BothRights; readonly isLeased: boolean},
+): Omit<Term, 'services'> | null {
+  const {state, plan, config} = service;
+  const isStopping = state === 'STOPPING' || plan?.aborted === true;
+  if (isLeased) {
+    const {deadlines, spent} = engine.guard;
+    const lastMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
+    const times = deadlineOf(engine, service, {rights, lastMs});
+    return times.endMs === Infinity ? null : {scope: 'service', isStopping, ...times};
+  }
+  const endMs = config.serviceClass === 'address' ? addressesEndMs(engine, service) : null;
+  return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
+}
+
+function isUp({state, plan}: ServiceRuntime): boolean {
+  return state === 'STARTED' || (state === 'STARTING' && plan?.aborted !== true);
+}
+
+function noteUnguarded(engine: Engine, service: ServiceRuntime, isLeased: boolean): void {
+  const {guard} = engine;
+  const {name} = service.config;
+  const mayOutlive = (): boolean =>
+    noResetWhy(engine) !== null && looseOf(engine, service).length > 0;
+  const isUnguarded =
+    isLeased && !sharesMachine(engine.config) && (guard.state === 'failed' || mayOutlive());
+  if (isUnguarded === guard.unguarded.has(name)) return;
+  if (isUnguarded) guard.unguarded.add(name);
+  else guard.unguarded.delete(name);
+  announceService(engine, service);
+}
+
+function forgetRemoved({guard, byName}: Engine): void {
+  for (const known of [guard.deadlines, guard.spent, guard.doomed, guard.loose, guard.unguarded]) {
+    for (const name of known.keys()) if (!byName.has(name)) known.delete(name);
+  }
+}
+
+function noteTold(engine: Engine): void {
+  const {guard} = engine;
+  const isKeep = engine.leaving === 'keeping';
+  if (!isKeep && !isNodeFrozen(engine)) guard.told = null;
+  else if (guard.told?.isKeep !== isKeep) {
+    guard.told = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
+  }
+}
+
+/**
+ * True if the service may run here, and another node could take it over. A freeze, a failed stop
+ * and `--keep` forbid that, but only to nodes that know of them. Once they do, the service is not
+ * held again, also not by the next daemon.
+ */
+function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
+  const {guard} = engine;
+  const {state, freeze, failed, interrupted} = service;
+  const wasHeld = guard.deadlines.has(service.config.name);
+  if (isDown(state) || state === 'START_READY') return false;
+  if (state === 'UNKNOWN') {
+    const isForbidden = freeze !== null || failed === 'stop' || guard.told !== null;
+    return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
+  }
+  const {told} = guard;
+  if (told?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, told.atMs))) return false;
+  if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
+    const said = {sequence: service.toldSequence, atMs: service.sinceMs};
+    return wasHeld && !isKnown(engine, service, said);
+  }
+  // Release 0.2 takes services over from a frozen node.
+  const understands = (peer: PeerRuntime): boolean => peer.guard !== null || peer.incarnation === 0;
+  if (told?.isKeep !== false || ![...engine.peers.values()].every(understands)) return true;
+  return (wasHeld || state === 'STARTING') && !isKnown(engine, service, told);
+}
+
+/** True if every other node has heard what we began to say then, or must read it to take over. */
+function isKnown(
+  engine: Engine,
+  {config}: ServiceRuntime,
+  {sequence, atMs}: {readonly sequence: number; readonly atMs: number},
+): boolean {
+  const others = [...engine.peers.values()].filter(({name}) => config.nodes.includes(name));
+  const knows = (peer: PeerRuntime): boolean =>
+    hasHeard(engine, peer, sequence) || isCountedOut(engine, peer);
+  return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
+}
+
+function isOnMedium(engine: Engine, sinceMs: number): boolean {
+  return isWritten(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine));
+}
+
+/**
+ * True if the daemon should not exit yet, because the guard would then end a service that is meant
+ * to stay. The others learn of it within two renewals of the lease, or not at all.
+ */
+export function guardHoldsLeave(engine: Engine): boolean {
+  const {guard, config, nowMs} = engine;
+  if (guard.deadlines.size === 0) return false;
+  guard.leavesMs ??= nowMs;
+  const renewalsMs = config.disks.map(({renewMs, ioMs}) => 2 * renewMs + ioMs);
+  return nowMs < guard.leavesMs + Math.max(config.timing.deadMs, ...renewalsMs);
+}
+
+/** A suffix for the message of a shutdown, if the guard will end services after it. */
+export function sayLeftGuarded({guard}: Engine): string {
+  if (guard.deadlines.size === 0) return '';
+  const names = [...guard.deadlines.keys()].join(', ');
+  return `; the guard will end ${names}, because another node could take over`;
+}
+
+/** Why the guard would end services after `ha daemon stop --keep`, or null if it would not. */
+export function guardKeepRisk(engine: Engine): string | null {
+  const {guard, media, config, arbiter} = engine;
+  const deaf = [...engine.peers.values()].filter(
+    (peer) => !peer.left && !isCountedOut(engine, peer) && !(isAlive(peer) && peer.proven),
+  );
+  const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
+  const hasMedium =
+    working.length * 2 > config.disks.length || (config.arbiter !== null && arbiter.fault === null);
+  if (guard.deadlines.size === 0 || deaf.length === 0 || hasMedium) return null;
+  return `this node has no contact with ${deaf.map(({name}) => name).join(', ')}`;
+}
+
+export function onGuard(engine: Engine, report: GuardReport): void {
+  const {guard} = engine;
+  if (report.kind === 'news') return onNews(engine, report.news, report.date);
+  if (report.kind === 'grips') {
+    if (!guard.deadlines.has(report.service)) return;
+    guard.loose.set(report.service, report.loose);
+    guard.changed.add(report.service);
+    return;
+  }
+  const {pid} = guard;
+  guard.state = report.kind;
+  guard.isStale = engine.announce = true;
+  guard.detail = report.kind === 'failed' ? report.detail : '';
+  if (report.kind === 'failed') tell(engine, null, 'alarm', cause('guard-failed', report.detail));
+  if (report.kind !== 'holding') return;
+  guard.pid = report.pid;
+  guard.resetFault = report.resetFault;
+  for (const {service, endMs, isDoomed} of report.found) {
+    guard.deadlines.set(service, endMs);
+    if (isDoomed) guard.doomed.add(service);
+  }
+  if (pid === null) return;
+  guard.replacedCount += 1;
+  const detail = `the guard (pid ${pid}) had ended or hung, and was replaced by pid ${report.pid}`;
+  tell(engine, null, 'warning', cause('guard-replaced', detail));
+}
+
+function onNews(engine: Engine, news: GuardNews, date: string | undefined): void {
+  const {guard} = engine;
+  const {service: name, kind} = news;
+  const service = engine.byName.get(name) ?? null;
+  // The daemon takes the last steps too if the guard is late, so the same news can come twice.
+  if (date === undefined && guard.spent.has(name)) return;
+  const when = date === undefined ? '' : ` (at ${date}, while no daemon answered)`;
+  const why = cause(`guard-${kind}`, `${newsText(news)}${when}`);
+  const atMs = date === undefined ? engine.nowMs : Date.parse(date) - engine.wallOffsetMs;
+  guard.last = {news, atMs};
+  tell(engine, service, 'alarm', why);
+  const endMs = guard.deadlines.get(name);
+  if (date !== undefined || service === null || endMs === undefined) return;
+  guard.changed.add(name);
+  if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
+  if (kind === 'stopping') return;
+  guard.spent.set(name, endMs);
+  service.nextProbeMs = service.dueMs = engine.serviceDueMs = engine.nowMs;
+}
+
+function newsText({kind, remains}: GuardNews): string {
+  const left = remains.join('; ');
+  return {
+    stopping: 'the guard stops the service, because its lease ends and the daemon does not stop it',
+    stopped: 'the guard has stopped the service',
+    ended: 'the lease has ended, so the guard has removed the addresses and killed the processes',
+    unplugged: 'the guard has removed the addresses, because the daemon sent no heartbeats',
+    reset: `the guard has reset this node, because the service outlived its lease: ${left}`,
+    left: `the guard could not end the service, which may still run: ${left}`,
+  }[kind];
+}
+
+function tell(
+  engine: Engine,
+  service: ServiceRuntime | null,
+  level: 'warning' | 'alarm',
+  why: Cause,
+): void {
+  record(engine, {kind: 'daemon', service: service?.config.name ?? null, cause: why, data: {}});
+  notice(engine, level, service, why);
+}

@@ -1,0 +1,77 @@
+/** What the engine knows about the guard of this node, and about that of its peers. */
+
+import type {GuardNews} from '../../guard/types.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {PeerRuntime} from './peer.ts';
+import type {Engine} from './state.ts';
+
+export interface GuardRuntime {
+  /** `off`: no service needs a guard. `failed`: none can be started, and `detail` says why. */
+  state: 'off' | 'holding' | 'failed';
+  detail: string;
+  pid: number | null;
+  /** How often this daemon had to replace its guard. */
+  replacedCount: number;
+  /** Why this daemon could not reset its machine, whatever the configuration says. */
+  resetFault: string | null;
+  /** The deadline of each service that the guard holds. */
+  readonly deadlines: Map<ServiceName, number>;
+  /** The deadlines that the guard has acted on. Only a later one is held again. */
+  readonly spent: Map<ServiceName, number>;
+  /** The services that the guard has begun to stop or end. The engine must not keep them up. */
+  readonly doomed: Set<ServiceName>;
+  /** For each running service, the resources that the guard could not end, as measured. */
+  readonly loose: Map<ServiceName, readonly string[]>;
+  /** The services that may outlive the lease. Our heartbeats say so. */
+  readonly unguarded: Set<ServiceName>;
+  /** The services whose state has changed since the last order to the guard. */
+  readonly changed: Set<ServiceName>;
+  /** True if the next order must be about all services. */
+  isStale: boolean;
+  /** `Rights.stamp` at the last order about all services. */
+  stamp: number;
+  /** Set while this node is frozen or leaves with `--keep`: when its heartbeats began to say so. */
+  told: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
+  /** When the daemon wanted to exit, and began to wait for the release of its services. */
+  leavesMs: number | null;
+  last: {readonly news: GuardNews; readonly atMs: number} | null;
+}
+
+export function createGuard(): GuardRuntime {
+  return {
+    state: 'off',
+    detail: '',
+    pid: null,
+    replacedCount: 0,
+    resetFault: null,
+    deadlines: new Map(),
+    spent: new Map(),
+    doomed: new Set(),
+    loose: new Map(),
+    unguarded: new Set(),
+    changed: new Set(),
+    isStale: true,
+    stamp: 0,
+    told: null,
+    leavesMs: null,
+    last: null,
+  };
+}
+
+/** True if this node or the whole cluster is frozen. */
+export function isNodeFrozen({facts}: Engine): boolean {
+  return facts.frozen !== null || facts.clusterFrozen !== null;
+}
+
+/**
+ * Why the peer has said that the service may outlive its lease, or null. A frozen node says so of
+ * all that it runs. A peer that says nothing of a guard, such as release 0.2, is taken at its
+ * lease.
+ */
+export function unguardedOn(peer: PeerRuntime, name: ServiceName): 'service' | 'frozen' | null {
+  if (peer.guard === null) return null;
+  if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
+  const state = peer.claims.get(name)?.state;
+  const rests = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
+  return peer.frozen && !rests ? 'frozen' : null;
+}

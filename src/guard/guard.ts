@@ -1,0 +1,196 @@
+/**
+ * The guard holds a deadline for each leased service, and ends the service if the daemon does not
+ * move that deadline (docs/safety.md). For one service:
+ * 1. At `stopMs` it runs the ordinary stop, unless the daemon is doing that.
+ * 2. At `endMs` it removes the addresses and kills the processes.
+ * 3. If anything is left `checkMs` later, it resets the node.
+ *
+ * This class has no clock and no operating system, so the simulator runs it too.
+ */
+
+import {checkMs} from '../kernel/ending.ts';
+import type {Grip} from '../kernel/grip.ts';
+import type {ServiceName} from '../kernel/ids.ts';
+import type {FoundHold, Grips, GuardNews, GuardOrder, Term} from './types.ts';
+
+/** None of these functions may throw or wait. */
+export interface GuardPorts {
+  /**
+   * Begins the ordinary stop, which reports to `stepDone` and `stopEnded`. Returns false if it can
+   * not begin yet: call `tick` when it can.
+   */
+  stop(service: ServiceName): boolean;
+  /** The service is not held any more. Cancels its ordinary stop. */
+  release(service: ServiceName): void;
+  /** Applies a grip. Returns a function that says what is left of the resource, or null. */
+  strike(grip: Grip): () => string | null;
+  reset(news: GuardNews): void;
+  tell(news: GuardNews): void;
+}
+
+interface Hold {
+  term: Term;
+  /** `tried`: the ordinary stop has failed. `over`: nothing more is done about this deadline. */
+  phase: 'held' | 'stopping' | 'tried' | 'ending' | 'over';
+  /** From the deadline on: when the guard struck, and how to check each resource. */
+  struckMs: number;
+  readonly checks: Map<string, () => string | null>;
+  /** The addresses of class `address` stay until this time, whatever the term says. */
+  sparedMs: number;
+}
+
+const pollMs = 10;
+/** A guard that wakes this much too late was stalled, and probably the daemon with it. */
+const stalledMs = 100;
+/** After such a stall the daemon gets this time to keep an address of class `address`. */
+const graceMs = 500;
+
+export class Guard {
+  readonly #ports: GuardPorts;
+  readonly #holds = new Map<ServiceName, Hold>();
+  readonly #grips = new Map<ServiceName, Map<string, Grip>>();
+  #absentMs = -Infinity;
+  #mayReset = false;
+
+  constructor(ports: GuardPorts) {
+    this.#ports = ports;
+  }
+
+  /** Another guard has dealt with the deadline of this service. */
+  settle(service: ServiceName): void {
+    const hold = this.#holds.get(service);
+    if (hold !== undefined) hold.phase = 'over';
+  }
+
+  /** True if no deadline is pending. */
+  get isIdle(): boolean {
+    return [...this.#holds.values()].every(({phase}) => phase === 'over');
+  }
+
+  isDaemonAbsent(nowMs: number): boolean {
+    return nowMs >= this.#absentMs;
+  }
+
+  /** The pending deadlines, for a new daemon. */
+  found(): readonly FoundHold[] {
+    return [...this.#holds]
+      .filter(([, {phase}]) => phase !== 'over')
+      .map(([service, {term, phase}]) => ({
+        service,
+        endMs: term.endMs,
+        isDoomed: phase !== 'held',
+      }));
+  }
+
+  order({atMs, quietMs, mayReset, terms, released}: GuardOrder): void {
+    this.#absentMs = atMs + quietMs;
+    this.#mayReset = mayReset;
+    for (const term of terms) for (const name of term.services) this.#move(name, term, atMs);
+    for (const name of released === 'others' ? this.#unnamed(terms) : released) this.#forget(name);
+  }
+
+  #forget(service: ServiceName): void {
+    this.#holds.delete(service);
+    this.#grips.delete(service);
+    this.#ports.release(service);
+  }
+
+  daemonGone(): void {
+    this.#absentMs = -Infinity;
+  }
+
+  grip(service: ServiceName, grips: Grips): void {
+    this.#grips.set(service, new Map(Object.entries(grips)));
+  }
+
+  /** The guard's own stop has stopped a resource. */
+  stepDone(service: ServiceName, rid: string): void {
+    this.#grips.get(service)?.delete(rid);
+  }
+
+  stopEnded(service: ServiceName, isClean: boolean): void {
+    const hold = this.#holds.get(service);
+    if (hold?.phase === 'stopping' && !isClean) hold.phase = 'tried';
+    if (!isClean || (hold?.phase !== 'stopping' && hold?.phase !== 'ending')) return;
+    hold.phase = 'over';
+    this.#ports.tell({service, kind: 'stopped', remains: [], lateMs: 0});
+  }
+
+  /** Does what is due. Returns when to call it again. Pass all waiting orders first. */
+  tick(nowMs: number): number {
+    let dueMs = Infinity;
+    for (const [name, hold] of this.#holds) dueMs = Math.min(dueMs, this.#tend(name, hold, nowMs));
+    return dueMs;
+  }
+
+  #unnamed(terms: readonly Term[]): readonly ServiceName[] {
+    const named = new Set(terms.flatMap(({services}) => services));
+    return [...this.#holds.keys()].filter((name) => !named.has(name));
+  }
+
+  #move(name: ServiceName, term: Term, atMs: number): void {
+    const hold = this.#holds.get(name);
+    if (hold === undefined || (hold.phase === 'over' && term.endMs > hold.term.endMs)) {
+      this.#holds.set(name, {term, phase: 'held', struckMs: 0, checks: new Map(), sparedMs: 0});
+      return;
+    }
+    // A lease that has ended stays ended: another node may have taken over before the new one began.
+    const hasLapsed = hold.term.scope === 'service' && atMs >= hold.term.endMs;
+    if (hasLapsed || hold.phase === 'ending' || hold.phase === 'over') return;
+    if (hold.phase === 'tried' && term.stopMs > atMs) hold.phase = 'held';
+    hold.term = term;
+    hold.sparedMs = 0;
+  }
+
+  #tend(service: ServiceName, hold: Hold, nowMs: number): number {
+    const {scope, stopMs, endMs, isStopping} = hold.term;
+    if (hold.phase === 'over') return Infinity;
+    if (hold.phase === 'ending') return this.#check(service, hold, nowMs);
+    if (scope === 'addresses') {
+      if (nowMs - endMs > stalledMs && hold.sparedMs === 0) hold.sparedMs = nowMs + graceMs;
+      const dueMs = Math.max(endMs, hold.sparedMs);
+      return nowMs < dueMs ? dueMs : this.#strike(service, hold, nowMs);
+    }
+    if (nowMs >= endMs) return this.#strike(service, hold, nowMs);
+    const beginMs = isStopping ? Math.max(stopMs, this.#absentMs) : stopMs;
+    if (hold.phase === 'held' && nowMs >= beginMs && this.#ports.stop(service)) {
+      hold.phase = 'stopping';
+      this.#ports.tell({service, kind: 'stopping', remains: [], lateMs: nowMs - beginMs});
+    }
+    return hold.phase === 'held' && nowMs < beginMs ? Math.min(beginMs, endMs) : endMs;
+  }
+
+  #strike(service: ServiceName, hold: Hold, nowMs: number): number {
+    hold.phase = 'ending';
+    hold.struckMs = nowMs;
+    const grips = [...(this.#grips.get(service) ?? [])];
+    for (const [rid, {addresses = []}] of grips) {
+      hold.checks.set(rid, this.#ports.strike({addresses, isWhole: true}));
+    }
+    for (const [rid, grip] of hold.term.scope === 'service' ? grips : []) {
+      const address = hold.checks.get(rid)!;
+      const rest = this.#ports.strike({...grip, addresses: []});
+      const unheld = grip.isWhole ? null : 'only its own stop ends it';
+      hold.checks.set(rid, () => rest() ?? address() ?? unheld);
+    }
+    return this.#check(service, hold, nowMs);
+  }
+
+  #check(service: ServiceName, hold: Hold, nowMs: number): number {
+    const grips = this.#grips.get(service);
+    const remains = [...hold.checks].flatMap(([rid, check]) => {
+      const left = grips?.has(rid) === true ? check() : null;
+      return left === null ? [] : [`${rid}: ${left}`];
+    });
+    if (grips === undefined) remains.push('the daemon has not described its resources');
+    const untilMs = hold.struckMs + checkMs;
+    if (remains.length > 0 && nowMs < untilMs) return Math.min(untilMs, nowMs + pollMs);
+    hold.phase = 'over';
+    const isService = hold.term.scope === 'service';
+    const news = {service, remains, lateMs: hold.struckMs - hold.term.endMs};
+    if (remains.length === 0) this.#ports.tell({...news, kind: isService ? 'ended' : 'unplugged'});
+    else if (isService && this.#mayReset) this.#ports.reset({...news, kind: 'reset'});
+    else this.#ports.tell({...news, kind: 'left'});
+    return Infinity;
+  }
+}

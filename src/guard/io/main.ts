@@ -1,0 +1,112 @@
+/**
+ * The guard's process. A daemon starts it, and any later daemon may connect to it. It ends when no
+ * daemon is connected and no deadline is left.
+ */
+
+import {unlinkSync} from 'node:fs';
+import {createServer, type Socket} from 'node:net';
+import {prepareRemoval} from '../../drivers/host/remove-address.ts';
+import {Guard} from '../guard.ts';
+import type {GuardNews} from '../types.ts';
+import {drive, note, reset, strike} from './last-steps.ts';
+import {Stopper} from './stopper.ts';
+import {lineOf, machineMs, readLines, socketPrefix} from './wire.ts';
+import type {FromGuard, GuardSetup, ToGuard} from './wire.ts';
+
+/** How long a new guard waits for its daemon to connect, ms. */
+const firstMsMax = 10_000;
+/** How long the guard's end waits for a note or a reset, ms. */
+const pendingMsMax = 10_000;
+/** A daemon that hangs reads nothing. Lines for it are left out beyond this many bytes. */
+const unreadBytesMax = 1_000_000;
+
+const setup = JSON.parse(process.argv[2]!) as GuardSetup;
+const socketPath = `${setup.run}/${socketPrefix}${process.pid}`;
+let daemon: Socket | null = null;
+let pendingCount = 0;
+
+const guard: Guard = new Guard({
+  stop: (service) => stopper.stop(service),
+  release: (service) => stopper.release(service),
+  strike,
+  reset: (news) => stayFor(reset(setup.state, news).then(tell), pendingMsMax),
+  tell,
+});
+const wake = drive(guard, machineMs, endIfIdle);
+const stopper = new Stopper(setup.stopper, {
+  stepDone: (service, rid) => guard.stepDone(service, rid),
+  stopEnded: (service, isClean) => guard.stopEnded(service, isClean),
+  wake,
+});
+
+function say(message: FromGuard): void {
+  if (daemon !== null && daemon.writableLength < unreadBytesMax) daemon.write(lineOf(message));
+}
+
+function tell(news: GuardNews): void {
+  say({news});
+  if (guard.isDaemonAbsent(machineMs())) stayFor(note(setup.state, news), pendingMsMax);
+}
+
+function hear(message: ToGuard): void {
+  if ('order' in message) {
+    guard.order(message.order);
+    say({alive: true});
+  } else {
+    guard.grip(message.service, message.grips);
+    if (message.stop !== undefined) stopper.describe(message.service, message.stop);
+  }
+  wake();
+}
+
+function accept(socket: Socket): void {
+  daemon?.destroy();
+  daemon = socket;
+  socket.setEncoding('utf8');
+  socket.on(
+    'data',
+    readLines((message) => hear(message as ToGuard)),
+  );
+  socket.on('error', () => undefined); // `close` follows.
+  socket.on('close', () => {
+    if (daemon !== socket) return;
+    daemon = null;
+    guard.daemonGone();
+    wake();
+  });
+  say({hello: {version: setup.version, found: guard.found()}});
+}
+
+/** Keeps the process until `work` has ended, but at most for `ms`. */
+function stayFor(work: Promise<unknown>, ms: number): void {
+  pendingCount += 1;
+  void Promise.race([work, new Promise((done) => setTimeout(done, ms))]).then(() => {
+    pendingCount -= 1;
+    wake();
+  });
+}
+
+function endIfIdle(): void {
+  stopper.rest();
+  if (daemon !== null || pendingCount > 0 || stopper.isBusy || !guard.isIdle) return;
+  try {
+    unlinkSync(socketPath);
+  } finally {
+    process.exit(0);
+  }
+}
+
+await prepareRemoval();
+process.title = 'ha-guard';
+// Whatever goes wrong with one service, and whoever says "terminate": the deadlines must hold.
+process.on('uncaughtException', () => setTimeout(wake, 100));
+for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, wake);
+process.umask(0o077);
+const server = createServer(accept);
+stayFor(new Promise((done) => server.once('connection', done)), firstMsMax);
+server.on('error', (error) => {
+  if (server.listening) return;
+  process.stderr.write(`${String(error)}\n`);
+  process.exit(1);
+});
+server.listen(socketPath, () => process.stdout.write('\n'));

@@ -1,0 +1,92 @@
+/**
+ * Runs ordinary stops for the guard. They need the drivers and the disk, so they get a process of
+ * their own, the stopper. It exists only while there is something to stop.
+ */
+
+import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {Guard} from '../guard.ts';
+import {lineOf, readLines, type FromStopper, type GuardSetup} from './wire.ts';
+
+type Listener = Pick<Guard, 'stepDone' | 'stopEnded'> & {wake(): void};
+
+export class Stopper {
+  readonly #program: GuardSetup['stopper'];
+  readonly #listener: Listener;
+  /** What the stopper needs to know of each service. */
+  readonly #orders = new Map<ServiceName, string>();
+  readonly #running = new Set<ServiceName>();
+  #servant: Servant | null = null;
+  #state: 'loading' | 'ready' | 'failed' = 'loading';
+
+  constructor(program: GuardSetup['stopper'], listener: Listener) {
+    this.#program = program;
+    this.#listener = listener;
+  }
+
+  get isBusy(): boolean {
+    return this.#running.size > 0;
+  }
+
+  describe(service: ServiceName, order: string): void {
+    this.#orders.set(service, order);
+  }
+
+  /** See `GuardPorts.stop`. A daemon that returns while the stopper loads keeps its services. */
+  stop(service: ServiceName): boolean {
+    const stop = this.#orders.get(service);
+    if (stop === undefined || this.#state === 'failed') return false;
+    this.#servant ??= this.#start();
+    if (this.#state !== 'ready') return false;
+    this.#running.add(service);
+    this.#servant.tell(lineOf({stop}));
+    return true;
+  }
+
+  release(service: ServiceName): void {
+    this.#orders.delete(service);
+    if (this.#running.has(service)) this.#servant?.tell(lineOf({cancel: service}));
+  }
+
+  /** Call it after each tick of the guard. Ends a stopper that has nothing to do. */
+  rest(): void {
+    if (this.#state !== 'ready' || this.isBusy) return;
+    this.#servant?.kill();
+    this.#servant = null;
+    this.#state = 'loading';
+  }
+
+  #start(): Servant {
+    return startServant({
+      script: new URL(this.#program.url),
+      flags: ['--disable-sigusr1'],
+      argument: this.#program.argument,
+      onText: readLines((message) => this.#hear(message as FromStopper)),
+      onEnd: () => this.#fail(),
+    });
+  }
+
+  #hear(message: FromStopper): void {
+    if ('ready' in message) this.#state = 'ready';
+    else if ('rid' in message) this.#listener.stepDone(message.service, message.rid);
+    else this.#end(message.service, message.isClean);
+    this.#listener.wake();
+  }
+
+  #end(service: ServiceName, isClean: boolean): void {
+    this.#running.delete(service);
+    this.#listener.stopEnded(service, isClean);
+  }
+
+  /** The deadlines hold without it. The pause keeps a broken stopper from using up the CPU. */
+  #fail(): void {
+    const pauseMs = 500;
+    this.#servant = null;
+    this.#state = 'failed';
+    for (const service of this.#running) this.#end(service, false);
+    setTimeout(() => {
+      this.#state = 'loading';
+      this.#listener.wake();
+    }, pauseMs);
+  }
+}

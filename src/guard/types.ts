@@ -1,0 +1,73 @@
+/** What the engine and the guard tell each other. All times are on a monotonic clock. */
+
+import type {Grip} from '../kernel/grip.ts';
+import type {ServiceName} from '../kernel/ids.ts';
+
+/** The deadline of one or more services. */
+export interface Term {
+  readonly services: readonly ServiceName[];
+  /** `addresses` is for class `address`: nothing else is ended, and the node is never reset. */
+  readonly scope: 'service' | 'addresses';
+  /** The guard runs the ordinary stop at this time, unless the daemon is doing that. */
+  readonly stopMs: number;
+  /** The deadline. */
+  readonly endMs: number;
+  /** True while the daemon stops the services. */
+  readonly isStopping: boolean;
+}
+
+export interface GuardOrder {
+  /** When the engine decided this. */
+  readonly atMs: number;
+  /** The daemon counts as absent if no further order follows within this time. */
+  readonly quietMs: number;
+  readonly mayReset: boolean;
+  readonly terms: readonly Term[];
+  /** The services that need no deadline any more. `others`: all that `terms` does not name. */
+  readonly released: readonly ServiceName[] | 'others';
+}
+
+/** How to end each resource of a service that is not known to have stopped, by resource id. */
+export type Grips = Readonly<Record<string, Grip>>;
+
+export const newsKinds = ['stopping', 'stopped', 'ended', 'unplugged', 'reset', 'left'] as const;
+
+/** What the guard has done with a service. */
+export interface GuardNews {
+  readonly service: ServiceName;
+  /**
+   * - `stopping`, `stopped`: it runs the ordinary stop, or that has succeeded.
+   * - `ended`: at the deadline it has removed and killed everything.
+   * - `unplugged`: it has removed the addresses of a service of class `address`.
+   * - `reset`: something was left, so it resets the node.
+   * - `left`: something was left, and it can not reset the node.
+   */
+  readonly kind: (typeof newsKinds)[number];
+  /** For `reset` and `left`: what was left. */
+  readonly remains: readonly string[];
+  /** How long after its due time the guard began to act. */
+  readonly lateMs: number;
+}
+
+/** A deadline that a new daemon finds. */
+export interface FoundHold {
+  readonly service: ServiceName;
+  readonly endMs: number;
+  /** True if the guard has begun to stop or end the service. */
+  readonly isDoomed: boolean;
+}
+
+/** What the daemon tells the engine about the guard. */
+export type GuardReport =
+  /** A guard answers. `resetFault` says why this daemon could not reset its machine. */
+  | {
+      readonly kind: 'holding';
+      readonly pid: number;
+      readonly resetFault: string | null;
+      readonly found: readonly FoundHold[];
+    }
+  | {readonly kind: 'failed'; readonly detail: string}
+  /** The resources of a running service that the guard could not end. */
+  | {readonly kind: 'grips'; readonly service: ServiceName; readonly loose: readonly string[]}
+  /** `date` is set if it happened while no daemon listened. */
+  | {readonly kind: 'news'; readonly news: GuardNews; readonly date?: string};

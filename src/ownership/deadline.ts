@@ -1,0 +1,70 @@
+/** The times that the guard enforces: no other node starts the service before they have passed. */
+
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {Engine} from '../engine/state/state.ts';
+import {isAlive} from '../engine/state/peer.ts';
+import type {Rights} from './rights.ts';
+
+export interface BothRights {
+  readonly presumed: Rights;
+  readonly proven: Rights;
+}
+
+/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
+const precedenceMs = 100;
+/** The addresses of class `address` go this long before another node may add them. */
+const addressLeadMs = 150;
+
+/**
+ * When the guard runs the stop of a leased service, and when it ends the service. `lastMs` is the
+ * deadline that it holds now, or Infinity.
+ *
+ * Only a right that was really obtained moves the deadline later: a daemon that starts again and
+ * again must not keep a service alive. If a right vanishes at once, time for a stop is left.
+ */
+export function deadlineOf(
+  {nowMs}: Engine,
+  service: ServiceRuntime,
+  {rights: {presumed, proven}, lastMs}: {readonly rights: BothRights; readonly lastMs: number},
+): {readonly stopMs: number; readonly endMs: number} {
+  const reserveMs = presumed.reserveMs(service);
+  const provenMs = proven.endsMs(service);
+  const isNew = lastMs === Infinity && service.state === 'STARTING';
+  const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
+  const endMs = Math.max(provenMs, Math.min(lastMs, graceMs));
+  // A new daemon gets half of the time for the stop to obtain a right of its own.
+  if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
+  const stopMs = Math.max(proven.stopBeginsMs(service) + precedenceMs, endMs - reserveMs);
+  return {stopMs: Math.min(stopMs, endMs), endMs};
+}
+
+/**
+ * When the addresses of a service of class `address` go if the daemon falls silent now. Null if no
+ * other node is there to take them.
+ */
+export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number | null {
+  const {links, disks} = engine.config;
+  const isThere = config.nodes.some((node) => {
+    const peer = engine.peers.get(node);
+    const isWilling = peer !== undefined && !peer.frozen && !peer.drained && !peer.leaving;
+    return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
+  });
+  if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
+  const silencesMs = [
+    ...links.map(({deadMs}) => deadMs),
+    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
+  ];
+  return engine.nowMs + Math.max(...silencesMs) - addressLeadMs;
+}
+
+/**
+ * True if a majority of the shared disks carries what our heartbeats have said since `sinceMs`. A
+ * node must read one of them before it takes over. The first write may have waited with older data.
+ */
+export function isWritten({config, media}: Engine, sinceMs: number): boolean {
+  const written = config.disks.filter(({id, renewMs}) => {
+    const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
+    return writeMs >= sinceMs + renewMs / 2;
+  });
+  return written.length * 2 > config.disks.length;
+}

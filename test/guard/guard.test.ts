@@ -1,0 +1,185 @@
+/** The guard's own rules, with a clock and resources in memory. */
+
+import {describe, expect, it} from 'vitest';
+import {Guard} from '../../src/guard/guard.ts';
+import type {Grips, GuardOrder, Term} from '../../src/guard/types.ts';
+import {checkMs} from '../../src/kernel/ending.ts';
+import {noGrip, type Grip} from '../../src/kernel/grip.ts';
+import {serviceName} from '../../src/kernel/ids.ts';
+
+const web = serviceName('web');
+const address: Grip = {addresses: [{address: '192.0.2.1'}], isWhole: true};
+const program: Grip = {processes: [{group: '/web'}], isWhole: true};
+
+function rig(grips: Grips | null = {'app#1': program, 'ip#1': address}) {
+  const done: string[] = [];
+  const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false};
+  const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
+  const guard = new Guard({
+    stop: () => world.canStop,
+    release: () => note('release'),
+    strike({addresses = [], processes = []}) {
+      if (addresses.length > 0) note('remove');
+      if (processes.length > 0) note('kill');
+      return () => (world.survives && processes.length > 0 ? 'alive' : null);
+    },
+    reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
+    tell: ({kind}) => note(kind),
+  });
+  if (grips !== null) guard.grip(web, grips);
+  const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
+  const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
+    const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};
+    const whole: Term = {services: [web], scope: 'service', isStopping: false, ...times, ...term};
+    const terms = term === null ? [] : [whole];
+    const usual = {atMs: world.nowMs, quietMs: 2_000, mayReset: true, released: 'others'} as const;
+    guard.order({...usual, terms, ...rest});
+    tick();
+  };
+  const runTo = (ms: number): void => {
+    while (world.dueMs <= ms) {
+      world.nowMs = world.dueMs;
+      tick();
+    }
+    world.nowMs = ms;
+  };
+  return {guard, world, done, order, runTo, tick};
+}
+
+describe('the guard', () => {
+  it('does nothing while the deadline moves', () => {
+    const {done, order, runTo} = rig();
+    for (let ms = 0; ms < 60_000; ms += 3_900) {
+      runTo(ms);
+      order({});
+    }
+    expect(done).toEqual([]);
+  });
+
+  it('runs the stop, and ends nothing if that succeeds', () => {
+    const {guard, done, order, runTo} = rig();
+    order({});
+    runTo(5_000);
+    guard.stopEnded(web, true);
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '5000 stopped']);
+    expect(guard.isIdle).toBe(true);
+  });
+
+  it('removes the addresses and then kills, if the stop fails', () => {
+    const {guard, done, order, runTo} = rig();
+    order({});
+    runTo(5_000);
+    guard.stopEnded(web, false);
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '8000 remove', '8000 kill', '8000 ended']);
+  });
+
+  it('leaves the stop to a daemon that does it, until that daemon falls silent', () => {
+    const {done, order, runTo} = rig();
+    order({});
+    runTo(3_900);
+    order({stopMs: 4_000, endMs: 8_000, isStopping: true});
+    runTo(7_000);
+    expect(done).toEqual(['5900 stopping']);
+  });
+
+  it('does not begin a stop for which the daemon has come back in time', () => {
+    const {world, done, order, runTo, tick} = rig();
+    world.canStop = false;
+    order({});
+    runTo(4_300);
+    order({});
+    world.canStop = true;
+    tick();
+    runTo(8_200);
+    expect(done).toEqual([]);
+  });
+
+  it.each([
+    ['a process survives', {'app#1': program}, 'app#1'],
+    ['it can not hold a resource', {'fs#1': noGrip}, 'fs#1'],
+  ])('resets the node if %s', (_, grips, left) => {
+    const {world, done, order, runTo} = rig(grips);
+    world.survives = true;
+    order({});
+    runTo(20_000);
+    expect(done.at(-1)).toBe(`${8_000 + checkMs} reset ${left}`);
+  });
+
+  it('takes a service that nobody has described for one that it can not hold', () => {
+    const {done, order, runTo} = rig(null);
+    order({}, {mayReset: false});
+    runTo(20_000);
+    expect(done.at(-1)).toBe(`${8_000 + checkMs} left`);
+  });
+
+  it('needs no reset for a resource whose stop is confirmed during the check', () => {
+    const {guard, done, order, runTo} = rig({'fs#1': noGrip, 'app#1': program});
+    order({});
+    runTo(8_100);
+    guard.stepDone(web, 'fs#1');
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '8000 kill', '8110 ended']);
+  });
+
+  it('needs no reset for a service that the daemon releases during the check', () => {
+    const {done, order, runTo} = rig({'fs#1': noGrip});
+    order({});
+    runTo(8_100);
+    order(null);
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '8100 release']);
+  });
+
+  it('ends the service after a pause of the machine, although the daemon has a new lease', () => {
+    const {world, done, order} = rig();
+    order({});
+    world.nowMs = 30_000;
+    order({});
+    expect(done).toEqual(['30000 remove', '30000 kill', '30000 ended']);
+  });
+
+  it('ends nothing after its own pause if the daemon has renewed in time', () => {
+    const {guard, world, done, order, tick} = rig();
+    order({});
+    world.nowMs = 9_000;
+    const term = {services: [web], scope: 'service', isStopping: false} as const;
+    const terms = [{...term, stopMs: 11_000, endMs: 15_000}];
+    guard.order({atMs: 7_000, quietMs: 2_000, mayReset: true, released: [], terms});
+    tick();
+    expect(done).toEqual([]);
+  });
+
+  it('acts once on a deadline, and holds the next one', () => {
+    const {guard, done, order, runTo} = rig();
+    order({});
+    runTo(9_000);
+    order({stopMs: 4_000, endMs: 8_000});
+    expect(done.filter((one) => one.endsWith('ended'))).toHaveLength(1);
+    order({});
+    expect(guard.found()).toEqual([{service: web, endMs: 17_000, isDoomed: false}]);
+  });
+});
+
+describe('the guard of a service of class address', () => {
+  const term = {scope: 'addresses', stopMs: 1_000, endMs: 1_000} as const;
+
+  it('only removes the addresses', () => {
+    const {done, order, runTo} = rig({'ip#1': address, 'app#1': program, 'fs#1': noGrip});
+    order(term);
+    runTo(20_000);
+    expect(done).toEqual(['1000 remove', '1000 unplugged']);
+  });
+
+  it('lets a daemon that was stalled with it keep them', () => {
+    const {world, done, order, runTo, tick} = rig();
+    order(term);
+    world.nowMs = 3_000;
+    tick();
+    runTo(3_200);
+    order({...term, endMs: 4_200});
+    runTo(4_000);
+    expect(done).toEqual([]);
+  });
+});
