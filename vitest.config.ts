@@ -45,6 +45,7 @@ class SlowFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     ...pinned,
+    globalSetup: 'test/suite/own-cgroup.ts',
     sequence: {sequencer: SlowFirst},
     projects: [
       project('pure', {

@@ -36,8 +36,8 @@ const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
   'app.systemd': 'measured',
 };
 
-export function reachOf({type}: ResourceConfig): Reach {
-  return reaches[type] ?? 'never';
+export function reachOf({type, leftovers}: ResourceConfig): Reach {
+  return leftovers === 'keep' ? 'never' : (reaches[type] ?? 'never');
 }
 
 /**

@@ -5,6 +5,7 @@ import {slotBlockMax, slotBlocksMax} from './limits.ts';
 import {dayMs, hourMs, minuteMs, secondMs} from './spans.ts';
 import {placementPolicies} from './placement.ts';
 import {quorumPolicies} from './quorum.ts';
+import {leftoverKeys} from './resources/leftovers.ts';
 import {clusterTrackKeys, trackKeys} from './track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 
@@ -98,6 +99,7 @@ export const serviceOverrideKeys = {
   restarts: {type: 'integer', min: 0, max: 100, fallback: '1'},
   ...retryKeys,
   ...trackKeys,
+  ...leftoverKeys,
 } as const satisfies KeyTable;
 
 /** `[DEFAULT]` of a service file. */

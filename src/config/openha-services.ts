@@ -20,6 +20,7 @@ import type {ServiceLine} from './openha-lines.ts';
 import {readSection, type Section} from './section.ts';
 import type {IniSection} from './ini.ts';
 import {baseDefaults} from './resources/base.ts';
+import {readLeftovers} from './resources/leftovers.ts';
 import type {ScriptResource} from './resources/script.ts';
 import {readRetries} from './start-retries.ts';
 import {readTrack, type TrackDefaults} from './track.ts';
@@ -74,6 +75,7 @@ function scriptResource(
 ): ScriptResource {
   return {
     ...baseDefaults,
+    ...readLeftovers(values),
     rid: resourceId('script'),
     type: 'script',
     script: line.script,

@@ -1,29 +1,36 @@
 /**
  * The driver for a program that stays in the foreground.
  *
- * The program keeps running when the daemon exits. The restarted daemon finds the program's
- * processes by the environment variables that they were started with, or by their session id if the
- * program has overwritten its environment.
+ * The program keeps running when the daemon exits. The restarted daemon finds its main process by a
+ * record, and the others by their cgroup. Without a cgroup it finds them by the environment
+ * variables that they were started with, or by their session id.
  *
- * The resource is down if the program has no process. Otherwise it is up, unless the check command
- * reports a problem.
+ * The resource is up while its main process runs, unless the check command reports a problem. It is
+ * down if the program has no process. With only other processes left, it has failed.
  */
 
+import {writeFile} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {SimpleAppResource} from '../config/resources/app-simple.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
+import {leftoverGraceMs} from '../kernel/ending.ts';
+import type {Grip, Leader, ProcessSet} from '../kernel/grip.ts';
+import {ok, type Result} from '../kernel/result.ts';
 import {commandLine} from '../kernel/shell-word.ts';
 import {call, environmentOf, withRest, type DriverHost} from './call.ts';
-import {BootFolder} from './host/boot-folder.ts';
+import {endProcesses, processesText} from './end-processes.ts';
+import {BootFolder, faultOf} from './host/boot-folder.ts';
+import {familyOf, findProcesses, firstOf, leaderOf} from './host/find-processes.ts';
 import {fixedPath} from './host/fixed-path.ts';
 import {inTime} from './host/in-time.ts';
 import {LeaderRecords} from './host/leader-records.ts';
-import {firstOf, leaderOf, ownProcesses, signalOwn, type OwnProcess} from './host/own-processes.ts';
+import {isSame} from './host/process-facts.ts';
 import {recentChecks} from './host/recent-checks.ts';
 import {startProgram, type Program} from './host/start-program.ts';
 import {outcomeOf} from './outcome.ts';
 import {wordsBefore} from './host/run-as.ts';
+import {keyOf, marksOf} from './resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, verdictByCodes, verdictOf} from './verdict.ts';
 
@@ -34,18 +41,10 @@ interface Order {
   readonly leaders: LeaderRecords;
 }
 
-function keyOf({resource, context}: Order): string {
-  return `${context.service.name}/${resource.rid}`;
-}
-
 /** The start counts as failed if the program exits within this many ms of its launch. */
 const earlyMs = 200;
 /** Timeout for saving the program's pid to disk, ms. */
 const entryMsMax = 5_000;
-/** Pause between two checks of the processes that are being ended, ms. */
-const pollMs = 50;
-/** The fraction of the stop's time limit after which SIGKILL is sent. */
-const killShare = 3 / 4;
 
 export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResource> {
   const {HA_STATE: state, HA_RUN: run = '/run/ha'} = host.environment ?? {};
@@ -58,55 +57,79 @@ export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResourc
       return [stop === null ? `signal TERM (${kill})` : commandLine(stop)];
     },
     probe: (resource, context) => probe({host, resource, context, leaders}),
+    grip: (resource, context) => grip({host, resource, context, leaders}),
     start: (resource, context) => begin({host, resource, context, leaders}),
     stop: (resource, context) => finish({host, resource, context, leaders}),
   };
 }
 
 /**
- * The environment variables that identify the program's processes. They include `HA_ACTION=start`,
- * so that the processes of the check and stop commands do not match.
+ * Where the program's processes are. The cgroup is enough if the main process and its children are
+ * in it. They are not if release 0.2 has started them, or if su(1) has moved one to a session.
  */
-function marksOf({host, resource, context}: Order): readonly string[] {
-  return [
-    `HA_SERVICE=${context.service.name}`,
-    `HA_RESOURCE=${resource.rid}`,
-    `HA_NODE=${host.node}`,
-    'HA_ACTION=start',
-  ];
+async function setsOf(order: Order, leader: Leader | null): Promise<readonly ProcessSet[]> {
+  const {groups} = order.host;
+  const marked = {marks: marksOf(order.host, order, 'start'), leader};
+  if (groups === undefined) return [marked];
+  const family = leader === null ? [] : await familyOf(leader.pid);
+  const members = new Set(groups.pidsOf(order));
+  const isInside = family.length > 0 && family.every((pid) => members.has(pid));
+  return [...groups.setsOf(order, ['main']), ...(isInside ? [] : [marked])];
 }
 
-async function processesOf(order: Order): ReturnType<typeof ownProcesses> {
-  const {leaders} = order;
+async function stillRunning(leader: Leader): Promise<Leader | null> {
+  const now = await leaderOf(leader.pid);
+  return now !== null && isSame(now, leader) ? now : null;
+}
+
+async function grip(order: Order): Promise<Grip> {
+  const known = await order.leaders.read(keyOf(order));
+  const own = await setsOf(order, known.ok ? known.value : null);
+  const commands = order.host.groups?.setsOf(order, ['trigger', 'stop']) ?? [];
+  return {processes: [...own, ...commands], isWhole: known.ok};
+}
+
+/** Returns the pid of the main process, or without one the state of the resource. */
+async function findMain(order: Order): Promise<Result<number | ProbeOutcome, string>> {
+  const {leaders, resource} = order;
   const known = await leaders.read(keyOf(order));
   if (!known.ok) return known;
   const leader = known.value;
-  const found = await ownProcesses({marks: marksOf(order), leader});
-  if (!found.ok || leader === null) return found;
-  // No process of the program is left. The record is removed, because another process may soon get
-  // the same pid.
-  if (found.value.length === 0) await leaders.forget(keyOf(order), leader);
-  else if (found.value.some(({pid}) => pid === leader.pid)) {
-    const now = await leaderOf(leader.pid);
+  const now = leader === null ? null : await stillRunning(leader);
+  if (now !== null) {
     // The process may have started as a wrapper such as `sh` or `setpriv`, and then called exec.
     // Update the record with the executable that it runs now.
-    if (now !== null && now.exe !== leader.exe) await leaders.keep(keyOf(order), now);
+    if (now.exe !== leader?.exe) await leaders.keep(keyOf(order), now);
+    return ok(now.pid);
   }
-  return found;
+  const found = await findProcesses(await setsOf(order, leader));
+  if (!found.ok) return found;
+  if (found.value.length === 0) {
+    // The record is removed, because another process may soon get the same pid.
+    if (leader !== null) await leaders.forget(keyOf(order), leader);
+    return ok(answer('down', `${resource.start[0]}: not running`));
+  }
+  // If the record is lost, the main process is the oldest, provided that it leads its session.
+  const [oldest] = firstOf(found.value).toSorted((one, other) => one.started - other.started);
+  if (leader === null && oldest !== undefined && oldest.session === oldest.pid) {
+    return ok(oldest.pid);
+  }
+  const detail = `${resource.start[0]} has ended, and has left ${processesText(found.value)}`;
+  return ok({...answer('unknown', detail, 'degraded'), broken: true});
 }
 
 async function probe(order: Order): Promise<ProbeOutcome> {
   const sinceMs = performance.now();
-  const found = await processesOf(order);
-  if (!found.ok) return answer('unknown', found.error, 'unreadable');
-  const [first] = firstOf(found.value);
-  if (first === undefined) return answer('down', `${order.resource.start[0]}: not running`);
+  const main = await findMain(order);
+  if (!main.ok) return answer('unknown', main.error, 'unreadable');
+  const pid = main.value;
+  if (typeof pid !== 'number') return pid;
   const {check} = order.resource;
-  if (check === null) return answer('up', `process ${first.pid}`);
+  if (check === null) return answer('up', `process ${pid}`);
   const {retcodes, runAs} = order.resource;
   const stored = await storedVariables(order.resource, withRest(order.context, sinceMs));
   if (stored.fault !== null) {
-    const detail = `process ${first.pid} runs, but the check command was skipped: ${stored.fault}`;
+    const detail = `process ${pid} runs, but the check command was skipped: ${stored.fault}`;
     return {...answer('up', detail), impaired: true};
   }
   const before = await wordsBefore(runAs, withRest(order.context, sinceMs));
@@ -121,7 +144,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
       : verdictByCodes({...asked, codes: retcodes});
   if (said.state !== 'down') return said;
   // A process is still running, so report `unknown`, never `down`, whatever the check command says.
-  return {...answer('unknown', `process ${first.pid} runs, but ${said.detail}`), broken: true};
+  return {...answer('unknown', `process ${pid} runs, but ${said.detail}`), broken: true};
 }
 
 async function begin(order: Order): Promise<StepOutcome> {
@@ -142,12 +165,16 @@ async function begin(order: Order): Promise<StepOutcome> {
   const line = commandLine(resource.start);
   const as = resource.runAs.user === null ? '' : ` as user ${resource.runAs.user}`;
   context.log(`exec ${line}${as}`);
-  const started = await startProgram({
-    argv: [...before.value, checked.path, ...rest],
-    environment: environmentFor(order, stored),
-    outputFile: '/dev/null',
-    admit: (pid) => enter(order, pid),
-  });
+  const launch = (group: string | null): ReturnType<typeof startProgram> =>
+    startProgram({
+      argv: [...before.value, checked.path, ...rest],
+      environment: environmentFor(order, stored),
+      outputFile: '/dev/null',
+      admit: async (pid) =>
+        (await Promise.all([enter(order, pid), moveInto(group, pid, order)]))[0],
+    });
+  const started = await (order.host.groups?.within({...order, role: 'main'}, launch) ??
+    launch(null));
   if (!started.ok) return refuse(started.error.message);
   const ended = await endWithin(started.value, earlyMs);
   if (ended !== null) {
@@ -167,7 +194,7 @@ async function begin(order: Order): Promise<StepOutcome> {
 async function enter(order: Order, pid: number): Promise<string | null> {
   const leader = await leaderOf(pid);
   if (leader === null) {
-    const found = await ownProcesses({marks: marksOf(order), leader});
+    const found = await findProcesses([{marks: marksOf(order.host, order, 'start'), leader}]);
     return found.ok ? 'the new process exited before it could run the program' : found.error;
   }
   const name = keyOf(order);
@@ -179,6 +206,13 @@ async function enter(order: Order, pid: number): Promise<string | null> {
   return fault === null
     ? null
     : `the program was not started, because its pid can not be recorded: ${fault}`;
+}
+
+async function moveInto(group: string | null, pid: number, {context}: Order): Promise<void> {
+  if (group === null) return;
+  await writeFile(`${group}/cgroup.procs`, `${pid}`).catch((error: unknown) =>
+    context.log(`the program runs without a cgroup: ${faultOf(group, error)}`),
+  );
 }
 
 function environmentFor(order: Order, stored: StoredVariables): Readonly<Record<string, string>> {
@@ -206,7 +240,8 @@ async function finish(order: Order): Promise<StepOutcome> {
   const sinceMs = performance.now();
   const {resource, context} = order;
   const command = resource.stop;
-  if (command === null) return endAll(order, sinceMs);
+  const endAll = await prepareEnd(order, sinceMs);
+  if (command === null) return endAll();
   const {deadlineMs} = context;
   // Fall back to signals if the stop command can not be run. For example, the lookup of its user
   // account may fail while the network is down.
@@ -214,7 +249,7 @@ async function finish(order: Order): Promise<StepOutcome> {
     context.log(
       `the stop command ${command[0]} can not be run, so ha sends SIGTERM instead: ${fault}`,
     );
-    return endAll(order, sinceMs);
+    return endAll();
   };
   const before = await wordsBefore(resource.runAs, {...context, deadlineMs: deadlineMs / 2});
   if (!before.ok) return endWithout(before.error);
@@ -227,56 +262,31 @@ async function finish(order: Order): Promise<StepOutcome> {
   // setpriv(1). The wrapper failed before it could run the command, so fall back to SIGTERM.
   if (!result.began && result.code !== null) return endWithout(result.fault);
   const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
-  return outcome.kind === 'done' ? {...(await endAll(order, sinceMs))} : outcome;
+  if (outcome.kind === 'done') return endAll();
+  // A stop command usually fails if the main process has died. What that has left must still end.
+  const main = outcome.lingering === true ? null : await findMain(order);
+  return main?.ok === true && typeof main.value !== 'number' ? endAll() : outcome;
 }
 
 /**
- * Sends SIGTERM. After three quarters of the time limit, sends SIGKILL to all remaining processes.
+ * Notes where the program's processes are before the stop, and returns the function that ends them.
+ * A program that runs may take most of the time limit after SIGTERM. What a dead one has left may
+ * not hold up its restart so long.
  */
-async function endAll(order: Order, sinceMs: number): Promise<StepOutcome> {
-  const {resource, context} = order;
-  const told = new Set<number>();
-  let isKilling = false;
-  for (;;) {
-    const found = await processesOf(order);
-    const durationMs = performance.now() - sinceMs;
-    if (!found.ok) return {kind: 'unknown', code: 'unreadable', detail: found.error, durationMs};
-    if (found.value.length === 0) {
-      return {kind: 'done', detail: textOf(told, isKilling), durationMs};
-    }
-    if (durationMs >= context.deadlineMs || context.signal.aborted) {
-      const left = found.value.map(({pid}) => pid).join(', ');
-      const within = formatDuration(context.deadlineMs);
-      return {
-        kind: 'failed',
-        code: 'timed-out',
-        detail: `process ${left} did not end within ${within}`,
-        durationMs,
-      };
-    }
-    isKilling = durationMs >= context.deadlineMs * killShare;
-    const targets = isKilling || resource.kill === 'tree' ? found.value : firstOf(found.value);
-    await tell({targets, told, signal: isKilling ? 'SIGKILL' : 'SIGTERM'});
-    await sleep(pollMs);
-  }
-}
-
-/** Sends SIGTERM only once to each process, but SIGKILL repeatedly. */
-async function tell(order: {
-  readonly targets: readonly OwnProcess[];
-  readonly told: Set<number>;
-  readonly signal: 'SIGTERM' | 'SIGKILL';
-}): Promise<void> {
-  const {targets, told, signal} = order;
-  for (const one of targets) {
-    if (signal === 'SIGTERM' && told.has(one.pid)) continue;
-    told.add(one.pid);
-    await signalOwn(one, signal);
-  }
-}
-
-function textOf(told: ReadonlySet<number>, isKilled: boolean): string {
-  if (told.size === 0) return "all of the program's processes have already exited";
-  const how = isKilled ? 'killed' : 'ended';
-  return `process ${[...told].join(', ')} ${how}`;
+async function prepareEnd(order: Order, sinceMs: number): Promise<() => Promise<StepOutcome>> {
+  const {resource, context, leaders} = order;
+  const known = await leaders.read(keyOf(order));
+  const leader = known.ok ? known.value : null;
+  const hasDied = leader !== null && (await stillRunning(leader)) === null;
+  const sets = await setsOf(order, leader);
+  return async () => {
+    const how = hasDied
+      ? ({graceMs: leftoverGraceMs, kill: 'tree'} as const)
+      : {graceMs: Infinity, kill: resource.kill};
+    const outcome = known.ok
+      ? await endProcesses({sets, context: withRest(context, sinceMs), ...how})
+      : ({kind: 'unknown', code: 'unreadable', detail: known.error} as const);
+    if (outcome.kind === 'done' && leader !== null) await leaders.forget(keyOf(order), leader);
+    return {...outcome, durationMs: performance.now() - sinceMs};
+  };
 }

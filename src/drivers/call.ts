@@ -15,10 +15,12 @@ import type {StartChild} from './host/child.ts';
 import type {Platform} from './ip/commands.ts';
 import {markName} from './host/action-records.ts';
 import type {ActionRecord, ActionRecords} from './host/action-records.ts';
+import {lostInShell} from './host/enter-group.ts';
 import {lastLine, printable} from './host/output.ts';
 import {recentChecks} from './host/recent-checks.ts';
 import {run, type RunResult} from './host/run.ts';
 import {launchFault} from './host/run-as.ts';
+import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -57,6 +59,8 @@ export interface DriverHost {
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */
   readonly actions?: Pick<ActionRecords, 'begin'>;
+  /** The cgroups of the resources. The registry sets this. If absent, no cgroup is made. */
+  readonly groups?: ResourceGroups;
 }
 
 export interface Call {
@@ -164,7 +168,7 @@ async function callHere(order: Call): Promise<RunResult> {
   const result =
     record === 'refused'
       ? unwritten(program, performance.now() - sinceMs)
-      : await runEntered(withRestOf(order, sinceMs), record);
+      : await withGroup(order, (group) => runEntered(withRestOf(order, sinceMs), record, group));
   if (isLogged) logResult(order, withoutHidden(order, result));
   return result;
 }
@@ -185,7 +189,33 @@ async function enter(order: Call): Promise<ActionRecord | 'refused' | null> {
   return record ?? (action === 'stop' ? null : 'refused');
 }
 
-async function runEntered(order: Call, record: ActionRecord | null): Promise<RunResult> {
+function withGroup(
+  order: Call,
+  work: (group: string | null) => Promise<RunResult>,
+): Promise<RunResult> {
+  const {groups} = order.host;
+  const role = roleOf(order);
+  if (groups === undefined || role === null) return work(null);
+  const lost = lostInShell(order.environment ?? {});
+  const obstacle =
+    lost === null ? null : `the shell that enters it would drop the variable ${lost}`;
+  return groups.within({...order, role, obstacle}, work);
+}
+
+/** Which cgroup of its resource the command runs in. Only a trigger has a `name`. */
+function roleOf({resource, context, action, name}: Call): Role | null {
+  if (action === 'status') return null;
+  const config = context.service.resources.find(({rid}) => rid === resource.rid);
+  if (config === undefined || !isTracked(config)) return null;
+  if (action === 'stop') return 'stop';
+  return name === undefined ? 'main' : 'trigger';
+}
+
+async function runEntered(
+  order: Call,
+  record: ActionRecord | null,
+  group: string | null,
+): Promise<RunResult> {
   const mark = record === null ? {} : {[markName]: record.mark};
   const [program = '', ...words] = order.argv;
   const result = await run({
@@ -197,6 +227,7 @@ async function runEntered(order: Call, record: ActionRecord | null): Promise<Run
       record?.spawned(pid);
       order.onSpawn?.(pid);
     },
+    ...(group !== null && {group}),
     ...pick(order, ['before', 'input', 'outputBytesMax', 'startChild']),
   });
   // If the process could not be ended, its record is kept, so that the next daemon finds it.

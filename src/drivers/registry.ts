@@ -30,6 +30,7 @@ import {createContainerAddressDriver} from './ip/container-address.ts';
 import {createIpDriver} from './ip/ip.ts';
 import {createOcfDriver} from './ocf.ts';
 import {createRcDriver} from './rc.ts';
+import {ResourceGroups} from './resource-groups.ts';
 import {createScriptDriver} from './script.ts';
 import {createScsiReservationDriver} from './scsi-reservation.ts';
 import {createIscsiShareDriver} from './share/iscsi.ts';
@@ -49,6 +50,7 @@ import {createSubvolumeOriginDriver} from './sync/btrfs/origin.ts';
 import {createOriginDriver} from './sync/zfs/origin.ts';
 import {createSymsrdfsDriver} from './sync/symsrdfs.ts';
 import {createZfsCopyDriver} from './sync/zfs/zfs.ts';
+import {TrackedDrivers} from './tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './triggers.ts';
 import {createZpoolDriver} from './zfs/zpool.ts';
 
@@ -102,6 +104,13 @@ const createCopiers = (host: DriverHost) => ({
 
 /** The drivers of one node. */
 export function createRegistry(host: DriverHost): DriverRegistry {
+  const groups = ResourceGroups.of(host);
+  return groups === null
+    ? registryOf(host, null)
+    : registryOf({...host, groups}, new TrackedDrivers(host, groups));
+}
+
+function registryOf(host: DriverHost, tracked: TrackedDrivers | null): DriverRegistry {
   const task = createTaskDriver(host);
   const arrays = createArrayPool({find: host.findArray ?? (() => null)});
   const groups = createHp3parDriver({pool: arrays});
@@ -152,7 +161,7 @@ export function createRegistry(host: DriverHost): DriverRegistry {
   const driverFor = (resource: ResourceConfig): Driver => {
     const driver = withTriggers(host, formers.watch(ownDriver(resource), resource), resource);
     const whole = resource.encap ? insideContainer(driver, ownDriver) : driver;
-    return guardedDriver(withTags(whole, resource), resource);
+    return guardedDriver(withTags(tracked?.track(whole, resource) ?? whole, resource), resource);
   };
   const copierOf = (resource: DataCopyResource): Copier => copiers[resource.type];
   const between: Between = (order, work) => actBetween({host, ...order}, work);

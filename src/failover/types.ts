@@ -316,4 +316,9 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
   grip?(resource: Config, context: DriverContext): Promise<Grip>;
   start(resource: Config, context: DriverContext): Promise<StepOutcome>;
   stop(resource: Config, context: DriverContext): Promise<StepOutcome>;
+  /**
+   * Ends the processes that the resource still has after its stop: SIGTERM, and SIGKILL after
+   * `graceMs`. The code is `nothing-to-do` if there were none.
+   */
+  clear?(resource: Config, context: DriverContext, graceMs: number): Promise<StepOutcome>;
 }

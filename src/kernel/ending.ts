@@ -13,6 +13,9 @@ const graceMsMax = 5_000;
  */
 export const unkillableMs = 1_000;
 
+/** The time between SIGTERM and SIGKILL for what a resource that is down has left behind, ms. */
+export const leftoverGraceMs = 10_000;
+
 /**
  * The time between SIGTERM and SIGKILL: a quarter of the action's timeout, limited to the range
  * from 200 ms to 5 s.

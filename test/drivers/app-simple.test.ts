@@ -6,7 +6,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SimpleAppResource} from '../../src/config/resources/app-simple.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app-simple.ts';
-import {ownProcesses} from '../../src/drivers/host/own-processes.ts';
+import {findProcesses} from '../../src/drivers/host/find-processes.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
@@ -115,7 +115,7 @@ describe('a program that hides its environment', () => {
     const second = same.start(one, contextFor(one));
     const marks = [`HA_NODE=${node}`, 'HA_RESOURCE=app#1'];
     await until('the second process waits', async () => {
-      const found = await ownProcesses({marks, leader: null});
+      const found = await findProcesses([{marks, leader: null}]);
       return found.ok && found.value.length > 0;
     });
     const pipe = await open(`${folder.path}/pipe`, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -192,16 +192,28 @@ describe('a program in the foreground', () => {
     expect((await look(one)).state).toBe('down');
   });
 
-  test('whose children live on is not down', async () => {
-    const lines = `trap 'exit 0' TERM; sleep 1000 & ${ready}; wait`;
-    const one = resource([await folder.script('family', lines)]);
+  test('whose children live on has failed, and its stop ends them', async () => {
+    const lines = `sleep 1000 & echo $! >"\${0%/*}/child"; ${ready}; wait`;
+    const stop = [await folder.script('stop', 'exit 1')];
+    const one = resource([await folder.script('family', lines)], {stop});
     await startReady(one);
     const parent = pidOf((await look(one)).detail);
-    process.kill(parent, 'SIGTERM');
-    await expect.poll(async () => pidOf((await look(one)).detail)).not.toBe(parent);
-    expect((await look(one)).state).toBe('up');
+    process.kill(parent, 'SIGKILL');
+    await until('the main process has ended', async () => !(await isRunning(parent)));
+    const child = Number(await folder.read('child'));
+    const failed = {state: 'unknown', broken: true, detail: naming(String(child))};
+    expect(await look(one)).toMatchObject(failed);
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
+    expect(await isRunning(child)).toBe(false);
     expect((await look(one)).state).toBe('down');
+  });
+
+  test('stays up when it executes another program, also without a record', async () => {
+    const one = resource([await folder.script('again', `sleep 1000 & ${ready}; exec sleep 999`)]);
+    const {detail} = await driver().start(one, contextFor(one));
+    expect(await look(one)).toMatchObject({state: 'up', detail});
+    for (const place of Object.values(places())) await rm(place, {recursive: true});
+    expect(await look(one)).toMatchObject({state: 'up', detail});
   });
 
   test('with a check is broken where the check says no', async () => {

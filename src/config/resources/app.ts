@@ -14,6 +14,7 @@ import {baseDefaults, type ResourceBase} from './base.ts';
 import type {commonKeys} from './common-keys.ts';
 import {asDaemon, readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
 import {defineKind, type KindParts, type ReadOptions, type ResourceDraft} from './kind.ts';
+import {leftoverKeys, readLeftovers} from './leftovers.ts';
 import {readStored, readStoredLists, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
 import {isPath} from '../value.ts';
@@ -60,6 +61,7 @@ export const appKeys = {
   retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
   ...runAsKeys,
   ...storedKeys,
+  ...leftoverKeys,
 } as const satisfies KeyTable;
 
 const appParts: KindParts<AppResource, typeof appKeys> = {
@@ -98,7 +100,8 @@ export const checkOnlyKind = defineKind<AppResource, typeof appKeys>({
   read: (values, base, options) => appDraft(values, {...base, neutral: true}, options),
 });
 
-function appDraft(values: AppValues, base: ResourceBase, options: ReadOptions): AppDraft | null {
+function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions): AppDraft | null {
+  const base = {...shared, ...readLeftovers(values)};
   const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
   if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
     const message =

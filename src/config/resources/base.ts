@@ -41,6 +41,8 @@ export interface ResourceBase {
    * the new state. The wait is needed because some programs report success before they are ready.
    */
   readonly settleMs: number;
+  /** Present if the processes that the resource's stop leaves are to keep running. */
+  readonly leftovers?: 'keep';
   /** If an optional resource fails, the service does not fail. */
   readonly optional: boolean;
   /** A disabled resource is neither started nor stopped, and its state is shown as n/a. */

@@ -16,6 +16,7 @@ import {splitWords} from '../words.ts';
 import {encapsulation, readBase, type ResourceBase} from './base.ts';
 import {sharedKeys} from './common-keys.ts';
 import type {OpenSection, ReadOptions, ResourceKind} from './kind.ts';
+import {leftoverKeys, readLeftovers} from './leftovers.ts';
 import {valuesOn, type Values} from './values.ts';
 
 export interface OcfResource extends ResourceBase {
@@ -44,6 +45,7 @@ export const ocfKeys = {
   params: {type: 'text', fallback: 'the other keys', scoped: true, ownOnly: true},
   check_level: {type: 'integer', min: 0, max: 100, fallback: '0', scoped: true},
   unpromoted: {type: 'boolean', fallback: 'no'},
+  ...leftoverKeys,
 } as const satisfies KeyTable;
 
 const parameterKey = {type: 'text', fallback: '-', scoped: true, ownOnly: true} as const;
@@ -129,6 +131,7 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
     const resource: OcfResource = {
       ...readBase(resourceId(section.name), values, options),
       ...place,
+      ...readLeftovers(values),
       type: 'app.ocf',
       ...agent,
       parameters: together,

@@ -6,6 +6,7 @@
 import type {KeyTable} from '../key-spec.ts';
 import type {ResourceBase} from './base.ts';
 import {defineKind} from './kind.ts';
+import {leftoverKeys, readLeftovers} from './leftovers.ts';
 
 export interface RcResource extends ResourceBase {
   readonly type: 'app.rc';
@@ -15,6 +16,7 @@ export interface RcResource extends ResourceBase {
 
 export const rcKeys = {
   service: {type: 'name', fallback: '-', scoped: true},
+  ...leftoverKeys,
 } as const satisfies KeyTable;
 
 export const rcKind = defineKind<RcResource, typeof rcKeys>({
@@ -30,7 +32,7 @@ export const rcKind = defineKind<RcResource, typeof rcKeys>({
       report('HA_CONF_MISSING_KEY', values.place, message, 'Write service = nginx.');
       return null;
     }
-    const resource: RcResource = {...base, type: 'app.rc', service};
+    const resource: RcResource = {...base, ...readLeftovers(values), type: 'app.rc', service};
     return {resource, startOrder: null, stopOrder: null};
   },
   mayStandBy: () => true,

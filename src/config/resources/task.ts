@@ -10,6 +10,7 @@ import {dayMs} from '../spans.ts';
 import type {commonKeys, ResourceBase} from './base.ts';
 import {containerOf, runKeys, type ImageContainer} from './container-image.ts';
 import {defineKind, type HostNeeds} from './kind.ts';
+import {leftoverKeys, readLeftovers} from './leftovers.ts';
 import {readRunAs, runAsKeys, runAsPrograms} from './run-as.ts';
 import {readStored, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
@@ -71,6 +72,7 @@ const taskKeys = {
   // task such as a backup may need different settings.
   ...ownOnly(runAsKeys),
   ...storedKeys,
+  ...leftoverKeys,
 } as const satisfies KeyTable;
 
 const containerTaskKeys = {...runKeys, ...whenKeys} as const satisfies KeyTable;
@@ -96,6 +98,7 @@ export const taskKind = defineKind<TaskResource, typeof taskKeys>({
     if (runAs === null || stored === null) return null;
     const resource: TaskResource = {
       ...taskBase(values, base),
+      ...readLeftovers(values),
       type: 'task',
       command,
       runAs,

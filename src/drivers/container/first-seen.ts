@@ -6,7 +6,7 @@
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import {leaderOf, signalOwn} from '../host/own-processes.ts';
+import {leaderOf, signalOwn} from '../host/find-processes.ts';
 import type {Leader} from '../../kernel/grip.ts';
 
 /**

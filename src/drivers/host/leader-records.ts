@@ -6,6 +6,7 @@
 import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
+import {isSame} from './process-facts.ts';
 import type {Leader} from '../../kernel/grip.ts';
 
 export class LeaderRecords {
@@ -72,7 +73,8 @@ export class LeaderRecords {
    * name meanwhile.
    */
   async forget(name: string, leader: Leader): Promise<void> {
-    if (this.#known.get(name) !== leader) return;
+    const known = this.#known.get(name) ?? null;
+    if (known === null || !isSame(known, leader)) return;
     this.#known.set(name, null);
     await this.#inTurn(async () => {
       for (const folder of [this.#former, await this.#folder.path()]) {

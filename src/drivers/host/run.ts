@@ -9,6 +9,7 @@ import {outputBytesMax} from '../../kernel/limits.ts';
 
 import type {Child, StartChild} from './child.ts';
 import type {ProgramCheck} from './check-program.ts';
+import {execError, inGroup} from './enter-group.ts';
 import {listen, type Listened} from './listen.ts';
 import {fixedPath} from './fixed-path.ts';
 import {forkChild} from './fork-child.ts';
@@ -49,6 +50,8 @@ export interface RunOptions {
   readonly onSpawn?: (pid: number) => void;
   /** How to create a process. Default: the fastest way on this system. */
   readonly startChild?: StartChild;
+  /** The directory of the cgroup that the process enters before the program runs. */
+  readonly group?: string;
 }
 
 /** The result of a child process. */
@@ -253,12 +256,13 @@ async function startChild(path: string, options: RunOptions): Promise<Child> {
   const quick = input === undefined ? await spawnChildIfAny() : null;
   const start = options.startChild ?? quick ?? forkChild;
   if (start === forkChild) await spawnTurn();
-  return start({
+  const order = {
     path,
     args: options.argv.slice(1),
     environment: {PATH: fixedPath, LANG: 'C', LC_ALL: 'C', ...options.environment},
     ...(input === undefined ? {} : {input}),
-  });
+  };
+  return start(options.group === undefined ? order : inGroup(options.group, order));
 }
 
 async function supervise(
@@ -296,6 +300,10 @@ async function supervise(
   }
   const [stdout, stderr] = outputs.map((output) => output.keeper.text());
   const {code, signal} = child.exit() ?? {code: null, signal: null};
+  const unexecuted = options.group === undefined ? null : execError(code, stderr ?? '');
+  if (unexecuted !== null) {
+    return {kind: 'spawn-failed', fault: faultOf(options.argv, {code: unexecuted})};
+  }
   return {
     kind: ending === 'exit' ? (code === null ? 'signalled' : 'exited') : ending,
     code,

@@ -72,6 +72,7 @@ function asWork(driver: Driver): WorkDriver {
     stop: (resource, context) => awaited(driver.stop(resource, context)),
     obstacle: (resource, context) =>
       awaited(driver.obstacle?.(resource, context) ?? Promise.resolve(null)),
+    ...(driver.clear && {clear: (...order) => awaited(driver.clear!(...order))}),
   };
 }
 

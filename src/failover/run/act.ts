@@ -6,7 +6,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
-import {actionMsMax} from '../../kernel/ending.ts';
+import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../kernel/ending.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../kernel/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
@@ -25,6 +25,7 @@ export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prep
   start(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   stop(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   obstacle(resource: ResourceConfig, context: ObstacleContext): Work<string | null>;
+  clear?(resource: ResourceConfig, context: DriverContext, graceMs: number): Work<StepOutcome>;
 }
 
 /** Everything that an action on one resource needs. */
@@ -105,6 +106,8 @@ export function* startOnce(
  * exit code is. For example, `killall` fails if there is nothing to kill. If the resource can not
  * be probed, the exit code counts. A stop that timed out is not confirmed by a probe that said down
  * all along: the program may hang, and answer neither.
+ *
+ * What the resource still runs after that is ended, unless its stop has failed and it is not down.
  */
 export function* stopOnce(
   actor: Actor,
@@ -112,13 +115,48 @@ export function* stopOnce(
   signal: AbortSignal,
 ): Work<StepOutcome> {
   const begunMs = actor.runtime.nowMs();
-  const acted = yield* callDriver(actor, 'stop', {deadlineMs: limits.deadlineMs, signal});
-  const seen = yield* lookUntil(actor, {
-    wanted: acted.kind === 'done' ? 'down' : null,
-    dueMs: begunMs + limits.deadlineMs,
-    probeMs: limits.probeMs,
-    signal,
-  });
+  const {deadlineMs, probeMs} = limits;
+  const acted = yield* callDriver(actor, 'stop', {deadlineMs, signal});
+  const stopDueMs = begunMs + deadlineMs;
+  const dueMs = Math.min(stopDueMs, actor.runtime.nowMs() + actor.resource.settleMs);
+  const until = {wanted: acted.kind === 'done' ? 'down' : null, dueMs, probeMs, signal} as const;
+  const reserveMs = actor.driver.clear === undefined ? 0 : killGraceMs(deadlineMs);
+  const first = yield* lookUntil(actor, {...until, dueMs: Math.min(dueMs, stopDueMs - reserveMs)});
+  const judge = (seen: ProbeOutcome): StepOutcome =>
+    judgeStop(actor, limits, {acted, seen, begunMs});
+  const judged = judge(first);
+  if (reserveMs === 0 || (judged.kind !== 'done' && acted.kind !== 'done')) return judged;
+  const restMs = Math.max(reserveMs, stopDueMs - actor.runtime.nowMs());
+  // Without a probe, what is left may be the program itself, on its way down.
+  const graceMs = tells(actor, first) ? leftoverGraceMs : actor.resource.settleMs;
+  const fault = yield* clearLeftovers(actor, {deadlineMs: restMs, signal}, graceMs);
+  if (fault !== null) return {...fault, durationMs: actor.runtime.nowMs() - begunMs};
+  return judge(judged.kind === 'done' ? first : yield* lookUntil(actor, until));
+}
+
+/** Ends the processes that a resource has left. Returns null if none is left, else the failure. */
+export function* clearLeftovers(
+  actor: Actor,
+  budget: Budget,
+  graceMs = leftoverGraceMs,
+): Work<StepOutcome | null> {
+  const {runtime, driver, resource} = actor;
+  if (driver.clear === undefined) return null;
+  const outcome = yield* guarded<StepOutcome>(
+    runtime,
+    budget,
+    (signal) => driver.clear!(resource, contextOf(actor, {...budget, signal}), graceMs),
+    (detail) => ({kind: 'unknown', detail, durationMs: 0}),
+  );
+  return outcome.kind === 'done' ? null : outcome;
+}
+
+function judgeStop(
+  actor: Actor,
+  limits: StopLimits,
+  facts: {readonly acted: StepOutcome; readonly seen: ProbeOutcome; readonly begunMs: number},
+): StepOutcome {
+  const {acted, seen, begunMs} = facts;
   const durationMs = actor.runtime.nowMs() - begunMs;
   const detail = `${acted.detail}; ${lookText(seen)}`;
   if (acted.lingering === true) return {...acted, detail, durationMs};

@@ -10,7 +10,7 @@
 
 import type {Work} from '../../kernel/work.ts';
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
-import {look, stopOnce, type Actor} from './act.ts';
+import {clearLeftovers, look, stopOnce, type Actor} from './act.ts';
 
 interface Found {
   readonly plan: ActionPlan;
@@ -24,6 +24,8 @@ export function* leaveDown(actor: Actor, found: Found): Work<StepOutcome> {
   const {plan, step, before, signal} = found;
   if (!owes(plan, before)) {
     actor.log(`${actor.driver.label(actor.resource)} is already down`);
+    const fault = yield* clearLeftovers(actor, {deadlineMs: step.deadlineMs, signal});
+    if (fault !== null) return fault;
     return {kind: 'done', detail: `already down, stop skipped (${before.detail})`, durationMs: 0};
   }
   const outcome = yield* stopOnce(actor, step, signal);

@@ -4,7 +4,7 @@ import type {ResourceId} from '../../kernel/ids.ts';
 import {all, type Work} from '../../kernel/work.ts';
 import {byStage, type Placed} from '../stages.ts';
 import type {PlanStep} from '../types.ts';
-import {look, lookText, stopTwice, type Actor} from './act.ts';
+import {clearLeftovers, look, lookText, stopTwice, type Actor} from './act.ts';
 import type {Ended, Execution} from './execution.ts';
 import {Standing} from './still-running.ts';
 import type {StepReports} from './step-reports.ts';
@@ -112,7 +112,11 @@ export class Undo {
     if (touch === undefined && this.#start.execution.plan.within) return null;
     if (touch === undefined) {
       const seen = yield* look(actor, step.probeMs, signal);
-      const isQuiet = seen.state === 'down' || seen.state === 'n/a' || actor.resource.neutral;
+      const isQuiet = seen.state === 'n/a' || actor.resource.neutral;
+      if (seen.verifiable && seen.state === 'down') {
+        const budget = {deadlineMs: actor.resource.stopMs, signal};
+        return (yield* clearLeftovers(actor, budget))?.detail ?? null;
+      }
       if (!seen.verifiable || isQuiet) return null;
     }
     this.#start.reports.begin(step, index, 'undo');

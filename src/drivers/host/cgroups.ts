@@ -1,0 +1,100 @@
+/**
+ * Makes and removes the cgroups of this node's services. No controller is switched on, so the
+ * groups limit nothing, and the daemon may stay in the group above them.
+ */
+
+import {mkdir, readdir, rename, rmdir, writeFile} from 'node:fs/promises';
+import {dirname} from 'node:path';
+import {faultOf} from './boot-folder.ts';
+import {baseRecord, findBase, type NodePlaces} from './cgroup-place.ts';
+import {pidsInGroup} from './process-set.ts';
+
+export class Cgroups {
+  readonly #places: NodePlaces;
+  #base: string | null | undefined;
+  #recorded: Promise<void> | null = null;
+  /** For each group, how many commands are about to enter it or run in it. */
+  readonly #users = new Map<string, number>();
+  readonly #removals = new Map<string, Promise<void>>();
+
+  constructor(places: NodePlaces) {
+    this.#places = places;
+  }
+
+  /** The directory of a group of a service, whether it exists or not. Null without cgroups. */
+  pathOf(service: string, name: string): string | null {
+    if (this.#base === undefined) this.#base = findBase(this.#places);
+    // With the suffix, no service has the name of a file of the kernel, such as `tasks`.
+    return this.#base === null ? null : `${this.#base}/${service}.svc/${name}`;
+  }
+
+  /**
+   * Keeps the group in existence during `work`, and removes it afterwards if it is empty. `work`
+   * is told why the group could not be made, or null.
+   */
+  async within<Value>(
+    group: string,
+    work: (fault: string | null) => Promise<Value>,
+  ): Promise<Value> {
+    this.#users.set(group, (this.#users.get(group) ?? 0) + 1);
+    try {
+      return await work(await this.#make(group));
+    } finally {
+      const others = this.#users.get(group)! - 1;
+      if (others > 0) this.#users.set(group, others);
+      else this.#users.delete(group);
+      void this.prune(group);
+    }
+  }
+
+  /** Removes the group, that of its service and that of the node, as far as they are empty. */
+  prune(group: string): Promise<void> {
+    if (this.#users.has(group)) return Promise.resolve();
+    const removal =
+      this.#removals.get(group) ?? removeEmpty(group).finally(() => this.#removals.delete(group));
+    this.#removals.set(group, removal);
+    return removal;
+  }
+
+  async #make(group: string): Promise<string | null> {
+    this.#recorded ??= this.#record();
+    await Promise.all([this.#recorded, this.#removals.get(group)]);
+    try {
+      await mkdir(group, {recursive: true, mode: 0o755});
+      return null;
+    } catch (error) {
+      return faultOf(group, error);
+    }
+  }
+
+  async #record(): Promise<void> {
+    const file = baseRecord(this.#places);
+    try {
+      await mkdir(dirname(file), {recursive: true, mode: 0o700});
+      await writeFile(`${file}.${process.pid}`, `${this.#base}\n`, {mode: 0o600});
+      await rename(`${file}.${process.pid}`, file);
+    } catch {
+      // A process in the daemon's cgroup finds the place without it. The next start tries again.
+      this.#recorded = null;
+    }
+  }
+}
+
+async function removeEmpty(group: string): Promise<void> {
+  try {
+    if (pidsInGroup(group).length > 0) return;
+    await removeTree(group);
+    await rmdir(dirname(group));
+    await rmdir(dirname(dirname(group)));
+  } catch {
+    // The group does not exist, or the kernel refuses because it is still in use.
+  }
+}
+
+/** A program may have made groups of its own. */
+async function removeTree(group: string): Promise<void> {
+  for (const one of await readdir(group, {withFileTypes: true})) {
+    if (one.isDirectory()) await removeTree(`${group}/${one.name}`);
+  }
+  await rmdir(group);
+}

@@ -1,0 +1,104 @@
+/**
+ * Wraps the driver of a resource that runs the user's commands. It ends what the stop has left, and
+ * gives the guard a grip on the resource's processes.
+ */
+
+import type {ResourceConfig} from '../config/types.ts';
+import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
+import type {Grip, ProcessSet} from '../kernel/grip.ts';
+import type {DriverHost} from './call.ts';
+import {endProcesses, processesText} from './end-processes.ts';
+import {findProcesses} from './host/find-processes.ts';
+import {timed} from './outcome.ts';
+import {isTracked, keyOf, marksOf, type ResourceGroups} from './resource-groups.ts';
+import {answer} from './verdict.ts';
+
+interface Order {
+  readonly resource: ResourceConfig;
+  readonly context: DriverContext;
+}
+
+export class TrackedDrivers {
+  readonly #host: DriverHost;
+  readonly #groups: ResourceGroups;
+  readonly #starting = new Set<string>();
+  /** The resources whose processes the last stop could not end. */
+  readonly #survived = new Set<string>();
+
+  constructor(host: DriverHost, groups: ResourceGroups) {
+    this.#host = host;
+    this.#groups = groups;
+  }
+
+  track(driver: Driver, config: ResourceConfig): Driver {
+    const isLeftAlone = config.leftovers === 'keep' || config.tags.includes('noaction');
+    if (!isTracked(config) || isLeftAlone) return driver;
+    return {
+      grip: async (resource, context) => this.#grip({resource, context}),
+      ...driver,
+      clear: (resource, context, graceMs) => this.#clear({resource, context}, graceMs),
+      start: async (resource, context) => {
+        const key = keyOf({resource, context});
+        this.#starting.add(key);
+        return driver.start(resource, context).finally(() => this.#starting.delete(key));
+      },
+      probe: async (resource, context) => {
+        const seen = await driver.probe(resource, context);
+        const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
+        return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
+      },
+    };
+  }
+
+  /**
+   * A start that leaves no process in the group has handed its work to another manager. While the
+   * start runs, its own process says nothing about that.
+   */
+  #grip(order: Order): Grip {
+    const groups = this.#groups.setsOf(order);
+    const isHeld = this.#groups.pidsOf(order).length > 0;
+    const isWhole = isHeld && !this.#starting.has(keyOf(order));
+    return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
+  }
+
+  #outside(order: Order): readonly ProcessSet[] {
+    if (this.#groups.isContained(order)) return [];
+    const action = order.resource.type === 'task' ? 'run' : 'start';
+    return [{marks: marksOf(this.#host, order, action), leader: null}];
+  }
+
+  /** What the stop command starts is not among them: it may be the passive side of the resource. */
+  #leftovers(order: Order): readonly ProcessSet[] {
+    return [...this.#groups.setsOf(order, ['main', 'trigger']), ...this.#outside(order)];
+  }
+
+  async #clear(order: Order, graceMs: number): Promise<StepOutcome> {
+    const {context} = order;
+    const outcome = await timed(() =>
+      endProcesses({
+        sets: this.#leftovers(order),
+        context,
+        graceMs,
+        kill: 'tree',
+        onFound: (found) =>
+          context.log(`the stop has left ${processesText(found)}: sending SIGTERM`),
+      }),
+    );
+    if (outcome.code !== 'nothing-to-do') context.log(outcome.detail);
+    if (outcome.kind === 'done') {
+      this.#survived.delete(keyOf(order));
+      await this.#groups.release(order);
+    } else this.#survived.add(keyOf(order));
+    return outcome;
+  }
+
+  /** Names the processes that have survived the last stop. Null if there are none any more. */
+  async #survivors(order: Order): Promise<string | null> {
+    if (!this.#survived.has(keyOf(order))) return null;
+    const found = await findProcesses(this.#leftovers(order));
+    if (!found.ok) return found.error;
+    if (found.value.length > 0) return `${processesText(found.value)} has survived the stop`;
+    this.#survived.delete(keyOf(order));
+    return null;
+  }
+}

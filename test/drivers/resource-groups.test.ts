@@ -1,0 +1,275 @@
+/** Real scripts in real cgroups, through the runner, and the same without cgroups. */
+
+import {execFileSync, spawn} from 'node:child_process';
+import {existsSync, readFileSync} from 'node:fs';
+import {dirname} from 'node:path';
+import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {asDaemon} from '../../src/config/resources/run-as.ts';
+import type {ResourceConfig} from '../../src/config/types.ts';
+import {findBase, findTracking} from '../../src/drivers/host/cgroup-place.ts';
+import {killAll, membersOf} from '../../src/drivers/host/process-set.ts';
+import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRunner} from '../../src/failover/io/runner.ts';
+import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
+import type {Grip} from '../../src/kernel/grip.ts';
+import {nodeName} from '../../src/kernel/ids.ts';
+import {naming} from '../naming.ts';
+import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
+import type {Folder} from './scripts.ts';
+
+const node = nodeName('node1');
+const hasCgroups = findTracking().way !== 'marks';
+const freezer = '/sys/fs/cgroup/freezer';
+
+let folder: Folder;
+let lines: string[];
+
+beforeEach(async () => {
+  folder = await makeFolder();
+  lines = [];
+});
+afterEach(async () => {
+  for (const pid of await pids()) if (await isRunning(pid)) process.kill(pid, 'SIGKILL');
+  await folder.remove();
+});
+
+const environment = (run = 'run') => ({HA_RUN: `${folder.path}/${run}`, HA_STATE: folder.path});
+/** As each new daemon has one. */
+const registry = (run?: string) => createRegistry({node, environment: environment(run)});
+const pids = async () => (await folder.read('pids')).split('\n').filter(Boolean).map(Number);
+const living = async () =>
+  (await Promise.all((await pids()).map(isRunning))).filter(Boolean).length;
+
+/** Leaves a process that has no marks, no parent and a session of its own. */
+const hide = 'env -i setsid sleep 1000 >&- 2>&- & echo $! >>pids';
+const plain = 'sleep 1000 >&- 2>&- & echo $! >>pids';
+
+async function app(start: string, stop = 'rm -f up', changes = {}): Promise<ResourceConfig> {
+  const command = async (name: string, text: string) => [
+    await folder.script(name, `cd ${folder.path}\n${text}`),
+  ];
+  return appResource({
+    start: await command('start', `touch up\n${start}`),
+    stop: await command('stop', stop),
+    check: await command('check', 'cat /proc/self/cgroup >probed; test -e up'),
+    ...changes,
+  });
+}
+
+/** Carries out a start or stop as a daemon that has just been started. */
+function act(one: ResourceConfig, kind: 'start' | 'stop', {run = 'run', owesStop = false} = {}) {
+  const service = serviceOf([one]);
+  const limits = {deadlineMs: one.stopMs, probeMs: one.probeMs, stage: 0, requires: []};
+  const step = {rid: one.rid, action: kind, optional: false, standby: false, owesStop, ...limits};
+  const whole = {whole: true, within: false, others: [], budgetMs: 60_000};
+  const plan: ActionPlan = {
+    id: kind,
+    service: service.name,
+    kind,
+    epoch: 1,
+    steps: [step],
+    ...whole,
+  };
+  return new Promise<PlanOutcome>((resolve) => {
+    createRunner({
+      driverFor: registry(run).driverFor,
+      onProgress: () => undefined,
+      onLog: ({line}) => lines.push(line),
+      onResult: (_, outcome) => resolve(outcome),
+    }).run(plan, service);
+  });
+}
+
+async function gripOf(one: ResourceConfig): Promise<Grip | undefined> {
+  return registry().driverFor(one).grip?.(one, contextFor(one));
+}
+
+const members = (grip?: Grip) => (grip?.processes ?? []).flatMap((set) => membersOf(set));
+const groupOf = (grip?: Grip) => (grip!.processes![0] as {readonly group: string}).group;
+
+/** Starts a process as a daemon without cgroups does. */
+async function startOutside(): Promise<void> {
+  const marks = {HA_SERVICE: 'web', HA_RESOURCE: 'app#1', HA_NODE: node, HA_ACTION: 'start'};
+  const env = {...marks, ...environment()};
+  const {pid} = spawn('/bin/sleep', ['1000'], {env, stdio: 'ignore', detached: true});
+  await folder.file('pids', `${pid}\n`);
+  await folder.file('up', '');
+}
+
+describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
+  test('leaves no process and no group after its stop, and logs what was left', async () => {
+    const one = await app(hide);
+    expect((await act(one, 'start')).kind).toBe('done');
+    const group = groupOf(await gripOf(one));
+    expect(await folder.read('probed')).toBe(readFileSync('/proc/self/cgroup', 'utf8'));
+    expect(await living()).toBe(1);
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect(await living()).toBe(0);
+    expect(lines.join('\n')).toEqual(naming(`${(await pids())[0]} (sleep)`));
+    await until('the groups are gone', () => !existsSync(dirname(dirname(group))));
+  });
+
+  test.each([
+    ['ignores SIGTERM', `trap '' TERM; ${hide}`, 'rm up'],
+    ['is down before the stop', `${hide}; (sleep 0.3; rm up) &`, 'exit 1'],
+    ['has a stop that fails, but takes it down', hide, 'rm up; exit 1'],
+  ])('is ended if it %s', async (what, start, stop) => {
+    const one = await app(start, stop, {stopMs: 2_000});
+    await act(one, 'start');
+    if (what.includes('before')) await until('down', () => !existsSync(`${folder.path}/up`));
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect([(await pids()).length, await living()]).toEqual([1, 0]);
+  });
+
+  test('is ended if its stop reports success and does nothing', async () => {
+    const check = [
+      '/bin/sh',
+      '-c',
+      `grep -qs '^State:.S' /proc/$(cat ${folder.path}/pids)/status || exit 3`,
+    ];
+    const one = await app(hide, 'true', {stopMs: 2_000, check});
+    await act(one, 'start');
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect([(await pids()).length, await living()]).toEqual([1, 0]);
+  });
+
+  test('keeps running if its stop fails and it is still up', async () => {
+    const one = await app(hide, 'exit 1');
+    await act(one, 'start');
+    expect((await act(one, 'stop')).kind).toBe('failed');
+    expect(await living()).toBe(1);
+  });
+
+  test('leaves nothing after a failed start', async () => {
+    expect(await act(await app(`${hide}; exit 1`), 'start')).toMatchObject({clean: true});
+    expect([(await pids()).length, await living()]).toEqual([1, 0]);
+  });
+
+  test('is emptied before a repair', async () => {
+    const one = await app(hide);
+    await act(one, 'start');
+    execFileSync('rm', [`${folder.path}/up`]);
+    expect((await act(one, 'start', {owesStop: true})).kind).toBe('done');
+    expect(await Promise.all((await pids()).map(isRunning))).toEqual([false, true]);
+  });
+
+  test('keeps what its stop command starts', async () => {
+    const one = await app('true', `${plain}; rm up`);
+    await act(one, 'start');
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect(await living()).toBe(1);
+  });
+
+  test('keeps everything with leftovers = keep, and gives the guard no grip', async () => {
+    const one = await app(hide, 'rm up', {leftovers: 'keep'});
+    await act(one, 'start');
+    expect(await gripOf(one)).toBeUndefined();
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect(await living()).toBe(1);
+  });
+
+  test('is not touched by a node with another run directory', async () => {
+    const one = await app(plain);
+    await act(one, 'start');
+    expect((await act(one, 'stop', {run: 'other'})).kind).toBe('done');
+    expect(await living()).toBe(1);
+  });
+
+  test('whose interpreter is missing has changed nothing', async () => {
+    const one = appResource({start: [await folder.file('bad', '#!/no/such\n', 0o755)]});
+    const outcome = await registry().driverFor(one).start(one, contextFor(one));
+    expect(outcome).toMatchObject({kind: 'failed', code: 'not-run', untouched: true});
+  });
+
+  test('is found from another cgroup by the record in the run directory', async () => {
+    const one = await app(hide);
+    await act(one, 'start');
+    const base = dirname(dirname(groupOf(await gripOf(one))));
+    // Without the record, another state directory would give another place.
+    expect(findBase({node, run: environment().HA_RUN, state: '/'})).toBe(base);
+    expect(findBase({node: 'node2', run: environment().HA_RUN, state: folder.path})).not.toBe(base);
+  });
+
+  test.skipIf(!existsSync(freezer))('fails to stop while a process survives SIGKILL', async () => {
+    const one = await app(hide, 'rm -f up', {stopMs: 500});
+    await act(one, 'start');
+    const [pid] = await pids();
+    const ice = execFileSync('mktemp', ['-dp', freezer], {encoding: 'utf8'}).trim();
+    const write = (text: string) => execFileSync('sh', ['-ec', text], {cwd: ice});
+    try {
+      write(`echo ${pid} >cgroup.procs; echo FROZEN >freezer.state`);
+      await until('frozen', () => readFileSync(`${ice}/freezer.state`, 'utf8') === 'FROZEN\n');
+      const grip = await gripOf(one);
+      const outcome = await act(one, 'stop');
+      expect(outcome).toMatchObject({clean: false, detail: naming(String(pid))});
+      for (const set of grip!.processes!) killAll(set);
+      expect(members(grip)).toEqual([pid]);
+    } finally {
+      write(`echo THAWED >freezer.state; kill -9 ${pid} || true`);
+      write(`until rmdir ${ice} 2>&-; do sleep 0.01; done`);
+    }
+  });
+});
+
+describe.skipIf(!hasCgroups)('the grip', () => {
+  test('on a script is whole while its group has a process, and ends one that forks', async () => {
+    const one = await app('env -i sh -c "while :; do sleep 5 & sleep 0.01; done" >&- 2>&- &');
+    expect((await gripOf(one))?.isWhole).toBe(false);
+    await act(one, 'start');
+    const grip = await gripOf(one);
+    expect(grip?.isWhole).toBe(true);
+    await until('it has forked', () => members(grip).length > 3);
+    for (const set of grip!.processes!) killAll(set);
+    await until('all have ended', () => members(grip).length === 0);
+    expect((await gripOf(one))?.isWhole).toBe(false);
+  });
+
+  test('on a script is not whole by its start command or its trigger alone', async () => {
+    const command = ['/bin/sh', '-c', `cd ${folder.path}; ${hide}`];
+    const triggers = [{action: 'start', moment: 'pre', command}];
+    const one = await app('until [ -e go ]; do sleep 0.01; done', 'rm up', {triggers});
+    const driver = registry().driverFor(one);
+    const starting = driver.start(one, contextFor(one));
+    await until('the start runs', () => existsSync(`${folder.path}/up`));
+    expect((await driver.grip!(one, contextFor(one))).isWhole).toBe(false);
+    await folder.file('go', '');
+    await starting;
+    const grip = await driver.grip!(one, contextFor(one));
+    expect([grip.isWhole, members(grip)]).toEqual([false, await pids()]);
+    await act(one, 'stop');
+    expect(await living()).toBe(0);
+  });
+
+  test('on a program in the foreground is whole, and has what it hides', async () => {
+    const start = [await folder.script('serve', `cd ${folder.path}; (${hide}); exec sleep 1000`)];
+    const own = {type: 'app.simple', start, kill: 'parent', runAs: asDaemon} as const;
+    const one = {...appResource(), ...own};
+    expect((await gripOf(one))?.isWhole).toBe(true);
+    await act(one, 'start');
+    await until('it has forked', async () => (await pids()).length === 1);
+    const grip = await gripOf(one);
+    expect(grip?.isWhole).toBe(true);
+    expect(members(grip)).toContain((await pids())[0]);
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect([members(grip), await living()]).toEqual([[], 0]);
+  });
+});
+
+describe('a script that was started without a cgroup', () => {
+  test('is ended by its marks after its stop, but not by another node', async () => {
+    const one = await app('true');
+    await startOutside();
+    await act(one, 'stop', {run: 'other'});
+    expect(await living()).toBe(1);
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect(await living()).toBe(0);
+  });
+
+  test('has a grip that kills its processes, but is not whole', async () => {
+    await startOutside();
+    const grip = await gripOf(await app('true'));
+    expect([grip?.isWhole, members(grip)]).toEqual([false, await pids()]);
+    for (const set of grip!.processes!) killAll(set);
+    await until('it has ended', async () => members(grip).length + (await living()) === 0);
+  });
+});
