@@ -5,6 +5,7 @@ import {join} from 'node:path';
 import {Bmc} from './bmc.ts';
 import {createDisk, type DiskKind, type SharedDisk} from './disk.ts';
 import {Network} from './network.ts';
+import type {NodeCgroups} from './node-cgroups.ts';
 import {ClusterNode, diskPath} from './node.ts';
 import {makePowerSwitch} from './power-switch.ts';
 import {claimRun} from './run-names.ts';
@@ -22,6 +23,8 @@ export interface ClusterOptions {
   readonly bmcs?: boolean;
   /** Where the nodes see the disk, below /dev or /dev/mapper. */
   readonly diskPath?: string;
+  /** The cgroups that each node has. Default v2. */
+  readonly cgroups?: NodeCgroups;
 }
 
 export class Cluster {
@@ -97,6 +100,7 @@ export async function startCluster({
   disk: diskKind = 'plain',
   diskPath: path = diskPath,
   bmcs: wantsBmcs = false,
+  cgroups = 'v2',
 }: ClusterOptions = {}): Promise<Cluster> {
   const run = claimRun();
   const witness = await startStallWitness(run);
@@ -115,6 +119,7 @@ export async function startCluster({
         namespace: network.namespaceOf(name),
         directory: join(directory, name),
         links: network.links,
+        cgroups,
         disk: disk === null ? null : {device: disk.deviceOf(name), path},
         setCarrier: (on) => (on ? network.plugIn(name) : network.cut(name)),
       });

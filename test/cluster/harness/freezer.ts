@@ -4,8 +4,11 @@
  * of cgroup v1 and with cgroup v2.
  */
 
-import {existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync} from 'node:fs';
+import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
+import {pidsInGroup} from '../../../src/drivers/host/process-set.ts';
+import {removeGroups} from '../../suite/own-cgroup.ts';
+import {unifiedRoot} from './node-cgroups.ts';
 import {waitFor} from './wait-for.ts';
 
 interface Flavour {
@@ -49,7 +52,7 @@ export interface Freezer {
   readonly procsFile: string;
   readonly freeze: () => Promise<void>;
   readonly thaw: () => void;
-  /** Pids on the host, oldest first. */
+  /** Pids on the host, also of the groups below. */
   readonly pids: () => readonly number[];
   /** Ends all processes and the group. Their disk must answer, else they can not end. */
   readonly remove: () => Promise<void>;
@@ -60,7 +63,7 @@ export function freezer(name: string): Freezer {
   const {root, file, frozen, thawed, isFrozen} = flavour();
   const group = join(root, name);
   mkdirSync(group, {recursive: true});
-  const pids = (): readonly number[] => pidsOf(group);
+  const pids = (): readonly number[] => pidsInGroup(group);
   const thaw = (): void => writeFileSync(join(group, file), thawed);
   return {
     procsFile: join(group, 'cgroup.procs'),
@@ -77,7 +80,11 @@ export function freezer(name: string): Freezer {
         for (const pid of pids()) killQuietly(pid);
         return pids().length === 0;
       });
-      await waitFor(`group ${name} is gone`, () => removed(group));
+      await waitFor(`group ${name} is gone`, () => {
+        // EBUSY throws, and is tried again. The freezer goes last: a sweep finds a run by it.
+        for (const top of [unifiedRoot ?? root, root]) removeGroups(join(top, name));
+        return true;
+      });
     },
   };
 }
@@ -86,15 +93,6 @@ export function freezer(name: string): Freezer {
 export function freezerNames(pattern: RegExp): readonly string[] {
   const found = freezerFlavour();
   return found === null ? [] : readdirSync(found.root).filter((name) => pattern.test(name));
-}
-
-function pidsOf(group: string): readonly number[] {
-  try {
-    const text = readFileSync(join(group, 'cgroup.procs'), 'utf8');
-    return text.split('\n').filter(Boolean).map(Number);
-  } catch {
-    return []; // removed meanwhile
-  }
 }
 
 /**
@@ -112,14 +110,9 @@ function isInKernel(pid: number): boolean {
   }
 }
 
-function removed(group: string): boolean {
-  if (existsSync(group)) rmdirSync(group); // EBUSY throws, and is tried again
-  return true;
-}
-
 function killQuietly(pid: number): void {
   try {
-    process.kill(pid, 'SIGKILL');
+    if (pid > 0) process.kill(pid, 'SIGKILL');
   } catch {
     // It ended by itself meanwhile.
   }

@@ -4,7 +4,10 @@
  * survive a power cut; all the rest is memory and does not.
  */
 
+import {cgroupMounts, type NodeCgroups} from './node-cgroups.ts';
+
 export interface NodeFiles {
+  readonly cgroups: NodeCgroups;
   readonly name: string;
   /** Directory of this node inside the run's. */
   readonly directory: string;
@@ -30,7 +33,7 @@ const etcParts = [
 const quote = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 /** Lines for `sh`; the last one replaces the shell by the node's process 1. */
-export function setupScript({name, directory, keep, disk}: NodeFiles): string {
+export function setupScript({name, directory, keep, disk, cgroups}: NodeFiles): string {
   const covered = keep.filter((path) => path.startsWith('/tmp/'));
   return [
     'set -e',
@@ -41,6 +44,7 @@ export function setupScript({name, directory, keep, disk}: NodeFiles): string {
     // No test can reset the machine that it runs on. A reboot ends these namespaces alone.
     'touch /run/sysrq-trigger',
     '[ ! -e /proc/sysrq-trigger ] || mount --bind /run/sysrq-trigger /proc/sysrq-trigger',
+    ...cgroupMounts[cgroups],
     ...devices(disk),
     'mount -t tmpfs -o mode=755 none /run/new/etc',
     ...etcParts.map((part) => `cp -a /etc/${part} /run/new/etc/ 2>&- || true`),

@@ -12,6 +12,7 @@ import {fileURLToPath} from 'node:url';
 import {runCommand, type CommandOptions, type CommandResult} from './command.ts';
 import {freezer, type Freezer} from './freezer.ts';
 import {configureStation} from './network.ts';
+import {removeGroupsBelow, unifiedProcs, type NodeCgroups} from './node-cgroups.ts';
 import {setupScript} from './node-setup.ts';
 import {waitFor} from './wait-for.ts';
 
@@ -30,6 +31,8 @@ export interface NodeOptions {
   readonly namespace: string;
   readonly directory: string;
   readonly links: readonly number[];
+  /** Default v2. */
+  readonly cgroups?: NodeCgroups;
   readonly disk: {readonly device: string; readonly path: string} | null;
   /** Carrier on all its cables, which a machine without power does not give. */
   readonly setCarrier: (on: boolean) => Promise<void>;
@@ -56,6 +59,8 @@ export class ClusterNode {
   readonly directory: string;
   readonly #options: NodeOptions;
   readonly #freezer: Freezer;
+  /** The files that a process joins to become part of the node. */
+  readonly #procsFiles: readonly string[];
   #keeper: ChildProcess | null = null;
   #pid = 0;
   #started = 0;
@@ -66,6 +71,7 @@ export class ClusterNode {
     this.directory = options.directory;
     this.#options = options;
     this.#freezer = freezer(options.namespace);
+    this.#procsFiles = [...new Set([this.#freezer.procsFile, unifiedProcs(options.namespace)])];
     for (const part of ['conf', 'state', 'logs']) {
       mkdirSync(join(this.directory, part), {recursive: true});
     }
@@ -75,7 +81,7 @@ export class ClusterNode {
     return this.#keeper !== null;
   }
 
-  /** Lists the processes of the node, as the host numbers them. */
+  /** Lists the processes of the node, as the host numbers them. Groups below have more. */
   get processesFile(): string {
     return this.#freezer.procsFile;
   }
@@ -105,15 +111,16 @@ export class ClusterNode {
 
   /** Boots: a new boot id, empty memory file systems, network up. Nothing of ours runs yet. */
   async powerOn(): Promise<void> {
-    const {name, namespace, directory, disk, number, links} = this.#options;
+    const {name, namespace, directory, disk, number, links, cgroups = 'v2'} = this.#options;
+    for (const file of this.#procsFiles) removeGroupsBelow(dirname(file));
     writeFileSync(join(directory, 'boot_id'), `${randomUUID()}\n`);
     await this.#options.setCarrier(true);
     await configureStation(namespace, number, links);
     const keep = [projectRoot, dirname(dirname(process.execPath))];
-    const script = setupScript({name, directory, keep, disk});
-    const unshare = '--mount --pid --uts --ipc --fork --kill-child --mount-proc';
+    const script = setupScript({name, directory, keep, disk, cgroups});
+    const unshare = '--mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc';
     const enter = `ip netns exec ${namespace} unshare ${unshare} --propagation private sh`;
-    const into = `echo $$ > ${this.#freezer.procsFile} && exec ${enter} -c "$1"`;
+    const into = `${this.#join()} && exec ${enter} -c "$1"`;
     const setupLog = join(directory, 'setup.log');
     const log = openSync(setupLog, 'a');
     const keeper = spawn('sh', ['-c', into, 'sh', script], {
@@ -207,9 +214,13 @@ export class ClusterNode {
    */
   #enter(argv: readonly string[]): readonly string[] {
     if (this.#keeper === null) throw new Error(`${this.name} is off`);
-    const into = 'echo $$ > "$1" && shift && exec nsenter "$@"';
+    const into = `${this.#join()} && exec nsenter --cgroup "$@"`;
     const target = ['--target', String(this.#pid), '--mount', '--pid', '--uts', '--ipc', '--net'];
-    return ['sh', '-c', into, 'sh', this.#freezer.procsFile, ...target, '--', ...argv];
+    return ['sh', '-c', into, 'sh', ...target, '--', ...argv];
+  }
+
+  #join(): string {
+    return this.#procsFiles.map((file) => `echo $$ > ${file}`).join(' && ');
   }
 
   #environment(extra: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {

@@ -3,6 +3,7 @@
 import {accessSync, constants} from 'node:fs';
 import {join} from 'node:path';
 import {freezerFlavour} from './freezer.ts';
+import {unifiedRoot} from './node-cgroups.ts';
 
 const programs = [
   'ip',
@@ -46,5 +47,6 @@ export function clusterObstacle(): string | null {
   if (process.getuid?.() !== 0) return 'making namespaces needs root';
   const missing = programs.filter((name) => !findProgram(name));
   if (missing.length > 0) return `these programs are missing: ${missing.join(', ')}`;
+  if (unifiedRoot === null) return 'cgroup v2 is not mounted';
   return freezerFlavour() === null ? 'there is no freezer for control groups' : null;
 }

@@ -21,11 +21,12 @@ export function makePowerSwitch(node: Powered, directory: string, shared: string
   const procs = node.processesFile;
   const script = `#!/bin/sh
 cd ${directory}
-runs() { [ -n "$(cat ${procs})" ]; }
+pids() { find ${dirname(procs)} -name cgroup.procs -exec cat {} + 2>/dev/null; }
+runs() { [ -n "$(pids)" ]; }
 [ "$1" = set ] && [ ! -e lie ] && ! runs || echo "$*" >>log
 power() { if [ -e lie ]; then cat lie; elif runs; then echo 1; else echo 0; fi; }
 pull() {
-  for pid in $(cat ${procs}); do kill -KILL "$pid"; done
+  for pid in $(pids); do kill -KILL "$pid"; done
   cd ${dirname(procs)}
   if [ -e freezer.state ]; then echo THAWED >freezer.state; else echo 0 >cgroup.freeze; fi
   while runs; do sleep 0.01; done

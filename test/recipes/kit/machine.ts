@@ -135,8 +135,6 @@ export class Machine {
       'done',
       ...(this.#boots === 1 ? ['rm -rf /etc/ha /var/lib/ha', 'mkdir /etc/ha'] : []),
       'mount -t tmpfs none /dev/shm',
-      // For engines of containers.
-      'mountpoint -q /sys/fs/cgroup || mount -t cgroup2 none /sys/fs/cgroup',
       'cat >/etc/hosts',
       // For the scripts of a service, which have the PATH of the daemon.
       `ln -sf ${projectRoot}/bin/ha /usr/local/bin/ha`,
