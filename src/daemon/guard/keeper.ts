@@ -6,11 +6,12 @@
 
 import {performance} from 'node:perf_hooks';
 import {needsGuard} from '../../config/guard.ts';
-import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {apart, settled} from '../../drivers/host/faults.ts';
 import {prepareRemoval} from '../../drivers/host/remove-address.ts';
 import {resetFault} from '../../drivers/host/reset.ts';
-import type {PlanProgress} from '../../failover/types.ts';
+import {againMs, GripBook} from '../../engine/grip-book.ts';
+import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import {drive, reset, strike} from '../../guard/io/last-steps.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
@@ -18,12 +19,14 @@ import type {FoundHold, Grips, GuardNews, GuardOrder, GuardReport} from '../../g
 import {backupMs} from '../../kernel/ending.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import {err} from '../../kernel/result.ts';
-import {GripBook, type GripsPorts} from './grips.ts';
+import {askGrip} from './ask-grip.ts';
 import {GuardLine, programUrl} from './line.ts';
 import {dropNotes, takeNotes} from './notes.ts';
-import {packStop, type StopperSetup} from './stop-order.ts';
+import {packStop, type StopOrder, type StopperSetup} from './stop-order.ts';
 
-export interface KeeperPorts extends Pick<GripsPorts, 'service' | 'driverFor'> {
+export interface KeeperPorts {
+  service(name: ServiceName): StopOrder | undefined;
+  readonly driverFor: (resource: ResourceConfig) => Driver;
   readonly setup: Omit<GuardSetup, 'stopper'>;
   readonly stopper: StopperSetup;
   report(report: GuardReport): void;
@@ -47,7 +50,7 @@ export class GuardKeeper {
   readonly #wakeBackup: () => void;
   /** The configuration of each service that the guard has for its stopper. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
-  readonly #inherited = new Set<ServiceName>();
+  readonly #measuring = setInterval(() => this.#book.again(), againMs).unref();
   #line: GuardLine | null = null;
   /** Guards that stay until their successor has answered its first order. */
   #former: GuardLine[] = [];
@@ -60,7 +63,14 @@ export class GuardKeeper {
 
   constructor(ports: KeeperPorts) {
     this.#ports = ports;
-    this.#book = new GripBook({...ports, changed: (...change) => this.#describe(...change)});
+    this.#book = new GripBook({
+      service: (name) => ports.service(name)?.config,
+      ask: (config, resources, done) => {
+        const order = {config, epoch: ports.service(config.name)?.epoch ?? 0};
+        void Promise.all(resources.map((one) => askGrip(ports.driverFor, one, order))).then(done);
+      },
+      changed: (...change) => this.#describe(...change),
+    });
     this.#backup = new Guard({
       stop: () => false,
       release: () => undefined,
@@ -80,7 +90,7 @@ export class GuardKeeper {
       .map((one) => ({...one, endMs: one.endMs - this.#offsetMs}));
     const own = lines.find(({hello}) => hello?.version === this.#ports.setup.version);
     this.#former = lines.filter((line) => line !== own);
-    if (own !== undefined) for (const {service} of found) this.#inherited.add(service);
+    if (own !== undefined) for (const {service} of found) this.#book.inherit(service);
     if (lines.length === 0 && !needsGuard(config)) return;
     this.#want();
     if (own === undefined) await this.#start(found);
@@ -95,19 +105,7 @@ export class GuardKeeper {
   }
 
   order(order: GuardOrder): void {
-    const held = new Set<ServiceName>();
-    for (const term of order.terms) {
-      for (const name of term.services) {
-        held.add(name);
-        this.#book.hold(name, term, this.#inherited.delete(name));
-      }
-    }
-    const {released} = order;
-    for (const name of released === 'others' ? this.#book.names : released) {
-      if (held.has(name)) continue;
-      this.#book.release(name);
-      this.#described.delete(name);
-    }
+    for (const name of this.#book.follow(order)) this.#described.delete(name);
     const shift = (ms: number): number => ms + this.#offsetMs;
     const terms = order.terms.map((one) => ({
       ...one,
@@ -129,7 +127,7 @@ export class GuardKeeper {
   async close(): Promise<void> {
     this.#isWanted = false;
     clearInterval(this.#timer);
-    this.#book.close();
+    clearInterval(this.#measuring);
     await Promise.all([this.#line ?? [], this.#former].flat().map((line) => line.close()));
   }
 

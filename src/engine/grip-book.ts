@@ -1,16 +1,23 @@
-/** Keeps the guard's knowledge current: how to end each resource of the services that it holds. */
+/**
+ * Keeps the guard's knowledge current: how to end each resource of the services that it holds. The
+ * daemon and the simulator both use it.
+ */
 
-import {leasedResources, reachOf} from '../../config/guard.ts';
-import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {askDriver} from '../../failover/io/runner.ts';
-import type {Driver, PlanProgress} from '../../failover/types.ts';
-import type {Grips, Term} from '../../guard/types.ts';
-import {noGrip, type Grip} from '../../kernel/grip.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import {leasedResources, reachOf} from '../config/guard.ts';
+import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
+import type {PlanProgress} from '../failover/types.ts';
+import type {Grips, GuardOrder, Term} from '../guard/types.ts';
+import {noGrip, type Grip} from '../kernel/grip.ts';
+import type {ServiceName} from '../kernel/ids.ts';
 
 export interface GripsPorts {
-  service(name: ServiceName): {readonly config: ServiceConfig; readonly epoch: number} | undefined;
-  driverFor(resource: ResourceConfig): Driver;
+  service(name: ServiceName): ServiceConfig | undefined;
+  /** Asks the drivers. Null stands for one that gives no answer: its last one then stays. */
+  ask(
+    service: ServiceConfig,
+    resources: readonly ResourceConfig[],
+    done: (grips: readonly (Grip | null)[]) => void,
+  ): void;
   /** `isMeasured` is false if the drivers were not asked. */
   changed(service: ServiceName, grips: Grips, isMeasured: boolean): void;
 }
@@ -27,24 +34,36 @@ interface Entry {
   told: string;
 }
 
-const askMsMax = 5_000;
 /** Whether a resource has processes can change without any action, so some are asked in turn. */
-const againMs = 2_000;
+export const againMs = 2_000;
 const againMax = 32;
 
 export class GripBook {
   readonly #ports: GripsPorts;
   readonly #entries = new Map<ServiceName, Entry>();
-  readonly #timer = setInterval(() => this.#again(), againMs).unref();
+  readonly #inherited = new Set<ServiceName>();
   #turn = 0;
 
   constructor(ports: GripsPorts) {
     this.#ports = ports;
   }
 
-  /** `isKnown`: the guard has grips from the previous daemon, which are better than none. */
-  hold(name: ServiceName, {isStopping}: Pick<Term, 'isStopping'>, isKnown: boolean): void {
-    const config = this.#ports.service(name)?.config;
+  /** The guard has grips on this service from the previous daemon, which are better than none. */
+  inherit(name: ServiceName): void {
+    this.#inherited.add(name);
+  }
+
+  /** Call it before the guard gets the order. Returns the services that are not held any more. */
+  follow({terms, released}: GuardOrder): readonly ServiceName[] {
+    for (const term of terms) for (const name of term.services) this.#hold(name, term);
+    const held = new Set(terms.flatMap(({services}) => services));
+    const named = released === 'others' ? [...this.#entries.keys()] : released;
+    return named.filter((name) => !held.has(name) && this.#entries.delete(name));
+  }
+
+  #hold(name: ServiceName, {isStopping}: Term): void {
+    const isKnown = this.#inherited.delete(name);
+    const config = this.#ports.service(name);
     const known = this.#entries.get(name);
     if (config === undefined) return;
     const entry = known ?? {
@@ -61,15 +80,7 @@ export class GripBook {
     entry.told = '';
     this.#entries.set(name, entry);
     if (known === undefined && !isKnown) this.#tell(entry, false);
-    void this.#measure(entry);
-  }
-
-  release(name: ServiceName): void {
-    this.#entries.delete(name);
-  }
-
-  get names(): readonly ServiceName[] {
-    return [...this.#entries.keys()];
+    this.#measure(entry);
   }
 
   /** Tells everything again, for a new guard. */
@@ -83,48 +94,38 @@ export class GripBook {
   step({service, rid, action, phase}: PlanProgress): void {
     const entry = this.#entries.get(service);
     if (entry === undefined || phase === 'settling') return;
-    if (action === 'start' && phase !== 'begin') void this.#measure(entry);
+    if (action === 'start' && phase !== 'begin') this.#measure(entry);
     else if (action === 'start' ? entry.down.delete(rid) : phase === 'done') {
       if (action !== 'start') entry.down.add(rid);
       this.#tell(entry, false);
     }
   }
 
-  close(): void {
-    clearInterval(this.#timer);
-  }
-
-  #again(): void {
+  /** Call it every `againMs`. */
+  again(): void {
     const entries = [...this.#entries.values()].filter(
       ({config, grips, isStopping}) =>
         !isStopping && leasedResources(config).some((one) => mayChange(one, grips.get(one.rid))),
     );
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
       this.#turn = (this.#turn + 1) % entries.length;
-      void this.#measure(entries[this.#turn]!);
+      this.#measure(entries[this.#turn]!);
     }
   }
 
-  async #measure(entry: Entry): Promise<void> {
+  #measure(entry: Entry): void {
     const {config} = entry;
     const round = (entry.round += 1);
     const resources = leasedResources(config);
-    const grips = await Promise.all(resources.map((one) => this.#ask(config, one)));
-    if (entry.round !== round || this.#entries.get(config.name) !== entry) return;
-    for (const [index, {rid}] of resources.entries()) {
-      const grip = grips[index] ?? null;
-      if (grip !== null && !(entry.isStopping && entry.grips.has(rid))) entry.grips.set(rid, grip);
-    }
-    this.#tell(entry, true);
-  }
-
-  /** Null if the driver gives no answer. Its last one then stays. */
-  #ask(service: ServiceConfig, resource: ResourceConfig): Promise<Grip | null> {
-    const epoch = this.#ports.service(service.name)?.epoch ?? 0;
-    const context = {service, epoch, deadlineMs: askMsMax, log: () => undefined};
-    const ask = async (signal: AbortSignal): Promise<Grip | null> =>
-      (await this.#ports.driverFor(resource).grip?.(resource, {...context, signal})) ?? noGrip;
-    return askDriver(ask, askMsMax, () => null);
+    this.#ports.ask(config, resources, (grips) => {
+      if (entry.round !== round || this.#entries.get(config.name) !== entry) return;
+      for (const [index, {rid}] of resources.entries()) {
+        const grip = grips[index] ?? null;
+        const isKept = entry.isStopping && entry.grips.has(rid);
+        if (grip !== null && !isKept) entry.grips.set(rid, grip);
+      }
+      this.#tell(entry, true);
+    });
   }
 
   #tell(entry: Entry, isMeasured: boolean): void {
