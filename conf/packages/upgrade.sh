@@ -114,21 +114,26 @@ services_here() {
 		}'
 }
 
-# Why the watchdog would reset this node while no daemon runs. Empty: it would not. Fails if the
-# daemon does not say it.
-watchdog_risk() {
+# Why the watchdog or the guard ("$1") would act while no daemon runs. Empty: it would not. Fails if
+# the daemon does not say it.
+risk_of() {
 	"$program/bin/ha" status --json 2>/dev/null | "$(node_of "$program")" -e '
-		const {daemon, watchdog} = JSON.parse(require("node:fs").readFileSync(0, "utf8"));
-		if (!daemon.reachable) process.exit(1);
-		console.log(watchdog?.keepRisk ?? "");' 2>/dev/null
+		const status = JSON.parse(require("node:fs").readFileSync(0, "utf8"));
+		if (!status.daemon.reachable) process.exit(1);
+		console.log(status[process.argv[1]]?.keepRisk ?? "");' "$1" 2>/dev/null
 }
 
 refuse_reset() {
-	if ! risk=$(watchdog_risk); then
+	if ! risk=$(risk_of watchdog) || ! ending=$(risk_of guard); then
 		say "the daemon does not report its watchdog. Nothing was replaced. Look at: ha status"
 		return 1
 	fi
-	[ -n "$risk" ] || return 0
+	if [ -z "$risk" ]; then
+		[ -n "$ending" ] || return 0
+		say "the guard would end the services during the upgrade: $ending." "Nothing was replaced." \
+			"Repeat the upgrade when all nodes are back, or move the services away first: ha drain"
+		return 1
+	fi
 	say "the watchdog would reset this node during the upgrade: $risk." "Nothing was replaced."
 	case $risk in
 	*nowayout*) say "Type: ha drain. Reboot this node, repeat the upgrade, then type: ha undrain" ;;

@@ -17,6 +17,7 @@ import type {
 } from '../../src/engine/index.ts';
 import type {FenceFact} from '../../src/engine/state/saved-state.ts';
 import type {PlanOutcome, ProbeOutcome} from '../../src/failover/types.ts';
+import type {GuardReport} from '../../src/guard/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 import type {NodeName, ServiceName} from '../../src/kernel/ids.ts';
@@ -167,6 +168,7 @@ export class Desk {
       leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
       incarnation?: number;
       fences?: readonly FenceFact[];
+      guard?: readonly GuardReport[];
       /** How long the machine has been up when the daemon starts. Default 0. */
       nowMs?: number;
     } = {},
@@ -184,6 +186,7 @@ export class Desk {
         node: {...noNodeFacts, fences: options.fences ?? [], ...options.nodeFacts},
       },
       leftovers: options.leftovers ?? new Map(),
+      guard: options.guard ?? [],
       auth: keyedChecksum('desk', [{id: 1, seed: 77}]),
       wallOffsetMs: Date.UTC(2026, 0, 1),
       nowMs: this.nowMs,

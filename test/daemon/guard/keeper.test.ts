@@ -1,0 +1,154 @@
+/** The daemon's side of the guard, with real guard processes. None of them may reset anything. */
+
+import {spawn} from 'node:child_process';
+import {once} from 'node:events';
+import {existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {describe, expect, it, onTestFinished} from 'vitest';
+import {GuardKeeper} from '../../../src/daemon/guard/keeper.ts';
+import {createRegistry} from '../../../src/drivers/registry.ts';
+import type {GuardReport, Term} from '../../../src/guard/types.ts';
+import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {clusterConfig, node1, serviceConfig, web} from '../../engine/rig.ts';
+
+const farMs = 600_000;
+
+/** A node with a service whose script `stop` removes the file `up`, and a program that it holds. */
+function site() {
+  const folder = mkdtempSync(join(tmpdir(), 'ha-guard-'));
+  const [up, script] = [join(folder, 'up'), join(folder, 'web')];
+  writeFileSync(up, '');
+  const text = `#!/bin/sh\ncase $1 in stop) rm ${up};; status) test -e ${up} || exit 3;; esac\n`;
+  writeFileSync(script, text, {mode: 0o755});
+  const resources = serviceConfig().resources.map((one) => ({...one, script}));
+  const config = clusterConfig({serviceClass: 'exclusive', disk: true, service: {resources}});
+  const program = spawn('sleep', ['600'], {env: {...process.env, HELD_IN: folder}});
+  const grip = {processes: [{marks: [`HELD_IN=${folder}`], leader: null}], isWhole: true};
+  const guardPids = (): readonly number[] =>
+    readdirSync(folder).flatMap((name) => Number(/^guard\.(\d+)$/.exec(name)?.[1]) || []);
+  onTestFinished(() => {
+    program.kill('SIGKILL');
+    for (const pid of guardPids()) if (isRunning(pid)) process.kill(pid, 'SIGKILL');
+    rmSync(folder, {recursive: true, force: true});
+  });
+
+  async function daemon(version = '1') {
+    const reports: GuardReport[] = [];
+    const registry = createRegistry({node: node1});
+    const keeper = new GuardKeeper({
+      setup: {run: folder, state: folder, version},
+      stopper: {node: node1},
+      service: () => ({config: config.services[0]!, epoch: 1}),
+      driverFor: (resource) => ({...registry.driverFor(resource), grip: async () => grip}),
+      report: (report) => reports.push(report),
+    });
+    onTestFinished(() => keeper.close());
+    await keeper.open(config);
+    const hold = (stopInMs: number, endInMs: number): void => {
+      const atMs = performance.now();
+      const times = {stopMs: atMs + stopInMs, endMs: atMs + endInMs};
+      const terms: Term[] = [{services: [web], scope: 'service', isStopping: false, ...times}];
+      keeper.order({atMs, quietMs: farMs, mayReset: false, terms, released: 'others'});
+    };
+    const holdLong = async (): Promise<void> => {
+      hold(farMs, farMs);
+      await waitFor('the grips', () => reports.some(({kind}) => kind === 'grips'));
+    };
+    const guards = () => reports.filter((one) => one.kind === 'holding');
+    const news = () => reports.flatMap((one) => (one.kind === 'news' ? one.news.kind : []));
+    return {keeper, reports, hold, holdLong, guards, news};
+  }
+  return {folder, up, program, daemon, guardPids};
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+describe('the guard process', () => {
+  it('ends with a daemon that holds nothing', async () => {
+    const {daemon, guardPids} = site();
+    const {keeper, guards} = await daemon();
+    await keeper.close();
+    await waitFor('its end', () => !isRunning(guards()[0]!.pid));
+    expect(guardPids()).toEqual([]);
+  });
+
+  it('runs the stop without the daemon, and the next daemon learns of it', async () => {
+    const {daemon, up, program} = site();
+    const first = await daemon();
+    await first.holdLong();
+    first.hold(0, farMs);
+    await first.keeper.close();
+    await waitFor('its end', () => !isRunning(first.guards()[0]!.pid));
+    expect([existsSync(up), program.signalCode]).toEqual([false, null]);
+    expect((await daemon()).news()).toContain('stopped');
+  });
+
+  it('kills at the deadline', async () => {
+    const {daemon, program} = site();
+    const {keeper, hold, holdLong} = await daemon();
+    await holdLong();
+    hold(farMs, 200);
+    const ended = once(program, 'exit');
+    await keeper.close();
+    expect(await ended).toEqual([null, 'SIGKILL']);
+  });
+
+  it('is adopted by the next daemon, with its deadline', async () => {
+    const {daemon} = site();
+    const first = await daemon();
+    await first.holdLong();
+    await first.keeper.close();
+    const [{pid, found}] = (await daemon()).guards() as [ReturnType<typeof first.guards>[0]];
+    expect([pid, found.map(({service}) => service)]).toEqual([first.guards()[0]!.pid, [web]]);
+    expect(found[0]!.endMs).toBeLessThanOrEqual(performance.now() + farMs);
+  });
+
+  it('of another version stays until its successor holds the deadline', async () => {
+    const {daemon, program} = site();
+    const first = await daemon('1');
+    await first.holdLong();
+    await first.keeper.close();
+    const oldPid = first.guards()[0]!.pid;
+    const second = await daemon('2');
+    expect([isRunning(oldPid), second.guards()[0]!.found.length]).toEqual([true, 1]);
+    await second.holdLong();
+    await waitFor('the end of the old guard', () => !isRunning(oldPid));
+    expect(program.signalCode).toBeNull();
+  });
+
+  it.each(['SIGKILL', 'SIGSTOP'])('is replaced after %s by one that can act', async (signal) => {
+    const {daemon, up} = site();
+    const {hold, holdLong, guards, news} = await daemon();
+    await holdLong();
+    process.kill(guards()[0]!.pid, signal);
+    hold(farMs, farMs);
+    await waitFor('a new guard', () => guards().length === 2 && !isRunning(guards()[0]!.pid));
+    hold(0, farMs);
+    await waitFor('the stop', () => news().includes('stopped'));
+    expect(existsSync(up)).toBe(false);
+  });
+
+  it('leaves the last steps to the daemon if it hangs at the deadline', async () => {
+    const {daemon, program} = site();
+    const {hold, holdLong, guards} = await daemon();
+    await holdLong();
+    process.kill(guards()[0]!.pid, 'SIGSTOP');
+    hold(0, 0);
+    expect(await once(program, 'exit')).toEqual([null, 'SIGKILL']);
+  });
+
+  it('leaves notes, of which a torn or foreign line is left out', async () => {
+    const {daemon, folder} = site();
+    const news = {service: web, kind: 'reset', remains: ['fs#1'], lateMs: 1};
+    const line = JSON.stringify({date: '2026-01-01T00:00:00.000Z', news});
+    writeFileSync(join(folder, 'guard-notes'), `{"date":1}\n\0\0\n${line}\n${line.slice(0, 30)}`);
+    expect((await daemon()).news()).toEqual(['reset']);
+  });
+});

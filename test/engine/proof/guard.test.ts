@@ -1,0 +1,178 @@
+/** What the engine tells the guard, and what it does with the guard's news. */
+
+import {describe, expect, it} from 'vitest';
+import type {ClusterConfig} from '../../../src/config/types.ts';
+import {view} from '../../../src/engine/index.ts';
+import type {FoundHold, GuardNews, GuardReport, Term} from '../../../src/guard/types.ts';
+import {lastStepsMs} from '../../../src/kernel/ending.ts';
+import {clusterConfig, Desk, disk, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
+
+const leased = clusterConfig({serviceClass: 'exclusive', disk: true});
+const facts = new Map([[web, startedHere]]);
+
+function holding(found: readonly FoundHold[] = []): readonly GuardReport[] {
+  return [{kind: 'holding', pid: 7, resetFault: null, found}];
+}
+
+/** node1 runs the service, and both nodes hear each other. The disk is not written. */
+function pair(config: ClusterConfig = leased, guardOfTwo = holding()): readonly [Desk, Desk] {
+  const one = new Desk(config, {facts, guard: holding()});
+  const two = new Desk(config, {node: node2, guard: guardOfTwo});
+  one.probe('up');
+  two.probe('down');
+  run([one, two], 3_000);
+  return [one, two];
+}
+
+/** The term of the service after all orders so far. */
+function termOf({effects}: Desk): Term | null {
+  let held: Term | null = null;
+  for (const effect of effects) {
+    if (effect.type !== 'guard') continue;
+    const {terms, released} = effect.order;
+    if (released === 'others' || released.includes(web)) held = null;
+    held = terms.find(({services}) => services.includes(web)) ?? held;
+  }
+  return held;
+}
+
+function written(desk: Desk): void {
+  desk.give({type: 'disk-state', disk, action: 'write', issuedMs: desk.nowMs, fault: null});
+}
+
+function hear(desk: Desk, kind: GuardNews['kind']): void {
+  const news = {service: web, kind, remains: [], lateMs: 0};
+  desk.give({type: 'guard', report: {kind: 'news', news}});
+}
+
+function isUnguarded(desk: Desk): boolean {
+  return view(desk.engine, desk.nowMs).services[0]!.instances[0]!.unguarded === true;
+}
+
+describe('the deadline', () => {
+  it('is the end of the disk lease', () => {
+    const [one] = pair();
+    one.runUntil(4_500);
+    written(one);
+    expect(termOf(one)).toMatchObject({scope: 'service', stopMs: 8_600, endMs: 12_500});
+  });
+
+  it('leaves time for the last steps within the wait of a node that has made a promise', () => {
+    const [one] = pair();
+    const promisedMs = one.engine.peerView.echoSentMs(node2)!;
+    expect(termOf(one)?.endMs).toBe(promisedMs + 5_000 + 4_000 - lastStepsMs);
+  });
+
+  it('is not moved by a new daemon that has obtained nothing', () => {
+    const guard = holding([{service: web, endMs: 3_000, isDoomed: false}]);
+    const one = new Desk(leased, {facts, guard});
+    one.probe('up');
+    one.runUntil(2_000);
+    expect(termOf(one)?.endMs).toBe(3_000);
+    written(one);
+    expect(termOf(one)?.endMs).toBe(10_000);
+  });
+
+  it('holds for a service whose probe does not answer', () => {
+    const one = new Desk(leased, {facts, guard: holding()});
+    const {endMs} = termOf(one)!;
+    one.runUntil(7_000);
+    expect([one.state(), termOf(one)?.endMs]).toEqual(['UNKNOWN', endMs]);
+  });
+
+  it('ends with the stop', () => {
+    const [one] = pair();
+    one.command({verb: 'stop', service: web});
+    expect(termOf(one)?.isStopping).toBe(true);
+    one.finish('done');
+    expect(termOf(one)).toBeNull();
+  });
+});
+
+describe.each([
+  ['a freeze of the service', {verb: 'freeze', scope: {kind: 'service', service: web}, freeze}],
+  ['a freeze of the node', {verb: 'freeze', scope: {kind: 'node'}, freeze}],
+  ['--keep', {verb: 'shutdown', keep: true, keepMs: 60_000}],
+] as const)('%s', (_, command) => {
+  it('releases the service when the other node has heard it', () => {
+    const [one, two] = pair();
+    one.command(command);
+    expect(termOf(one)).not.toBeNull();
+    run([one, two], 2_500);
+    expect(termOf(one)).toBeNull();
+  });
+
+  it('releases it when the disk carries it', () => {
+    const [one] = pair();
+    one.command(command);
+    written(one);
+    expect(termOf(one)).not.toBeNull();
+    one.runUntil(one.nowMs + 2_000);
+    written(one);
+    expect(termOf(one)).toBeNull();
+  });
+
+  it('does not release it on a node that is cut off', () => {
+    const [one] = pair();
+    one.command(command);
+    one.runUntil(one.nowMs + 20_000);
+    expect(termOf(one)).not.toBeNull();
+  });
+});
+
+describe('a frozen node', () => {
+  it('stays guarded beside a node without a guard, which would take over', () => {
+    const [one, two] = pair(leased, []);
+    one.command({verb: 'freeze', scope: {kind: 'node'}, freeze});
+    run([one, two], 2_500);
+    expect(termOf(one)).not.toBeNull();
+  });
+});
+
+describe('a service of class address', () => {
+  it('has its addresses held only while another node is there', () => {
+    const [one] = pair(clusterConfig({serviceClass: 'address'}));
+    expect(termOf(one)?.scope).toBe('addresses');
+    one.runUntil(one.nowMs + 8_000);
+    expect(termOf(one)).toBeNull();
+  });
+});
+
+describe('the other node is told that a service is unguarded', () => {
+  const grips = (desk: Desk, loose: readonly string[]): void =>
+    desk.give({type: 'guard', report: {kind: 'grips', service: web, loose}});
+
+  it('if the guard can neither end it nor reset the node', () => {
+    const [one, two] = pair({...leased, neverReset: [node1]});
+    expect(isUnguarded(two)).toBe(true);
+    grips(one, []);
+    run([one, two], 100);
+    expect(isUnguarded(two)).toBe(false);
+  });
+
+  it('if there is no guard', () => {
+    const [one, two] = pair();
+    grips(one, ['script']);
+    run([one, two], 100);
+    expect(isUnguarded(two)).toBe(false);
+    one.give({type: 'guard', report: {kind: 'failed', detail: 'no memory'}});
+    run([one, two], 100);
+    expect(isUnguarded(two)).toBe(true);
+  });
+});
+
+describe('news of the guard', () => {
+  it.each(['stopping', 'stopped', 'ended', 'left'] as const)('%s stops the service', (kind) => {
+    const [one] = pair();
+    hear(one, kind);
+    one.runUntil(one.nowMs + 1);
+    expect(one.state()).toBe('STOPPING');
+  });
+
+  it('spends the deadline, so that the next guard does not act on it again', () => {
+    const [one] = pair();
+    hear(one, 'ended');
+    one.runUntil(one.nowMs + 20_000);
+    expect([one.state(), termOf(one)]).toEqual(['STOPPING', null]);
+  });
+});
