@@ -202,8 +202,8 @@ pause_daemon() {
 		return 1
 	fi
 	case $said in
-	*"its watchdog "*)
-		# A node has become silent meanwhile. A new daemon may still feed the watchdog in time.
+	*"its watchdog "* | *"the guard will end "*)
+		# A node has become silent meanwhile. A new daemon may still come in time.
 		rm -f "$paused"
 		! start_unit || end_safety_net
 		say "$said" "So the daemon is started again. Nothing was replaced." \

@@ -134,7 +134,7 @@ export class Guard {
       this.#holds.set(name, {term, phase: 'held', struckMs: 0, checks: new Map(), sparedMs: 0});
       return;
     }
-    // A lease that has ended stays ended: another node may have taken over before the new one began.
+    // A lease that has ended stays ended: another node may have taken over in the gap.
     const hasLapsed = hold.term.scope === 'service' && atMs >= hold.term.endMs;
     if (hasLapsed || hold.phase === 'ending' || hold.phase === 'over') return;
     if (hold.phase === 'tried' && term.stopMs > atMs) hold.phase = 'held';

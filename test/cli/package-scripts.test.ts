@@ -72,9 +72,9 @@ ${line}`;
 }
 
 /** The commands `ha version` and `ha status`, with what the daemon says about its watchdog. */
-const answering = (watchdog: object | null): string => `case $1 in
+const answering = (watchdog: object | null, guard?: object): string => `case $1 in
 version) echo '{"daemon": "0.2.0"}' ;;
-status) echo '${JSON.stringify({daemon: {reachable: true}, watchdog})}' ;;
+status) echo '${JSON.stringify({daemon: {reachable: true}, watchdog, guard})}' ;;
 esac`;
 const answers = answering(null);
 
@@ -128,8 +128,18 @@ test.each([
   expect(existsSync(join(folder, 'paused'))).toBe(false);
 });
 
-test('an upgrade ends, and the daemon starts, if its watchdog stayed armed after all', () => {
-  const left = 'the daemon exits; its watchdog stays armed and will reset this node';
+test('no upgrade begins if the guard would end the services', () => {
+  const guard = {keepRisk: 'this node has no contact with node2'};
+  program('program/bin/ha', answering(null, guard));
+  const {status, text} = type('pause_daemon');
+  expect([status, existsSync(join(folder, 'paused'))]).toEqual([1, false]);
+  expect(text).toContain(guard.keepRisk);
+});
+
+test.each([
+  'the daemon exits; its watchdog stays armed and will reset this node',
+  'the daemon exits; the guard will end web, because another node could take over',
+])('an upgrade ends, and the daemon starts, after the answer: %s', (left) => {
   program('program/bin/ha', `${answers}\n[ "$1" != daemon ] || echo '${left}'`);
   const {status, text} = type('pause_daemon');
   expect(status).toBe(1);

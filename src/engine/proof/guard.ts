@@ -13,7 +13,6 @@ import {isCountedOut} from '../../ownership/quorum.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {announceService, hasHeard, isDown} from '../state/claims.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {isNodeFrozen} from '../state/guard.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
@@ -141,9 +140,9 @@ function forgetRemoved({guard, byName}: Engine): void {
 }
 
 function noteTold(engine: Engine): void {
-  const {guard} = engine;
+  const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
-  if (!isKeep && !isNodeFrozen(engine)) guard.told = null;
+  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.told = null;
   else if (guard.told?.isKeep !== isKeep) {
     guard.told = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
   }
@@ -159,12 +158,12 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
   const {state, freeze, failed, interrupted} = service;
   const wasHeld = guard.deadlines.has(service.config.name);
   if (isDown(state) || state === 'START_READY') return false;
-  if (state === 'UNKNOWN') {
-    const isForbidden = freeze !== null || failed === 'stop' || guard.told !== null;
-    return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
-  }
   const {told} = guard;
   if (told?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, told.atMs))) return false;
+  if (state === 'UNKNOWN') {
+    const isForbidden = freeze !== null || failed === 'stop' || told !== null;
+    return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
+  }
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
     const said = {sequence: service.toldSequence, atMs: service.sinceMs};
     return wasHeld && !isKnown(engine, service, said);

@@ -3,7 +3,6 @@
 import type {GuardNews} from '../../guard/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {PeerRuntime} from './peer.ts';
-import type {Engine} from './state.ts';
 
 export interface GuardRuntime {
   /** `off`: no service needs a guard. `failed`: none can be started, and `detail` says why. */
@@ -56,11 +55,6 @@ export function createGuard(): GuardRuntime {
     leavesMs: null,
     last: null,
   };
-}
-
-/** True if this node or the whole cluster is frozen. */
-export function isNodeFrozen({facts}: Engine): boolean {
-  return facts.frozen !== null || facts.clusterFrozen !== null;
 }
 
 /**

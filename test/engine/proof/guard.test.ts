@@ -120,6 +120,15 @@ describe.each([
   });
 });
 
+it('releases a service of unknown state too when --keep is known', () => {
+  const one = new Desk(leased, {facts, guard: holding()});
+  const two = new Desk(leased, {node: node2, guard: holding()});
+  run([one, two], 1_000);
+  one.command({verb: 'shutdown', keep: true, keepMs: 60_000});
+  run([one, two], 2_500);
+  expect([one.state(), termOf(one)]).toEqual(['UNKNOWN', null]);
+});
+
 describe('a frozen node', () => {
   it('stays guarded beside a node without a guard, which would take over', () => {
     const [one, two] = pair(leased, []);
