@@ -1,6 +1,6 @@
-// Joins the modules of the two programs whose start must be fast, because Node needs about a
-// millisecond for each file. `ha status` has 37 modules, and the daemon has about 700. All other
-// commands load their modules one by one.
+// Joins the modules of the programs whose start must be fast, because Node needs about a
+// millisecond for each file. `ha status` has 37 modules, and the daemon has about 700. The guard
+// saves memory by it. All other commands load their modules one by one.
 
 import {readFileSync} from 'node:fs';
 import {dirname, join, relative} from 'node:path';
@@ -61,6 +61,8 @@ async function joinInto(file, plugin) {
 
 export async function joinModules(dist) {
   await joinInto(join(dist, 'cli/main.js'), keepOthers(dist));
-  const boot = join(dist, 'daemon/boot.js');
-  await joinInto(boot, keepPlaces(dirname(boot)));
+  for (const program of ['daemon/boot.js', 'guard/io/main.js']) {
+    const file = join(dist, program);
+    await joinInto(file, keepPlaces(dirname(file)));
+  }
 }

@@ -5,7 +5,8 @@
 
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined);
 
-const {boot} = await import('./boot.ts');
+const {hurryDaemon} = await import('../drivers/host/urgency.ts');
+const {boot} = await hurryDaemon(() => import('./boot.ts'));
 // Node.js writes its cache of compiled code only at a normal exit. Write it now, so that the start
 // after a power loss can use it too.
 process.getBuiltinModule('node:module').flushCompileCache();

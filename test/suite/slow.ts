@@ -16,7 +16,7 @@ export const slow: readonly string[] = [
   'planted/found',
   'model/*',
   'daemon/process/boundary*',
-  'daemon/{unit-file,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
+  'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
   'daemon/{daemon,two-daemons,launcher,bad-input,refused-files,state-directory,foreign-writer}',
   'daemon/{tasks/tasks,config-files/former-files}',
   'drivers/zfs/{copy,host-id,origin,zpool}',

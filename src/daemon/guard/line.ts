@@ -18,7 +18,17 @@ export interface LineListener {
 /** How long a guard that runs may take to greet, and a new one to begin, ms. */
 const helloMsMax = 500;
 const startMsMax = 10_000;
-const flags = ['--disable-sigusr1', '--v8-pool-size=1', '--max-semi-space-size=1'];
+/** One thread, no compilers and a small heap. The guard collects its garbage after its start. */
+const flags = [
+  '--disable-sigusr1',
+  '--v8-pool-size=1',
+  '--single-threaded',
+  '--max-semi-space-size=1',
+  '--no-opt',
+  '--no-maglev',
+  '--no-sparkplug',
+  '--expose-gc',
+];
 
 /** The tests run the source. */
 export function programUrl(built: URL): URL {
@@ -72,6 +82,7 @@ export class GuardLine {
     const servant = startServant({
       script: programUrl(new URL('../../guard/io/main.js', import.meta.url)),
       flags,
+      isUrgent: true,
       argument: JSON.stringify(setup),
       onText: () => begun.resolve(null),
       onEnd: (how) => begun.resolve(`the guard has ended at once (${how})`),

@@ -5,6 +5,7 @@
 import {spawn} from 'node:child_process';
 import {readFileSync, readlinkSync, writeFileSync} from 'node:fs';
 import {fixedPath} from './fixed-path.ts';
+import {asOrdinary} from './urgency.ts';
 
 /** The process namespace of the machine itself has this number (linux/proc_ns.h). */
 const firstNamespace = 'pid:[4026531836]';
@@ -60,7 +61,9 @@ async function byCommand(): Promise<void> {
 export function launch(argv: readonly string[], done: (fault: string | null) => void): void {
   const [program = '', ...words] = argv;
   const limit = {timeout: commandMsMax, killSignal: 'SIGKILL'} as const;
-  spawn(program, words, {stdio: 'ignore', cwd: '/', env: {PATH: fixedPath}, ...limit})
+  asOrdinary(() =>
+    spawn(program, words, {stdio: 'ignore', cwd: '/', env: {PATH: fixedPath}, ...limit}),
+  )
     .on('error', (error) => done(error.message))
     .on('exit', (code, signal) => {
       done(code === 0 ? null : `${argv.join(' ')} ended with ${signal ?? `exit code ${code}`}`);

@@ -5,6 +5,7 @@
 
 import {spawn} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
+import {asOrdinary, hurryProcess} from './urgency.ts';
 
 export interface ServantOptions {
   /** The script that the helper process runs. */
@@ -12,6 +13,8 @@ export interface ServantOptions {
   /** Options of Node.js itself. */
   readonly flags: readonly string[];
   readonly argument: string;
+  /** Gives the process a higher priority, which the programs that it starts would inherit. */
+  readonly isUrgent?: true;
   /** Called with each piece of the process's standard output, as latin1. */
   readonly onText: (text: string) => void;
   /**
@@ -42,15 +45,17 @@ export function startServant(options: ServantOptions): Servant {
   const {script, flags, argument, onText, onEnd} = options;
   let over = false;
   let complaint = '';
-  const child = spawn(process.execPath, [...flags, fileURLToPath(script), argument], {
-    shell: false,
-    // The process gets its own session. So Ctrl-C at a terminal only reaches the daemon, which can
-    // then shut down cleanly.
-    detached: true,
-    cwd: '/',
-    env: {},
-    stdio: ['pipe', 'pipe', 'pipe'],
-  });
+  const child = asOrdinary(() =>
+    spawn(process.execPath, [...flags, fileURLToPath(script), argument], {
+      shell: false,
+      // The process gets its own session. So Ctrl-C at a terminal only reaches the daemon, which
+      // can then shut down cleanly.
+      detached: true,
+      cwd: '/',
+      env: {},
+      stdio: ['pipe', 'pipe', 'pipe'],
+    }),
+  );
   const end = (how: string): void => {
     if (over) return;
     over = true;
@@ -67,6 +72,7 @@ export function startServant(options: ServantOptions): Servant {
   // If the process was not started, for example because too many files are open, it may have no
   // pipes.
   if (child.pid === undefined) return {pid: null, tell: () => undefined, kill};
+  if (options.isUrgent) hurryProcess(child.pid);
   // Errors of the pipes are ignored, because 'exit' reports the end of the process.
   for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.on('error', () => undefined);
   child.stdout.setEncoding('latin1').on('data', (text: string) => {

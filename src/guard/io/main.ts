@@ -6,6 +6,7 @@
 import {unlinkSync} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
 import {prepareRemoval} from '../../drivers/host/remove-address.ts';
+import {hardenGuard} from '../../drivers/host/urgency.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {drive, note, reset, strike} from './last-steps.ts';
@@ -97,6 +98,7 @@ function endIfIdle(): void {
 }
 
 await prepareRemoval();
+await hardenGuard();
 process.title = 'ha-guard';
 // Whatever goes wrong with one service, and whoever says "terminate": the deadlines must hold.
 process.on('uncaughtException', () => setTimeout(wake, 100));

@@ -137,6 +137,7 @@ export class DiskClient {
     this.#servant = startServant({
       script: servantScript(),
       flags: servantFlags,
+      isUrgent: true,
       argument: JSON.stringify(this.#task),
       onText: (text) =>
         attempt(

@@ -1,0 +1,132 @@
+/**
+ * Lets the daemon and the guard run in time on a machine that is busy and has no free memory. The
+ * programs that they start get none of this. Each measure is left out where the system refuses it.
+ */
+
+import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {getPriority, setPriority} from 'node:os';
+
+interface Calls {
+  schedule(thread: number, policy: number, priority: Int32Array): number;
+  lock(start: bigint, bytes: bigint, flags: number): number;
+  trim(): void;
+}
+
+/** With this niceness a process gets about as much of a core as 28 ordinary ones (sched(7)). */
+const urgentNice = -15;
+/** SCHED_OTHER, SCHED_RR, and the flag that gives children the ordinary policy and niceness. */
+const policies = {ordinary: 0, realTime: 2, resetOnFork: 0x40000000};
+/** MLOCK_ONFAULT: a page is locked when it is first used, so the lock itself costs no memory. */
+const onFault = 1;
+const scoreFile = '/proc/self/oom_score_adj';
+const neverKilled = -1_000;
+
+/** What `asOrdinary` switches off and on. */
+const privileges: {off(): void; on(): void}[] = [];
+
+/** The programs that this process starts inherit its priority, unless it prevents that. */
+export function hurryProcess(pid: number): void {
+  quietly(() => getPriority(pid) === 0 && setPriority(pid, urgentNice));
+}
+
+/**
+ * Gives this process a higher priority while it loads, and keeps its code in memory afterwards.
+ * `load` must start no program. A priority that the operator has set stays as it is.
+ */
+export async function hurryDaemon<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
+  if (process.platform !== 'linux') return load();
+  // The shipped unit begins with this niceness.
+  const isOurs = [0, urgentNice].includes(getPriority());
+  if (isOurs) threads().forEach(hurryProcess);
+  const [loaded, calls] = await Promise.all([load(), loadCalls()]);
+  const policy = policies.ordinary | policies.resetOnFork;
+  // Each thread has its own priority, and several of them start programs.
+  for (const thread of isOurs ? threads() : []) {
+    const staysHere = calls?.schedule(thread, policy, Int32Array.of(0)) === 0;
+    quietly(() => setPriority(thread, staysHere ? urgentNice : 0));
+  }
+  if (calls !== null) lockCode(calls);
+  return loaded;
+}
+
+/** Afterwards the guard must start programs only through `asOrdinary`. */
+export async function hardenGuard(score = neverKilled): Promise<void> {
+  quietly(() => {
+    const before = readFileSync(scoreFile, 'utf8');
+    grant({
+      on: () => writeFileSync(scoreFile, `${score}`),
+      off: () => writeFileSync(scoreFile, before),
+    });
+  });
+  quietly(() => {
+    const before = Math.max(0, getPriority());
+    grant({on: () => setPriority(-20), off: () => setPriority(before)});
+  });
+  const calls = await loadCalls();
+  if (calls === null) return;
+  // A cgroup without a real-time budget refuses this. Then the niceness counts.
+  calls.schedule(0, policies.realTime | policies.resetOnFork, Int32Array.of(1));
+  lockCode(calls);
+  // This frees 2 MB that only the start needed, and brings in the code of the collector.
+  globalThis.gc?.({type: 'major', execution: 'sync', flavor: 'last-resort'});
+  quietly(() => calls.trim());
+}
+
+/** Starts a program so that it inherits nothing of `hardenGuard`. */
+export function asOrdinary<Child>(start: () => Child): Child {
+  for (const one of privileges) quietly(() => one.off());
+  try {
+    return start();
+  } finally {
+    for (const one of privileges) quietly(() => one.on());
+  }
+}
+
+function grant(privilege: (typeof privileges)[number]): void {
+  privilege.on();
+  privileges.push(privilege);
+}
+
+/**
+ * Locks the mapped files, which a kernel without free memory would drop and read again and again.
+ * Not mlockall(2): V8 aborts if it can not give a page of its heap back.
+ */
+function lockCode(calls: Calls): void {
+  quietly(() => {
+    const maps = readFileSync('/proc/self/maps', 'utf8');
+    for (const [, from, to] of maps.matchAll(/^(\w+)-(\w+) r.* \//gm)) {
+      calls.lock(BigInt(`0x${from}`), BigInt(`0x${to}`) - BigInt(`0x${from}`), onFault);
+    }
+  });
+}
+
+function threads(): readonly number[] {
+  try {
+    return readdirSync('/proc/self/task').map(Number);
+  } catch {
+    return [0];
+  }
+}
+
+/** Null without koffi, and on other systems than Linux. */
+async function loadCalls(): Promise<Calls | null> {
+  if (process.platform !== 'linux') return null;
+  try {
+    const libc = (await import('koffi')).load(null);
+    return {
+      schedule: libc.func('int sched_setscheduler(int, int, const int *)') as Calls['schedule'],
+      lock: libc.func('int mlock2(uintptr_t, size_t, unsigned int)') as Calls['lock'],
+      trim: () => void libc.func('int malloc_trim(size_t)')(0),
+    };
+  } catch {
+    return null;
+  }
+}
+
+function quietly(work: () => unknown): void {
+  try {
+    work();
+  } catch {
+    // The system refuses it, for example without root or in a container.
+  }
+}
