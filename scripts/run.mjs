@@ -21,6 +21,7 @@ const verbs = {
   'test': anyTests,
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:vm': testMachines,
+  'test:load': async (args) => (await build()) || run(['node', 'test/load/main.ts', ...args]),
   'test:upgrade': testUpgrade,
   'test:packages': testPackages,
   'build': () => build(),
