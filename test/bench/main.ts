@@ -5,7 +5,7 @@
  *
  *   npm run bench -- [--json FILE] [--idle SECONDS]
  *                    [--only engine,codec,journal,cli,daemon,starts,probes,parallel,cluster,many,
- *                            proof,arrays,luns,replication,hast,carp,reload,growth,web]
+ *                            proof,guard,arrays,luns,replication,hast,carp,reload,growth,web]
  *                    [--commands "status,explain SVC"]
  *
  * `growth` and `reload` take long and run only if they are named. `--commands` selects lines of
@@ -23,6 +23,7 @@ import {codecBench} from './codec-bench.ts';
 import {daemonBench} from './daemon-bench.ts';
 import {engineBench} from './engine-bench.ts';
 import {growthBench} from './growth/growth-bench.ts';
+import {guardBench} from './guard-bench.ts';
 import {hastBench} from './hast-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
@@ -66,6 +67,7 @@ const benches: Readonly<Record<string, Bench>> = {
   cluster: clusterBench,
   many: manyBench,
   proof: proofBench,
+  guard: () => guardBench(idleMs),
   arrays: arraysBench,
   luns: lunsBench,
   replication: replicationBench,
