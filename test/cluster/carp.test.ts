@@ -72,6 +72,11 @@ async function livesWithOthers(cluster: Cluster): Promise<void> {
     const [, , again] = other.output().split('Switching to state: MASTER');
     return again !== undefined;
   });
+
+  const story = ['start ip#0', 'seize ip#0', 'probe ip#0'];
+  const [started, seized, after] = await drive(node1, conf, ...story);
+  expect([started?.kind, seized?.kind, after?.state]).toEqual(['done', 'done', 'down']);
+  expect(seized?.grip?.isWhole).toBe(true);
 }
 
 describe('CARP', () => {
