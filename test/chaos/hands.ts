@@ -3,18 +3,30 @@
  * daemon that ends without having been told to is remembered: that is a finding.
  */
 
+import {rmSync, writeFileSync} from 'node:fs';
+import {join} from 'node:path';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
+import {askView} from '../cluster/kit/status.ts';
 import type {Writes} from './writes/writes.ts';
 import type {NodeProcess} from '../cluster/harness/node.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
 
 /** Longer than an order waits at most, ms. */
 const orderMsMax = 240_000;
+
+/** More than a small state directory takes. */
+const fillerBytes = 8_000_000;
+
+export type Role = 'daemon' | 'guard';
 
 export class Hands {
   readonly pair: Pair;
   readonly writes: Writes;
   readonly findings: string[] = [];
+  /** How often a node was found off that no trouble had switched off: it was reset, or fenced. */
+  resets = 0;
+  readonly #switchedOff = new Set<string>();
   readonly #orders: Promise<void>[] = [];
   readonly #told = new WeakSet<NodeProcess>();
   readonly #turns = new Map<string, Promise<void>>();
@@ -30,7 +42,7 @@ export class Hands {
   }
 
   isOn(name: string): boolean {
-    return this.pair.node(name).isOn;
+    return this.pair.node(name).isUp;
   }
 
   /** A daemon that runs, or null. */
@@ -63,14 +75,25 @@ export class Hands {
 
   powerOff(name: string): Promise<void> {
     return this.#inTurn(name, async () => {
-      if (this.isOn(name)) await this.pair.powerOff(name);
+      if (!this.isOn(name)) return;
+      this.#switchedOff.add(name);
+      await this.pair.powerOff(name);
     });
   }
 
   async #revive(name: string): Promise<void> {
-    if (!this.isOn(name)) await this.#switchOn(name);
+    if (!this.isOn(name)) {
+      if (!this.#switchedOff.delete(name)) this.resets += 1;
+      await this.pair.node(name).untilOff();
+      await this.#switchOn(name);
+    }
     if (this.daemonOf(name) !== null) return;
-    await this.pair.start(name);
+    try {
+      await this.pair.start(name);
+    } catch (error) {
+      if (this.isOn(name)) throw error;
+      return this.#revive(name); // It was reset meanwhile.
+    }
     const daemon = this.pair.daemon(name);
     this.#daemons.set(name, daemon);
     this.#watch(name, daemon);
@@ -81,8 +104,55 @@ export class Hands {
     const daemon = this.daemonOf(name);
     if (daemon === null) return;
     this.#told.add(daemon);
-    daemon.signal(signal);
+    this.signal(name, 'daemon', signal);
     await daemon.ended;
+  }
+
+  /** Returns a function that sends signals to the process that has this role now, if any. */
+  aim(name: string, role: Role): (signal: NodeJS.Signals) => void {
+    const daemon = role === 'daemon' ? this.daemonOf(name) : null;
+    const guards = role === 'guard' ? this.pair.node(name).pidsOf('ha-guard') : [];
+    return (signal) => {
+      try {
+        if (daemon?.hasEnded() === false) daemon.signal(signal);
+        for (const pid of guards) process.kill(pid, signal);
+      } catch {
+        // It has ended meanwhile.
+      }
+    };
+  }
+
+  signal(name: string, role: Role, signal: NodeJS.Signals): void {
+    this.aim(name, role)(signal);
+  }
+
+  /** Waits until the daemon, if there is one, has a guard that lives. */
+  async untilGuarded(name: string): Promise<void> {
+    await waitFor(`${name} has a guard`, async () => {
+      if (this.daemonOf(name) === null) return true;
+      const node = this.pair.node(name);
+      const {guard} = await askView(node);
+      return (
+        guard === undefined ||
+        (await node.exec(['test', '-e', `/proc/${guard.pid}/exe`])).code === 0
+      );
+    });
+  }
+
+  fillState(name: string): void {
+    try {
+      writeFileSync(this.#filler(name), Buffer.alloc(fillerBytes), {flag: 'a'});
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+    }
+  }
+
+  freeState(name: string): void {
+    rmSync(this.#filler(name), {force: true});
+  }
+
+  #filler(name: string): string {
+    return join(this.pair.node(name).directory, 'state', 'filler');
   }
 
   /** Another node may still have a shot at it on the way: then it is off again. */
@@ -109,6 +179,7 @@ export class Hands {
     void daemon.ended.then((code) => {
       // Null: a signal, which a power cut is as well. A broken file is a trouble of ours.
       if (code === null || code === exitCodes.configuration || this.#told.has(daemon)) return;
+      if (!this.isOn(name)) return; // It was started into a reset.
       const said = daemon.output().trimEnd().split('\n').slice(-3).join('\n');
       this.findings.push(`the daemon of ${name} ended by itself, exit ${code}:\n${said}`);
     });

@@ -8,24 +8,30 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {parseArgs} from 'node:util';
+import {waitMarginMs} from '../../src/config/inequalities.ts';
 import {Chance} from '../../src/kernel/chance.ts';
 import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {Hands} from './hands.ts';
 import {playRound, settle} from './round.ts';
-import {stages, type ChaosStage} from './stages.ts';
+import {stages, variants, type ChaosStage} from './stages.ts';
+import {Totals} from './totals.ts';
 import {writtenResources, Writes} from './writes/writes.ts';
 
-const roundsPerCluster = 3;
+const roundsPerCluster = 5;
+/** A machine that stands still for this long uses up the margin of a lease, ms. */
+const excuseMsMin = waitMarginMs;
 
 const {values} = parseArgs({
   options: {
     stage: {type: 'string', default: 'disk'},
     from: {type: 'string', default: '1'},
     seeds: {type: 'string', default: '10'},
+    parallel: {type: 'string', default: '1'},
   },
 });
+const totals = new Totals();
 process.exitCode = await main();
 
 async function main(): Promise<number> {
@@ -37,33 +43,41 @@ async function main(): Promise<number> {
     return 2;
   }
   const from = Number(values.from);
-  for (let seed = from; seed < from + Number(values.seeds); seed += 1) {
-    if (!(await playSeed(stage, seed))) return 1;
-  }
-  return 0;
+  const seeds = Array.from({length: Number(values.seeds)}, (_, index) => from + index).values();
+  const players = Array.from({length: Number(values.parallel)}, async () => {
+    for (const seed of seeds) await playSeed(stage, seed);
+  });
+  await Promise.all(players);
+  process.stdout.write(totals.text());
+  return totals.hasFailed ? 1 : 0;
 }
 
-/** True: nothing was found, or the machine itself stood still meanwhile. */
-async function playSeed(stage: ChaosStage, seed: number): Promise<boolean> {
+async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   const said: string[] = [];
   const say = (text: string): void => {
     said.push(text);
-    process.stdout.write(`${text}\n`);
+    process.stdout.write(`${seed}: ${text}\n`);
   };
-  say(`${stage.name}, seed ${seed}`);
-  const cluster = await startCluster(stage.options);
-  const resources = writtenResources(cluster.shared);
-  const pair = new Pair(cluster, {...stage.options, resources});
+  const variant = variants[seed % variants.length]!;
+  say(`${stage.name}, ${variant.name}`);
+  const options = {...stage.options, ...variant.options, smallState: true};
+  const cluster = await startCluster(options);
+  await stage.prepare?.(cluster);
+  const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
+  const pair = new Pair(cluster, {...options, resources});
   const hands = new Hands(pair, await Writes.begin(cluster));
   const found = await play(hands, {stage, chance: new Chance(seed), say});
+  await totals.addCluster(hands);
   const kept = found === null ? '' : [...said, found, ...recordsOf(hands, cluster)].join('\n');
   const stalls = await cluster.close();
-  if (found === null) return true;
+  if (found === null) return;
   const path = join(tmpdir(), `ha-chaos-${stage.name}-${seed}.txt`);
   writeFileSync(path, kept);
   say(`FOUND: ${found}\nkept in ${path}`);
-  for (const {lengthMs} of stalls) say(`the machine stood still for ${lengthMs} ms`);
-  return stalls.length > 0;
+  const longestMs = Math.max(0, ...stalls.map(({lengthMs}) => lengthMs));
+  if (longestMs > 0)
+    say(`the machine stood still ${stalls.length} times, for up to ${longestMs} ms`);
+  (longestMs < excuseMsMin ? totals.failed : totals.excused).push(seed);
 }
 
 /** What is wrong, in words; null: nothing. */
@@ -75,11 +89,14 @@ async function play(
     readonly say: (text: string) => void;
   },
 ): Promise<string | null> {
+  const faults = (): readonly string[] => [...hands.findings, ...hands.pair.conflicts()];
   try {
-    for (let round = 0; round <= roundsPerCluster; round += 1) {
-      if (round > 0) await playRound(hands, how);
-      await settle(hands);
-      const found = [...hands.findings, ...hands.pair.doubleOwners(), ...hands.writes.faults()];
+    let owner = await settle(hands);
+    for (let round = 0; round < roundsPerCluster; round += 1) {
+      totals.rounds += 1;
+      await playRound({...how, hands, owner}, how.say);
+      owner = await settle(hands);
+      const found = [...faults(), ...hands.writes.faults()];
       if (found.length > 0) return found.join('\n');
     }
     how.say(`${hands.writes.acknowledged} writes were acknowledged, and all are there once`);
@@ -87,10 +104,10 @@ async function play(
   } catch (error) {
     const seen = hands.names.filter((name) => hands.isOn(name));
     const asked = seen.map(async (name) => {
-      const {stdout} = await hands.pair.ha(name, 'explain', serviceName);
-      return `---- for ${name}\n${stdout}`;
+      const answer = await hands.pair.ha(name, 'explain', serviceName).catch(() => null);
+      return `---- for ${name}\n${answer?.stdout ?? ''}`;
     });
-    return [String(error), ...(await Promise.all(asked))].join('\n');
+    return [...faults(), String(error), ...(await Promise.all(asked))].join('\n');
   }
 }
 

@@ -1,61 +1,66 @@
 /** One round: troubles that overlap, then all is mended, and the cluster has to get well. */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import type {Chance} from '../../src/kernel/chance.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {serviceName} from '../cluster/kit/pair.ts';
 import type {Hands} from './hands.ts';
-import type {ChaosStage} from './stages.ts';
-import {drawTrouble} from './troubles.ts';
+import {drawBlow, drawTrouble, type Setting} from './troubles.ts';
 
-const troublesMax = 5;
+const troublesMax = 4;
+const blowPercent = 75;
 /** Within which they begin, ms. */
-const spreadMs = 10_000;
+const spreadMs = 4_000;
 /** Longer than lease, grace and every time limit of the service together, ms. */
 const settleMs = 90_000;
 
-export async function playRound(
-  hands: Hands,
-  how: {
-    readonly stage: ChaosStage;
-    readonly chance: Chance;
-    readonly say: (text: string) => void;
-  },
-): Promise<void> {
-  const {stage, chance, say} = how;
+export async function playRound(setting: Setting, say: (text: string) => void): Promise<void> {
+  const {hands, chance} = setting;
   const beganMs = performance.now();
   const note = (text: string): void => {
     const seconds = ((performance.now() - beganMs) / 1_000).toFixed(1);
     say(`${seconds.padStart(6)} s  ${text}`);
   };
-  const troubles = Array.from({length: chance.between(1, troublesMax)}, () => ({
-    afterMs: chance.between(0, spreadMs),
-    trouble: drawTrouble(hands, chance, stage),
-  }));
-  await Promise.all(
+  const blow = chance.percent(blowPercent) ? drawBlow(setting) : [];
+  const troubles = [
+    ...blow.map((trouble) => ({
+      afterMs: trouble.disables === undefined ? 0 : chance.between(0, 1_500),
+      trouble,
+    })),
+    ...Array.from({length: chance.between(blow.length > 0 ? 0 : 1, troublesMax)}, () => ({
+      afterMs: chance.between(0, spreadMs),
+      trouble: drawTrouble(setting),
+    })),
+  ];
+  const disabled = new Set<string>();
+  const played = await Promise.allSettled(
     troubles.map(async ({afterMs, trouble}) => {
+      const {name, disables, lastsMs} = trouble;
       await delay(afterMs);
-      note(trouble.name);
+      if (disables !== undefined && disabled.has(disables)) return;
+      if (disables !== undefined) disabled.add(disables);
+      note(name);
       await trouble.begin();
-      await delay(trouble.lastsMs);
+      await delay(lastsMs);
       await trouble.end?.();
-      if (trouble.lastsMs > 0) note(`over: ${trouble.name}`);
+      if (disables !== undefined) disabled.delete(disables);
+      if (lastsMs > 0) note(`over: ${name}`);
     }),
   );
+  for (const one of played) if (one.status === 'rejected') throw one.reason;
   await hands.pair.cluster.network.heal();
   note('all is mended');
 }
 
 /**
  * What is left to a person by design is done as soon as it is seen: nodes are switched on, freezes
- * and drains lifted, failures cleared. All else the cluster has to find by itself.
+ * and drains lifted, failures cleared. All else the cluster has to find by itself. Returns the
+ * node that runs the service.
  */
-export async function settle(hands: Hands): Promise<void> {
-  const {pair, names} = hands;
-  for (const name of names) await hands.revive(name);
+export async function settle(hands: Hands): Promise<string> {
+  const {names} = hands;
+  await Promise.all(names.map((name) => hands.revive(name)));
   await hands.untilAnswered();
-  for (const name of names) await pair.ha(name, 'undrain');
-  await waitFor(
+  const owner = await waitFor(
     'the cluster is well',
     async () => {
       for (const name of names) await lookAfter(hands, name);
@@ -64,19 +69,23 @@ export async function settle(hands: Hands): Promise<void> {
     settleMs,
   );
   await hands.writes.untilServed();
+  return owner;
 }
 
 async function lookAfter(hands: Hands, name: string): Promise<void> {
   // A shot may have been on its way when the links came back.
   await hands.revive(name);
-  const state = (await hands.pair.status(name)).stateOf(serviceName, name);
+  const status = await hands.pair.status(name);
+  const state = status.stateOf(serviceName, name);
+  if (status.nodes[name]?.drained === true) await hands.pair.ha(name, 'undrain');
   if (state.startsWith('FROZEN')) await hands.pair.ha(name, 'unfreeze', serviceName);
   if (state.endsWith('FAILED')) await hands.pair.ha(name, 'clear', serviceName);
 }
 
 /** Everybody sees everybody, and the service on the one node that has it. */
-async function isWell({pair, names}: Hands): Promise<true> {
-  const holders = pair.holders();
+async function isWell({pair, names}: Hands): Promise<string> {
+  const runs = await Promise.all(names.map((name) => pair.runsOn(name)));
+  const holders = names.filter((_, index) => runs[index]);
   if (holders.length !== 1) throw new Error(`it runs on ${holders.join(' and ') || 'no node'}`);
   for (const name of names) {
     const status = await pair.status(name);
@@ -88,5 +97,5 @@ async function isWell({pair, names}: Hands): Promise<true> {
       if (state !== wanted) throw new Error(`${other} has ${state} for ${name}, not ${wanted}`);
     }
   }
-  return true;
+  return holders[0]!;
 }

@@ -1,16 +1,16 @@
 /** The clusters that are put under stress, one for each kind of proof by which they take over. */
 
+import type {Cluster} from '../cluster/harness/cluster.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
+import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import type {PairOptions} from '../cluster/kit/pair.ts';
 
 export interface ChaosStage {
   readonly name: string;
   readonly options: PairOptions;
-  /**
-   * The others can switch a node off, so its service never runs twice, whatever it does. Without
-   * that a daemon must be back before its lease is over, and get rid of its service.
-   */
+  /** The others can switch a node off. Without that its daemon or its guard must be able to act. */
   readonly isFenced: boolean;
+  readonly prepare?: (cluster: Cluster) => Promise<unknown>;
 }
 
 export const stages: readonly ChaosStage[] = [
@@ -21,4 +21,18 @@ export const stages: readonly ChaosStage[] = [
     options: {nodes: ['node1', 'node2', 'node3'], disk: 'none', settings: ['no_quorum = stop']},
     isFenced: false,
   },
+  {
+    name: 'etcd',
+    options: {disk: 'none', sections: arbitratorSection('5s')},
+    isFenced: false,
+    prepare: (cluster) => EtcdMembers.start(cluster),
+  },
+];
+
+/** How well the guard can hold the service. The seeds take turns. */
+export const variants: readonly {readonly name: string; readonly options: PairOptions}[] = [
+  {name: 'no cgroups', options: {cgroups: 'none'}},
+  {name: 'held by cgroups', options: {}},
+  {name: 'a resource that only a reset ends', options: {resources: ['leftovers = keep']}},
+  {name: 'held by cgroups', options: {}},
 ];

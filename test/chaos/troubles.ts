@@ -1,13 +1,21 @@
 /** What befalls a cluster, one thing at a time: each begins, lasts, and ends. */
 
+import {setTimeout as delay} from 'node:timers/promises';
 import type {Chance} from '../../src/kernel/chance.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import type {Trouble as ScriptTrouble} from '../cluster/harness/witnessed-service.ts';
 import {serviceName, type Pair} from '../cluster/kit/pair.ts';
-import type {Hands} from './hands.ts';
+import type {Hands, Role} from './hands.ts';
 import type {ChaosStage} from './stages.ts';
 
 export interface Trouble {
   readonly name: string;
   readonly lastsMs: number;
+  /**
+   * The node whose daemon or guard it befalls. A node has one such trouble at a time: nothing ends a
+   * service while both are gone.
+   */
+  readonly disables?: string;
   readonly begin: () => Promise<unknown>;
   /** Absent: it ends when the network is mended, or by itself. */
   readonly end?: () => Promise<unknown>;
@@ -25,13 +33,6 @@ interface Draw {
 }
 
 type Kind = (draw: Draw) => Trouble;
-
-/** A supervisor starts a daemon again within that; less than the dead time, ms. */
-const absenceMsMax = 1_000;
-
-/** How long a daemon may be away. */
-const absenceMs = ({chance, stage}: Draw): number =>
-  chance.between(0, stage.isFenced ? 8_000 : absenceMsMax);
 
 const network: readonly Kind[] = [
   ({pair, chance, node, lastsMs}) => {
@@ -71,25 +72,94 @@ const machines: readonly Kind[] = [
     begin: () => hands.powerOff(node),
     end: () => hands.revive(node),
   }),
-  (draw) => ({
-    name: `the daemon of ${draw.node} is killed`,
-    lastsMs: absenceMs(draw),
-    begin: () => draw.hands.end(draw.node, 'SIGKILL'),
-    end: () => draw.hands.revive(draw.node),
-  }),
   ({hands, node, lastsMs}) => ({
     name: `the daemon of ${node} is ended`,
     lastsMs,
+    disables: node,
     begin: () => hands.end(node, 'SIGTERM'),
     end: () => hands.revive(node),
   }),
-  (draw) => ({
-    name: `${draw.node} stands still`,
-    lastsMs: absenceMs(draw),
-    begin: async () => draw.hands.isOn(draw.node) && draw.pair.node(draw.node).freeze(),
-    end: async () => draw.pair.node(draw.node).thaw(),
+  ({hands, node, lastsMs}) => ({
+    name: `the state directory of ${node} is full`,
+    lastsMs,
+    begin: async () => hands.fillState(node),
+    end: async () => hands.freeState(node),
   }),
 ];
+
+/** The guard stands still with its machine, so only fencing helps. */
+const standstill: Kind = ({hands, pair, node, lastsMs}) => ({
+  name: `${node} stands still`,
+  lastsMs,
+  begin: async () => hands.isOn(node) && pair.node(node).freeze(),
+  end: async () => pair.node(node).thaw(),
+});
+
+/** A process that is paused does not run at all. One that is starved runs for a moment now and then. */
+const slowed =
+  (role: Role, how: 'paused' | 'starved'): Kind =>
+  ({hands, chance, node, lastsMs}) => {
+    const pauseMs = how === 'paused' ? lastsMs : chance.between(300, 2_500);
+    const runMs = chance.between(1, 20);
+    const hinder = async (): Promise<void> => {
+      await hands.untilGuarded(node);
+      if (hands.daemonOf(node) === null) return;
+      const endMs = performance.now() + lastsMs;
+      while (performance.now() < endMs) {
+        const send = hands.aim(node, role);
+        send('SIGSTOP');
+        await delay(Math.max(100, Math.min(pauseMs, endMs - performance.now())));
+        send('SIGCONT');
+        await delay(runMs);
+      }
+      await hands.untilGuarded(node);
+    };
+    const name = `the ${role} of ${node} is ${how} for ${lastsMs} ms`;
+    return {name, lastsMs: 0, disables: node, begin: hinder};
+  };
+
+const daemons: readonly Kind[] = [
+  ({hands, node, lastsMs}) => ({
+    name: `the daemon of ${node} is killed`,
+    lastsMs,
+    disables: node,
+    begin: () => hands.untilGuarded(node).then(() => hands.end(node, 'SIGKILL')),
+    end: () => hands.revive(node),
+  }),
+  slowed('daemon', 'paused'),
+  slowed('daemon', 'starved'),
+];
+
+const guards: readonly Kind[] = [
+  ({hands, pair, node}) => ({
+    name: `the guard of ${node} is killed`,
+    lastsMs: 0,
+    disables: node,
+    begin: async () => {
+      const pids = hands.daemonOf(node) === null ? [] : pair.node(node).pidsOf('ha-guard');
+      if (pids.length > 0) hands.signal(node, 'guard', 'SIGKILL');
+      const lives = (pid: number): boolean => pair.node(node).pidsOf('ha-guard').includes(pid);
+      await waitFor(`the guard of ${node} has ended`, () => !pids.some(lives));
+      await hands.untilGuarded(node);
+    },
+  }),
+  slowed('guard', 'paused'),
+  slowed('guard', 'starved'),
+];
+
+/** The node keeps its daemon, and loses every right. */
+const cutOff: Kind = ({pair, chance, stage, node, lastsMs}) => {
+  const fault = stage.options.disk === 'faulty' ? chance.pick(['hang', 'fail'] as const) : null;
+  return {
+    name: `${node} is cut off${fault === null ? '' : `, its disk: ${fault}`}`,
+    lastsMs,
+    begin: async () => {
+      if (fault !== null) pair.cluster.disk[fault](node);
+      await pair.cluster.network.isolate(node);
+    },
+    end: async () => fault !== null && pair.cluster.disk.heal(node),
+  };
+};
 
 const disks: readonly Kind[] = (['hang', 'fail'] as const).map(
   (fault) =>
@@ -101,19 +171,20 @@ const disks: readonly Kind[] = (['hang', 'fail'] as const).map(
     }),
 );
 
-const scripts: readonly Kind[] = [
-  ({pair, chance, stage, node, lastsMs}) => {
-    // Without fencing nobody can help a node that does not get rid of its service.
-    const action = stage.isFenced ? chance.pick(['start', 'stop'] as const) : 'start';
-    const trouble = chance.pick(['refuse', 'hang'] as const);
+const spoiled =
+  (action: 'start' | 'stop', troubles: readonly ScriptTrouble[]): Kind =>
+  ({pair, chance, node, lastsMs}) => {
+    const trouble = chance.pick(troubles);
     return {
       name: `the ${action} on ${node}: ${trouble}`,
       lastsMs,
       begin: async () => pair.service.spoil(node, action, trouble),
       end: async () => pair.service.mend(node, action),
     };
-  },
-];
+  };
+
+const badStop = spoiled('stop', ['refuse', 'hang', 'lie', 'slow']);
+const scripts: readonly Kind[] = [spoiled('start', ['refuse', 'hang']), badStop];
 
 /** A file of one node says something else for a while, and its daemon is told to read it. */
 const misread =
@@ -122,7 +193,7 @@ const misread =
     const right = pair.files()[file] ?? '';
     const load = async (text: string): Promise<void> => {
       pair.node(node).configure({[file]: text});
-      hands.daemonOf(node)?.signal('SIGHUP');
+      hands.signal(node, 'daemon', 'SIGHUP');
     };
     return {
       name: `${file} of ${node} ${what}`,
@@ -152,13 +223,39 @@ const people: readonly Kind[] = orders.map((words) => ({hands, node}) => ({
   begin: async () => hands.order(node, words),
 }));
 
-/** How likely a kind of trouble is does not depend on how many there are of it. */
-export function drawTrouble(hands: Hands, chance: Chance, stage: ChaosStage): Trouble {
-  const kinds = [network, machines, scripts, files, people];
-  if (stage.options.disk === 'faulty') kinds.push(disks);
-  const node = chance.pick(hands.names);
+/** The longest trouble, and the shortest one that outlasts a lease and the wait after it, ms. */
+const lastsMsMax = 9_000;
+const blowMsMin = 6_500;
+
+export interface Setting {
+  readonly hands: Hands;
+  readonly chance: Chance;
+  readonly stage: ChaosStage;
+  /** Where the service runs when the round begins. */
+  readonly owner: string;
+}
+
+function drawFor({hands, chance, stage}: Setting, node: string, lastsMs: number): Draw {
   const other = chance.pick(hands.names.filter((name) => name !== node));
-  const lastsMs = chance.between(200, 12_000);
-  const kind = chance.pick(chance.pick(kinds));
-  return kind({hands, pair: hands.pair, chance, stage, node, other, lastsMs});
+  return {hands, pair: hands.pair, chance, stage, node, other, lastsMs};
+}
+
+/** How likely a kind of trouble is does not depend on how many there are of it. */
+export function drawTrouble(setting: Setting): Trouble {
+  const {hands, chance, stage} = setting;
+  const kinds = [network, machines, daemons, scripts, files, people];
+  kinds.push(stage.isFenced ? [standstill] : guards);
+  if (stage.options.disk === 'faulty') kinds.push(disks);
+  const draw = drawFor(setting, chance.pick(hands.names), chance.between(200, lastsMsMax));
+  return chance.pick(chance.pick(kinds))(draw);
+}
+
+/** Troubles that together cost the owner its lease. By chance alone they would rarely meet. */
+export function drawBlow(setting: Setting): readonly Trouble[] {
+  const {chance, stage, owner} = setting;
+  const draw = drawFor(setting, owner, chance.between(blowMsMin, lastsMsMax));
+  const kinds = chance.percent(60) ? [chance.pick(daemons)] : [cutOff];
+  if (kinds[0] === cutOff && !stage.isFenced && chance.percent(60)) kinds.push(chance.pick(guards));
+  if (chance.percent(70)) kinds.push(badStop);
+  return kinds.map((kind) => kind(draw));
 }

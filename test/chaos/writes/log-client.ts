@@ -24,7 +24,7 @@ function writeFrom(acknowledged: number): Promise<number> {
     socket.setEncoding('utf8').on('data', (answer: string) => {
       if (Number(answer) !== last + 1) return;
       last += 1;
-      writeFileSync(path, String(last));
+      writeFileSync(path, String(last), {flag: 'r+'}); // A reader must never find it empty.
       setTimeout(ask, pauseMs);
     });
     socket.on('error', () => undefined);

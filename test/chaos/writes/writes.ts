@@ -1,6 +1,6 @@
 /** A client that writes through the service while the cluster is under stress, and what it lost. */
 
-import {chmodSync, readFileSync, writeFileSync} from 'node:fs';
+import {chmodSync, existsSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
@@ -24,7 +24,10 @@ export const writtenResources = (shared: string): readonly string[] => [
   'check = yes',
 ];
 
-/** Its processes end with a stop alone, as those of a database do. */
+/**
+ * Its processes end with a stop alone, as those of a database do. The server holds a lock, which the
+ * kernel gives back only when the process has ended.
+ */
 function scriptText(shared: string): string {
   const server = fileURLToPath(new URL('./log-server.ts', import.meta.url));
   const argv = [process.execPath, server, `${shared}/log`, service.address, service.port];
@@ -36,9 +39,12 @@ running() {
 case "$1" in
 start)
   running && exit 0
+  exec 9>>${shared}/log.lock
+  flock -n 9 || hostname >>${shared}/log.twice
+  rm -f /run/log-server.out
   setsid ${argv.join(' ')} >/run/log-server.out 2>&1 </dev/null &
   echo $! >"$pidfile"
-  until grep -q up /run/log-server.out; do running || exit 1; sleep 0.02; done
+  until grep -qs up /run/log-server.out; do running || exit 1; sleep 0.02; done
   ;;
 stop)
   running || exit 0
@@ -83,6 +89,11 @@ export class Writes {
   faults(): readonly string[] {
     // First what was acknowledged: the log may grow meanwhile.
     const {acknowledged} = this;
-    return faultsOf(parseLog(readFileSync(join(this.#shared, 'log'))), acknowledged);
+    const path = join(this.#shared, 'log.twice');
+    const seconds = existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
+    return [
+      ...seconds.map((node) => `two writers: that of ${node} began while another one ran`),
+      ...faultsOf(parseLog(readFileSync(join(this.#shared, 'log'))), acknowledged),
+    ];
   }
 }

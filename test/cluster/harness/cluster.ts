@@ -3,6 +3,7 @@
 import {mkdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {Bmc} from './bmc.ts';
+import {must} from './command.ts';
 import {createDisk, type DiskKind, type SharedDisk} from './disk.ts';
 import {Network} from './network.ts';
 import type {NodeCgroups} from './node-cgroups.ts';
@@ -25,7 +26,11 @@ export interface ClusterOptions {
   readonly diskPath?: string;
   /** The cgroups that each node has. Default v2. */
   readonly cgroups?: NodeCgroups;
+  /** Each state directory is a small file system of its own, so that it can be full. */
+  readonly smallState?: boolean;
 }
+
+const smallMount = ['mount', '-t', 'tmpfs', '-o', 'size=4m,mode=700', 'small'];
 
 export class Cluster {
   readonly network: Network;
@@ -101,6 +106,7 @@ export async function startCluster({
   diskPath: path = diskPath,
   bmcs: wantsBmcs = false,
   cgroups = 'v2',
+  smallState = false,
 }: ClusterOptions = {}): Promise<Cluster> {
   const run = claimRun();
   const witness = await startStallWitness(run);
@@ -124,6 +130,7 @@ export async function startCluster({
         setCarrier: (on) => (on ? network.plugIn(name) : network.cut(name)),
       });
       nodes.set(name, node);
+      if (smallState) await must([...smallMount, join(node.directory, 'state')]);
       await node.powerOn();
     }
     const bmcs = new Map<string, Bmc>();

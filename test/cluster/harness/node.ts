@@ -6,7 +6,8 @@
 
 import {spawn, type ChildProcess} from 'node:child_process';
 import {randomUUID} from 'node:crypto';
-import {chmodSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {chmodSync, existsSync, mkdirSync, openSync, readdirSync} from 'node:fs';
+import {readFileSync, writeFileSync} from 'node:fs';
 import {dirname, join, resolve} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {runCommand, type CommandOptions, type CommandResult} from './command.ts';
@@ -61,6 +62,8 @@ export class ClusterNode {
   readonly #freezer: Freezer;
   /** The files that a process joins to become part of the node. */
   readonly #procsFiles: readonly string[];
+  /** The `nsenter` of each program that runs. It stops when its program is stopped. */
+  readonly #doors = new Set<ChildProcess>();
   #keeper: ChildProcess | null = null;
   #pid = 0;
   #started = 0;
@@ -81,6 +84,16 @@ export class ClusterNode {
     return this.#keeper !== null;
   }
 
+  /** False from the moment of a reset. It is off only when a disk that hangs has let go of it. */
+  get isUp(): boolean {
+    return this.isOn && existsSync(this.path('/run'));
+  }
+
+  /** Its processes of that name, as the host numbers them. */
+  pidsOf(name: string): readonly number[] {
+    return this.#freezer.pids().filter((pid) => nameOf(pid) === name);
+  }
+
   /** Lists the processes of the node, as the host numbers them. Groups below have more. */
   get processesFile(): string {
     return this.#freezer.procsFile;
@@ -93,7 +106,10 @@ export class ClusterNode {
 
   /** It lost its power by another hand than `powerOff`. */
   async untilOff(): Promise<void> {
-    await waitFor(`${this.name} is off`, () => this.#freezer.pids().length === 0);
+    await waitFor(`${this.name} is off`, () => {
+      if (!this.isUp) for (const door of this.#doors) door.kill('SIGCONT');
+      return this.#freezer.pids().length === 0;
+    });
     await waitFor(`${this.name} is known to be off`, () => this.#keeper === null);
   }
 
@@ -178,7 +194,8 @@ export class ClusterNode {
     const stdio = ['ignore', log, log] as const;
     const child = spawn(file, args, {env: this.#environment(), stdio: [...stdio], detached: true});
     const end = Promise.withResolvers<number | null>();
-    child.on('exit', (code) => end.resolve(code));
+    this.#doors.add(child);
+    child.on('exit', (code) => end.resolve(code)).on('exit', () => this.#doors.delete(child));
     const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
     // A short program may have ended before the first look: its code and its output tell the rest.
     const pid = await waitFor(`${argv.join(' ')} runs`, () =>
@@ -189,14 +206,13 @@ export class ClusterNode {
       ended: end.promise,
       hasEnded,
       becomes: async (name) => {
-        const comm = (): string => readFileSync(`/proc/${pid}/comm`, 'utf8');
-        await waitFor(`${argv.join(' ')} is ${name}`, () => comm() === `${name}\n`);
+        await waitFor(`${argv.join(' ')} is ${name}`, () => nameOf(pid) === name);
       },
       output: () => readFileSync(path, 'utf8'),
       signal: (signal) => {
         process.kill(pid, signal);
         // nsenter stops itself together with its child and must be woken with it.
-        if (signal === 'SIGCONT') child.kill(signal);
+        if (signal === 'SIGCONT' || signal === 'SIGKILL') child.kill('SIGCONT');
       },
     };
   }
@@ -229,6 +245,15 @@ export class ClusterNode {
     const {NODE_COMPILE_CACHE, HA_TEST_LATE} = process.env;
     const late = HA_TEST_LATE && {HA_TEST_LATE, NODE_OPTIONS: `--import=${lateness}`};
     return {...base, ...(NODE_COMPILE_CACHE && {NODE_COMPILE_CACHE}), ...late, ...extra};
+  }
+}
+
+/** Null if the process has ended. */
+function nameOf(pid: number): string | null {
+  try {
+    return readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd();
+  } catch {
+    return null;
   }
 }
 

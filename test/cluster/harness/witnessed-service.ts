@@ -29,8 +29,11 @@ export interface WitnessedService {
   readonly noteOff: (node: string) => void;
 }
 
-/** `refuse`: exit code 1. `lie`: exit code 0, and nothing was done. `hang`: SIGTERM is ignored. */
-export type Trouble = 'refuse' | 'lie' | 'hang';
+/**
+ * `refuse`: exit code 1. `lie`: exit code 0, and nothing was done. `hang`: SIGTERM is ignored.
+ * `slow`: it does its work after 8 s, which is longer than the leases of the tests.
+ */
+export type Trouble = 'refuse' | 'lie' | 'hang' | 'slow';
 
 export interface ServiceBehaviour {
   /** Seconds that `start` takes before the process is there. Default 0. */
@@ -56,6 +59,7 @@ misbehave() {
   note "$trouble"
   case "$trouble" in
   lie) exit 0 ;;
+  slow) sleep 8; return 0 ;;
   hang) trap '' TERM; sleep 1000 ;;
   esac
   exit 1

@@ -6,6 +6,7 @@
 
 import {randomBytes} from 'node:crypto';
 import type {NodeState} from '../../../src/engine/state/view.ts';
+import type {JournalRecord} from '../../../src/journal/types.ts';
 import type {ReasonCode} from '../../../src/kernel/reasons.ts';
 import type {CommandResult} from '../harness/command.ts';
 import type {Cluster} from '../harness/cluster.ts';
@@ -34,6 +35,8 @@ export interface PairOptions extends ClusterOptions {
   readonly extra?: Readonly<Record<string, string>>;
   /** Silence after which a node counts as gone. Default 2s. */
   readonly dead?: string;
+  /** What a write to the disk may take. Its lease is 8 times that. Default 500ms. */
+  readonly io?: string;
   /** Lines for `[cluster]` besides name, nodes, beat and dead. */
   readonly settings?: readonly string[];
   /** Lines of further sections of cluster.conf. */
@@ -79,6 +82,7 @@ export class Pair {
     const names = this.cluster.nodes.map(({name}) => name).join(' ');
     const {settings = [], sections = [], serviceClass = 'exclusive'} = this.#options;
     const {timeout = '10s', resources = [], dead = '2s', defaults = []} = this.#options;
+    const {io = '500ms'} = this.#options;
     const {disk, fence, extra, members = [`nodes = ${names}`]} = this.#options;
     const head = ['[cluster]', 'name = test', `nodes = ${names}`, 'beat = 400ms', `dead = ${dead}`];
     const links = this.cluster.network.links.flatMap((link) => [
@@ -86,7 +90,7 @@ export class Pair {
       'type = multicast',
       `iface = eth${link}`,
     ]);
-    const slots = [`[hb#9]`, 'type = disk', `device = ${diskPath}`, 'io = 500ms'];
+    const slots = [`[hb#9]`, 'type = disk', `device = ${diskPath}`, `io = ${io}`];
     const fences = this.cluster.nodes.flatMap(({name}) => fence?.(name) ?? []);
     const service = ['[DEFAULT]', ...members, `class = ${serviceClass}`, 'monitor = 1s'];
     const app = ['[app#1]', `script = ${this.service.script}`, 'start = yes', 'stop = yes'];
@@ -238,6 +242,29 @@ export class Pair {
   /** Moments at which two nodes had it. */
   doubleOwners(): readonly string[] {
     return doubleOwners(this.service.entries());
+  }
+
+  /**
+   * Starts that found the lock held. Unlike `doubleOwners` it needs no line about the end of the
+   * service, which one that is killed does not write.
+   */
+  conflicts(): readonly string[] {
+    return doubleOwners(this.service.entries().filter(({what}) => what === 'conflict'));
+  }
+
+  /** Whether the process of the service exists on that node. */
+  async runsOn(name: string): Promise<boolean> {
+    const node = this.node(name);
+    return node.isUp && (await node.exec([this.service.script, 'status'])).code === 0;
+  }
+
+  /** The records of the journal of that node, oldest first. */
+  async journal(name: string): Promise<readonly JournalRecord[]> {
+    const text = await this.must(name, 'events', '--json', '--limit', '10000');
+    return text
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => JSON.parse(line) as JournalRecord);
   }
 
   /** Starts of the service so far. */

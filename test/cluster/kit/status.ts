@@ -1,6 +1,7 @@
 /** `ha status --json` of one node, as far as tests look at it. */
 
 import {viewOf} from '../../../src/cli/ask-daemon/ask.ts';
+import type {DaemonView} from '../../../src/control/daemon-view.ts';
 import {call} from '../../../src/control/io/client.ts';
 import {controlSocketPath} from '../../../src/control/paths.ts';
 import {protocolVersion} from '../../../src/control/types.ts';
@@ -34,6 +35,7 @@ export interface StatusJson {
       {
         readonly state: string;
         readonly incarnation: number;
+        readonly drained: boolean;
         readonly heardAgeMs: number | null;
         readonly fence?: {readonly seenOn?: boolean | null} | null;
       }
@@ -81,6 +83,12 @@ export async function readStatus(node: Asked): Promise<Status> {
  * core busy with it, beside daemons whose silence is measured.
  */
 export async function askStatus(node: ClusterNode): Promise<Status> {
+  const json = JSON.stringify(statusJson(await askView(node), null));
+  return withLookups(JSON.parse(json) as StatusJson);
+}
+
+/** All that the daemon tells a command. */
+export async function askView(node: ClusterNode): Promise<DaemonView> {
   const answer = await call({
     socketPath: controlSocketPath(node.path('/run/ha')),
     request: {v: protocolVersion, id: 1, actor: 'reader', op: 'view', node: null},
@@ -88,7 +96,7 @@ export async function askStatus(node: ClusterNode): Promise<Status> {
   });
   const view = answer.ok ? viewOf(answer.value) : null;
   if (view === null) throw new Error(`the daemon of ${node.name} does not answer`);
-  return withLookups(JSON.parse(JSON.stringify(statusJson(view, null))) as StatusJson);
+  return view;
 }
 
 function withLookups(json: StatusJson): Status {
