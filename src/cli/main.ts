@@ -69,6 +69,12 @@ const world: World = {
     const {actorName} = await import('./terminal/terminal.ts');
     return actorName(process.env);
   },
+  async machine() {
+    const {resetFault} = await import('../drivers/host/reset.ts');
+    const {findTracking} = await import('../drivers/host/cgroup-place.ts');
+    const tracking = findTracking();
+    return {noReset: resetFault(), noCgroups: tracking.way === 'marks' ? tracking.detail : null};
+  },
   wallMs: () => Date.now(),
 };
 

@@ -93,3 +93,24 @@ export function arbiterLeadMs(reserveMs: number): number {
 export function promiseSlackMs(leaseMs: number, promisedMs: number): number {
   return Math.max(0, Math.min(leaseMs / 2, leaseMs + waitMarginMs - promisedMs) - lastStepsMs);
 }
+
+/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
+const precedenceMs = 100;
+
+/** When the guard runs the stop that a daemon begins at `beginMs`. `endMs` is its deadline. */
+export function guardStopMs(times: Record<'beginMs' | 'endMs' | 'reserveMs', number>): number {
+  const {beginMs, endMs, reserveMs} = times;
+  return Math.min(Math.max(beginMs + precedenceMs, endMs - reserveMs), endMs);
+}
+
+/** The addresses of class `address` go this long before another node may add them. */
+const addressLeadMs = 150;
+
+/** How long the addresses of class `address` stay after the last heartbeat of the daemon. */
+export function addressHoldMs({links, disks}: ClusterConfig): number {
+  const silencesMs = [
+    ...links.map(({deadMs}) => deadMs),
+    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
+  ];
+  return Math.max(...silencesMs) - addressLeadMs;
+}

@@ -40,17 +40,19 @@ export function hangTime(config: ClusterConfig, unitMs = Infinity): HangTime {
   return {timeoutMs: Math.max(leastMs, Math.min(unitMs, wantedMs)), keepsServices};
 }
 
+type Ends = Pick<LeaseEnds, 'beginMs' | 'endMs'>;
+
 /**
  * When a node without a daemon begins to lose services. Without a lease that is when the other
  * nodes find it silent, and take its addresses over or fence it.
  */
-function firstEnds(config: ClusterConfig): LeaseEnds {
+function firstEnds(config: ClusterConfig): Ends {
   const never = [Infinity, Infinity] as const;
   const none = {beginMs: never, endMs: never};
   if (config.nodes.length < 2) return none;
   const silence = promiseEndsMs(config);
   if (leasesOf(config).length === 0) return {beginMs: silence, endMs: silence};
   return config.services
-    .map((service) => leaseEnds(config, service))
+    .map((service): Ends => leaseEnds(config, service))
     .reduce((first, one) => (one.beginMs[0] < first.beginMs[0] ? one : first), none);
 }

@@ -3,8 +3,9 @@
  * cut off, or because its daemon hangs or is dead. All times count from that fault.
  */
 
+import {arbiterLeadMs, promiseSlackMs} from './guard.ts';
 import {leasesOf, promiseMs, promiseReserveMs, stopReserveMs} from './inequalities.ts';
-import type {ClusterConfig, ServiceConfig} from './types.ts';
+import type {ArbiterConfig, ClusterConfig, ServiceConfig} from './types.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
 export type Range = readonly [number, number];
@@ -14,6 +15,8 @@ export interface LeaseEnds {
   readonly beginMs: Range;
   /** When the service must have stopped. */
   readonly endMs: Range;
+  /** When the guard ends the service. */
+  readonly deadlineMs: Range;
 }
 
 /**
@@ -36,21 +39,25 @@ export function leaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseE
   if (quorum?.leaseMs != null) {
     leases.push([quorum.leaseMs - 2 * timing.beatMs - 3 * timing.delayMs, quorum.leaseMs]);
   }
-  if (arbiter !== null) {
-    const {ttlMs, renewMs, timeoutMs} = arbiter;
-    leases.push([ttlMs - renewMs - timeoutMs, ttlMs]);
-  }
-  const lease: Range = [
-    Math.min(...leases.map(([fromMs]) => fromMs)),
-    Math.max(...leases.map(([, untilMs]) => untilMs)),
-  ];
-  const promise = promiseEndsMs(config);
   const reserveMs = stopReserveMs(service, leasesOf(config));
-  const earlyMs = promiseReserveMs(reserveMs, promiseMs(config));
-  const later = (index: 0 | 1, leaseMs: number, holdMs: number): number =>
-    Math.max(lease[index] - leaseMs, promise[index] - holdMs);
-  return {
-    beginMs: [later(0, reserveMs, earlyMs), later(1, reserveMs, earlyMs)],
-    endMs: [later(0, 0, 0), later(1, 0, 0)],
+  const leaseRange = (leadMs: number): Range => {
+    const all = arbiter === null ? leases : [...leases, arbiterEndsMs(arbiter, leadMs)];
+    return [Math.min(...all.map(([ms]) => ms)), Math.max(...all.map(([, ms]) => ms))];
   };
+  const promise = promiseEndsMs(config);
+  const later = (lease: Range, leaseMs: number, holdMs: number): Range => [
+    Math.max(lease[0] + leaseMs, promise[0] + holdMs),
+    Math.max(lease[1] + leaseMs, promise[1] + holdMs),
+  ];
+  const shortestMs = Math.min(...leasesOf(config).map(({leaseMs}) => leaseMs));
+  const slackMs = quorum?.leaseMs == null ? promiseSlackMs(shortestMs, promiseMs(config)) : 0;
+  return {
+    beginMs: later(leaseRange(0), -reserveMs, -promiseReserveMs(reserveMs, promiseMs(config))),
+    endMs: later(leaseRange(0), 0, 0),
+    deadlineMs: later(leaseRange(arbiterLeadMs(reserveMs)), 0, slackMs),
+  };
+}
+
+function arbiterEndsMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, leadMs: number): Range {
+  return [ttlMs - renewMs - timeoutMs - leadMs, ttlMs - leadMs];
 }

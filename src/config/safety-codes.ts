@@ -92,6 +92,31 @@ export const safetyCodes = {
       'can not be sure that this node was reset. Services of class data need that proof.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
+  HA_CONF_GUARD_SLOW_STOP: warning(
+    'A recent stop of a service took longer than the time reserved for it at the end of a lease.',
+    'Make the stop faster, or make the lease more than twice as long as the stop.',
+  ),
+  HA_CONF_GUARD_RESETS: warning(
+    'The guard can not end a resource of a service. If the stop is late, it resets the node.',
+    'Make sure that the stop fits into its reserve. To forbid the reset, write guard_reset = no.',
+  ),
+  HA_CONF_GUARD_UNGUARDED: warning(
+    'The guard can neither end a service nor reset its node, so an expired lease permits no ' +
+      'takeover.',
+    'Let the guard reset the node, or add fencing.',
+  ),
+  HA_CONF_GUARD_NO_RESET: warning(
+    'The guard can not reset a node, so a process that survives SIGKILL outlives its lease.',
+    'Run the daemon as root, and remove guard_reset = no and self_fence = exit.',
+  ),
+  HA_CONF_GUARD_NO_CGROUPS: warning(
+    'Services get no cgroups on this host, so the guard may miss some of their processes.',
+    'On Linux, run the daemon as root with a writable /sys/fs/cgroup.',
+  ),
+  HA_CONF_GUARD_ONE_MACHINE: warning(
+    'The nodes share one machine, so the guard resets none of them, and a service may run twice.',
+    'Outside of tests, give each node its own machine, and use no loopback for heartbeats.',
+  ),
   HA_CONF_CLASS_NONE: warning(
     'A service of class none runs on two nodes at once if the heartbeat links are cut.',
     'If you do not want this, remove "class = none". Then the resources determine the class.',

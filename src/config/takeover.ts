@@ -62,6 +62,8 @@ export interface Among {
   readonly weak?: ReadonlySet<NodeName>;
   /** Nodes that can not be fenced now, although a fence device is configured. */
   readonly unfenced?: ReadonlySet<NodeName>;
+  /** True if the service may outlive its lease. Only a watchdog then makes the lease a proof. */
+  readonly unguarded?: boolean;
 }
 
 interface Question extends Required<Among> {
@@ -108,7 +110,7 @@ const sources: readonly ProofSource[] = [
   {
     name: 'node majority',
     proof: 'P2',
-    isThere: ({config}) => config.quorum?.leaseMs != null,
+    isThere: ({config, unguarded}) => config.quorum?.leaseMs != null && !unguarded,
     waits: quorumWaits,
   },
   {name: 'fencing', proof: 'P4', isThere: isFenced, waits: fenceWaits},
@@ -118,13 +120,17 @@ function leaseSources(
   name: string,
   has: (config: ClusterConfig) => boolean,
 ): readonly ProofSource[] {
-  const isThere = ({config}: Question): boolean => has(config);
   return [
-    {name, proof: 'P2', isThere, waits: leaseWaits},
+    {
+      name,
+      proof: 'P2',
+      isThere: ({config, unguarded}) => has(config) && !unguarded,
+      waits: leaseWaits,
+    },
     {
       name: `${name} and watchdog`,
       proof: 'P3',
-      isThere: (question) => isThere(question) && isWatched(question),
+      isThere: (question) => has(question.config) && isWatched(question),
       waits: leaseWaits,
     },
   ];
@@ -135,7 +141,12 @@ export function takeoverOf(
   serviceClass: ServiceClass,
   among: Among = {},
 ): Takeover {
-  const question = questionOf(config, among);
+  // Only class `data` arms the watchdog, so another service can not count on it alone.
+  const isUnwatched = among.unguarded === true && serviceClass !== 'data';
+  const question = questionOf(
+    config,
+    isUnwatched ? {...among, weak: new Set(config.nodes)} : among,
+  );
   const present = sources.filter((source) => source.isThere(question));
   const proof = strongest(present);
   const proofNeeded = needs[serviceClass];
@@ -170,7 +181,7 @@ export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
 
 function questionOf(config: ClusterConfig, among: Among): Question {
   const {nodes = config.nodes, weak = new Set(), unfenced = new Set()} = among;
-  return {config, nodes, weak, unfenced};
+  return {config, nodes, weak, unfenced, unguarded: among.unguarded === true};
 }
 
 function strongest(present: readonly ProofSource[]): ProofClass {

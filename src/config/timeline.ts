@@ -4,6 +4,7 @@
  */
 
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import {isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
 import {absentRules, inequalities} from './rules.ts';
 import type {AbsentRule} from './rules.ts';
@@ -41,11 +42,12 @@ function gradeService(
   weak: ReadonlySet<NodeName>,
 ): ServiceGrade {
   const nodes = mainNodes(service);
+  const among = {nodes, weak, unguarded: isUnguarded(config, service, weak)};
   return {
     service: service.name,
     nodes,
-    grade: gradeOf(config, {nodes, weak}),
-    ...takeoverOf(config, service.serviceClass, {nodes, weak}),
+    grade: gradeOf(config, among),
+    ...takeoverOf(config, service.serviceClass, among),
   };
 }
 

@@ -367,6 +367,7 @@ export class Daemon {
       reload: (actor) => this.reload(actor),
       drill: (order, actor) => {
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
+        if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
         return this.#media.drill(order, actor, note);
       },
     });

@@ -14,6 +14,7 @@ import type {
   LinkEvidence,
   QuorumEvidence,
 } from '../arbitration/types.ts';
+import {holdOf} from '../config/guard-hold.ts';
 import {contenderWaitMs, markEveryMs, ownerEndsMs, watchedWaitMs} from '../config/inequalities.ts';
 import type {OwnersNumbers} from '../config/inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig} from '../config/types.ts';
@@ -51,17 +52,22 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
 }
 
+function isUnguarded({config, service, owner, weak}: Ground): boolean {
+  return holdOf(config, service, owner, weak).way === 'unguarded';
+}
+
 /**
  * Returns the lease time and the watchdog timeout that the failed node announced in its heartbeats.
  * A node announces a watchdog timeout of 0 unless its watchdog is armed.
  */
-export function ownersNumbers({config, service, owner, weak}: Ground, phase: Phase): OwnersNumbers {
+export function ownersNumbers(ground: Ground, phase: Phase): OwnersNumbers {
+  const {config, service, owner, weak} = ground;
   const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
   // A service of class `data` always arms the watchdog. If this service has another class, a
   // different service on the same node may have armed it. The takeover must then also wait for the
   // watchdog timeout. The `late` case is the slowest takeover, so it always assumes an armed
-  // watchdog.
-  const isArmed = service.serviceClass === 'data' || phase === 'late';
+  // watchdog, except for an unguarded service, which is not taken over at all without one.
+  const isArmed = service.serviceClass === 'data' || (phase === 'late' && !isUnguarded(ground));
   return {
     leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
     watchdogMs: isArmed ? timeoutMs : 0,
@@ -178,6 +184,7 @@ export function questionAt(
       arbiter: arbiterAt(ground, signs, at),
       quorum: quorumAt(ground, signs, at),
       heardThisLife: true,
+      ...(isUnguarded(ground) && {unguarded: 'service'}),
     },
     own: {
       stalled: false,

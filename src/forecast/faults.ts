@@ -41,7 +41,7 @@ export const faultSpecs: readonly FaultSpec[] = [
   },
   {
     id: 'daemon-crash',
-    title: (owner) => `the daemon of ${owner} dies and does not start again`,
+    title: (owner) => `the daemon of ${owner} dies or hangs, and is not replaced`,
     signs: ownerGone,
     owner: 'unattended',
     absent: always,

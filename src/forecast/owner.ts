@@ -3,21 +3,16 @@
  * stop begins, and what ends the service if the stop fails. The engine uses the same functions.
  */
 
-import {
-  isBoundByLease,
-  isLeasedByMajority,
-  leasesOf,
-  stopBudgetMs,
-  stopReserveMs,
-  feedsPerTimeout,
-} from '../config/inequalities.ts';
+import {holdOf, type Hold} from '../config/guard-hold.ts';
+import {addressHoldMs, guardStopMs, leasedResources} from '../config/guard.ts';
+import {feedsPerTimeout, leasesOf, stopBudgetMs, stopReserveMs} from '../config/inequalities.ts';
 import {leaseEnds, type LeaseEnds} from '../config/lease-ends.ts';
-import {mainNodes} from '../config/sites.ts';
+import {lastSteps} from './guard-words.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 
 /**
- * `off`: the node has no power. `unattended`: its daemon has ended, but its services continue to
- * run. `asleep`: the whole node is suspended and continues later. `alive`: its daemon works.
+ * `off`: the node has no power. `unattended`: its daemon is dead or hangs, and only the guard
+ * acts. `asleep`: the whole node is suspended and continues later. `alive`: its daemon works.
  */
 export type OwnerState = 'off' | 'unattended' | 'asleep' | 'alive';
 
@@ -32,13 +27,14 @@ export interface OwnerForecast {
   /**
    * The longest time that the stop can take, in ms, if a slow stop could still be running when the
    * other node takes over. 0 if there is no such risk, because the stop always ends within
-   * `reserveMs`, or because a watchdog resets the node before the takeover.
+   * `reserveMs`, or because the guard or a watchdog ends the service before the takeover.
    */
   readonly overdueMs: number;
 }
 
+const idle = {stop: null, reserveMs: 0, overdueMs: 0};
+
 export function forecastOwner(ground: Ground, signs: Signs, state: OwnerState): OwnerForecast {
-  const idle = {stop: null, reserveMs: 0, overdueMs: 0};
   switch (state) {
     case 'off':
       return {
@@ -47,8 +43,9 @@ export function forecastOwner(ground: Ground, signs: Signs, state: OwnerState): 
         moments: [moment(ground, [0, 0], 'is off, so all its services are down')],
       };
     case 'unattended':
+      return forecastUnattended(ground);
     case 'asleep':
-      return {...idle, ...withoutDaemon(ground, state)};
+      return {...idle, ...withoutGuard(ground, 'hangs')};
     case 'alive':
       return forecastAlive(ground, signs);
   }
@@ -79,13 +76,9 @@ function watchdogOf({config, owner, service}: Ground): number | null {
  */
 const feedShare = 1 / feedsPerTimeout;
 
-function withoutDaemon(
-  ground: Ground,
-  state: 'unattended' | 'asleep',
-): Pick<OwnerForecast, 'moments' | 'runsOn'> {
-  const {config, service} = ground;
+function withoutGuard(ground: Ground, what: string): Pick<OwnerForecast, 'moments' | 'runsOn'> {
+  const {config} = ground;
   const timeoutMs = watchdogOf(ground);
-  const what = state === 'asleep' ? 'hangs' : `no daemon supervises ${service.name}`;
   const begin = moment(ground, [0, 0], what);
   if (timeoutMs !== null) {
     const fromMs = timeoutMs * (1 - feedShare) - config.timing.stallMs;
@@ -95,15 +88,59 @@ function withoutDaemon(
   return {moments: [begin], runsOn: true};
 }
 
+function forecastUnattended(ground: Ground): OwnerForecast {
+  const {config, service, owner, weak} = ground;
+  const alone = withoutGuard(ground, `no daemon supervises ${service.name}`);
+  const hold = holdOf(config, service, owner, weak);
+  if (hold.way === 'free') return {...idle, ...alone};
+  if (hold.way === 'addresses') return {...idle, ...unplugged(ground, alone.moments)};
+  const ends = leaseEnds(config, service);
+  const reserveMs = stopReserveMs(service, leasesOf(config));
+  const stopMs = (at: 0 | 1): number =>
+    guardStopMs({beginMs: ends.beginMs[at], endMs: ends.deadlineMs[at], reserveMs});
+  const text = `its guard stops ${service.name}, unless a new daemon has renewed the lease`;
+  const stop = moment(ground, [stopMs(0), stopMs(1)], text);
+  const resetMs = watchdogOf(ground) ?? Infinity;
+  const ofGuard = [stop, deadline(ground, hold, ends)].filter(({fromMs}) => fromMs < resetMs);
+  return {...stopping(ground, hold, stop), moments: [...alone.moments, ...ofGuard]};
+}
+
+/** The guard removes the addresses of class `address`, and leaves the other resources alone. */
+function unplugged(
+  ground: Ground,
+  before: readonly Moment[],
+): Pick<OwnerForecast, 'moments' | 'runsOn'> {
+  const {config, service} = ground;
+  const areAddresses = leasedResources(service).map(({type}) => type.split('.')[0] === 'ip');
+  if (!areAddresses.includes(true)) return {moments: before, runsOn: true};
+  const holdMs = addressHoldMs(config);
+  const text = `its guard removes the addresses of ${service.name}`;
+  const removed = moment(ground, [holdMs - config.timing.beatMs, holdMs], text);
+  return {moments: [...before, removed], runsOn: areAddresses.includes(false)};
+}
+
+function deadline(ground: Ground, hold: Hold, {deadlineMs}: LeaseEnds): Moment {
+  const text = `if the stop has not ended, its guard ${lastSteps(hold, ground.service)}`;
+  return moment(ground, deadlineMs, text);
+}
+
+function stopping(ground: Ground, {way}: Hold, stop: Moment): Omit<OwnerForecast, 'moments'> {
+  const {config, service} = ground;
+  const reserveMs = stopReserveMs(service, leasesOf(config));
+  const budgetMs = stopBudgetMs(service);
+  const mayOverrun = way === 'trusted' && watchdogOf(ground) === null && budgetMs > reserveMs;
+  return {
+    runsOn: false,
+    stop: {fromMs: stop.fromMs, untilMs: stop.untilMs!},
+    reserveMs,
+    overdueMs: mayOverrun ? budgetMs : 0,
+  };
+}
+
 function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
   const {config, service, owner, weak} = ground;
-  const isBound = isBoundByLease({
-    serviceClass: service.serviceClass,
-    nodeCount: mainNodes(service).length,
-    leaseCount: leasesOf(config).length,
-    mayAttest: config.watchdogs.has(owner) && !weak.has(owner),
-    byMajority: isLeasedByMajority(config),
-  });
+  const hold = holdOf(config, service, owner, weak);
+  const isBound = hold.way !== 'free' && hold.way !== 'addresses';
   const rights = isBound ? rightsOf(ground, signs) : null;
   if (rights === null) {
     const why = !isBound
@@ -111,25 +148,21 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
       : signs.links
         ? 'keeps running: the other node confirms that it will not take over'
         : 'keeps running: it renews its lease';
-    const moments = [moment(ground, [0, 0], why)];
-    return {moments, runsOn: true, stop: null, reserveMs: 0, overdueMs: 0};
+    return {...idle, moments: [moment(ground, [0, 0], why)], runsOn: true};
   }
-  const reserveMs = stopReserveMs(service, leasesOf(config));
   const {beginMs, endMs} = rights;
-  const budgetMs = stopBudgetMs(service);
   const timeoutMs = watchdogOf(ground);
+  const stop = moment(ground, beginMs, `stops ${service.name}: its lease is about to expire`);
   const moments = [
-    moment(ground, beginMs, `stops ${service.name}: its lease is about to expire`),
-    moment(ground, [beginMs[0], beginMs[1] + budgetMs], `${service.name} has stopped`),
+    stop,
     moment(ground, endMs, `its lease for ${service.name} expires`),
+    deadline(ground, hold, rights),
   ];
   if (timeoutMs !== null) {
     const text = 'is reset by its daemon or its watchdog, but only if the stop hangs';
     moments.push(moment(ground, [endMs[0], endMs[1] + 2 * timeoutMs], text));
   }
-  const stop = {fromMs: moments[0]!.fromMs, untilMs: moments[0]!.untilMs!};
-  const overdueMs = timeoutMs === null && budgetMs > reserveMs ? budgetMs : 0;
-  return {moments, runsOn: false, stop, reserveMs, overdueMs};
+  return {...stopping(ground, hold, stop), moments};
 }
 
 /** Null if the node need not stop the service: it still renews a lease, or hears the other node. */

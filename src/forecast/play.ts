@@ -6,9 +6,11 @@
  */
 
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
+import {hangTime} from '../config/hang-time.ts';
 import {mainNodes} from '../config/sites.ts';
 import {formatDuration as time} from '../kernel/duration.ts';
 import type {NodeName} from '../kernel/ids.ts';
+import {reasons} from '../kernel/reasons.ts';
 import {fenceMsMax} from '../config/fence-time.ts';
 import {forecastClients} from './clients.ts';
 import {forecastContender} from './contender.ts';
@@ -58,9 +60,12 @@ function play(ground: Ground, spec: FaultSpec): FaultForecast {
     moments.push({...start, node: ground.contender, text, reason: null});
   }
   moments.sort((left, right) => left.fromMs - right.fromMs);
-  const isByStop = outcome === 'split' && !owner.runsOn;
-  const condition = isByStop ? `a stop takes longer than ${time(owner.reserveMs)}` : null;
-  const summary = summaryOf(ground, {spec, owner, contender, outcome, condition});
+  const condition = conditionOf(ground, {spec, owner, outcome});
+  const summary =
+    summaryOf(ground, {spec, owner, contender, outcome, condition}) +
+    (spec.owner === 'unattended' && owner.stop !== null
+      ? ` ${restartText(ground, owner.stop)}`
+      : '');
   const proof = start === null ? null : contender.verdict.proof;
   return {fault, title, outcome, condition, summary, start, proof, moments};
 }
@@ -79,6 +84,7 @@ function ownerOf(ground: Ground, spec: FaultSpec, contender: ContenderForecast):
     ...owner,
     runsOn: false,
     overdueMs: 0,
+    stop: null,
     moments: [...moments, {...off, node: ground.owner, text, reason: null}],
   };
 }
@@ -124,15 +130,19 @@ interface Played {
 function summaryOf(ground: Ground, played: Played): string {
   const {owner, contender, service} = ground;
   const {start, verdict} = played.contender;
-  const {detail} = verdict.cause;
+  const {reason, detail} = verdict.cause;
   switch (played.outcome) {
     case 'moves':
-      return `It starts on ${contender} ${spanText(start!)}.`;
+      return (
+        `It starts on ${contender} ${spanText(start!)}.` +
+        (played.condition === null ? '' : ` It runs twice only if ${played.condition}.`)
+      );
     case 'stays':
       return staysText(ground, played);
     case 'down':
       return (
-        `It stays down: ${detail}. Once ${owner} is off, type on ${contender}: ` +
+        `It stays down: ${reason === 'lease-unguarded' ? reasons[reason] : detail}. ` +
+        `Once ${owner} is off, type on ${contender}: ` +
         `ha confirm-dead ${owner} --i-have-checked`
       );
     case 'split':
@@ -145,6 +155,30 @@ function summaryOf(ground: Ground, played: Played): string {
     case 'absent':
       return '';
   }
+}
+
+/** What must happen besides the fault for the service to run twice. */
+function conditionOf(
+  {service}: Ground,
+  {spec, owner, outcome}: Pick<Played, 'spec' | 'owner' | 'outcome'>,
+): string | null {
+  if (owner.stop === null || outcome === 'down') return null;
+  const slow = `a stop takes longer than ${time(owner.reserveMs)}`;
+  if (outcome === 'split') return slow;
+  if (service.serviceClass === 'data') return null;
+  return spec.owner === 'unattended'
+    ? 'the guard is dead or hangs too'
+    : `${slow}, and neither the guard nor the daemon can end the service`;
+}
+
+/** Says whether a daemon that systemd replaces comes in time to keep the service. */
+function restartText({config, owner}: Ground, stop: Span): string {
+  const {timeoutMs, keepsServices} = hangTime(config);
+  return (
+    `It stays on ${owner} if a new daemon is up within ${time(stop.fromMs)}. ` +
+    `systemd replaces a hung daemon after at most ${time(timeoutMs)}, ` +
+    (keepsServices ? 'which is in time.' : 'which is too late for that.')
+  );
 }
 
 /**
@@ -172,10 +206,10 @@ function staysText({owner}: Ground, {spec}: Played): string {
 }
 
 /** Says how long both nodes run the service. */
-function splitText({owner}: Ground, played: Played): string {
+function splitText({owner, service}: Ground, played: Played): string {
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
-  // `condition` is set if the active node's daemon still works and stops the service. The other
+  // `condition` is set if the active node stops the service, but can not enforce that. The other
   // node waits a fixed time for that stop, so the service runs twice only if the stop takes longer
   // than this wait. `condition` says so in words, for example "a stop takes longer than 10s".
   if (condition !== null) {
@@ -183,9 +217,15 @@ function splitText({owner}: Ground, played: Played): string {
   }
   switch (spec.owner) {
     case 'unattended':
+      if (played.owner.moments.length > 1) {
+        return `still runs on ${owner} without its addresses, until the daemon there is back`;
+      }
       return `still runs on ${owner}, until the daemon there is back and stops it`;
     case 'asleep':
-      return `also runs on ${owner} once that node resumes, until its daemon stops the service`;
+      return (
+        `also runs on ${owner} once that node resumes, until its ` +
+        (isLax(service) ? 'daemon stops the service' : 'guard ends the service')
+      );
     default:
       return `also runs on ${owner}, until the nodes are in contact again and one of them stops it`;
   }

@@ -4,6 +4,8 @@
  * Some cases also assume that the watchdog or the fencing fails.
  */
 
+import {isUnguarded} from '../config/guard-hold.ts';
+import {leasedResources} from '../config/guard.ts';
 import {stopBudgetMs} from '../config/inequalities.ts';
 import {takeoverOf} from '../config/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
@@ -70,13 +72,19 @@ function isSplit({kind}: Scenario): boolean {
 }
 
 /**
- * Groups the services that have the same class, nodes and stop time, and so behave alike in every
- * fault. Only the first service of each group is simulated, which saves time in a cluster with many
- * services. Returns a map from that service to the names of all services in its group.
+ * Groups the services that have the same class, nodes, stop time and types of resources, and so
+ * behave alike in every fault. Only the first service of each group is simulated, which saves time
+ * in a cluster with many services. Returns a map from that service to the names in its group.
  */
 function alikeIn({services}: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
   const groups = Map.groupBy(services, (service) =>
-    [service.serviceClass, ...mainNodes(service), stopBudgetMs(service)].join(' '),
+    [
+      service.serviceClass,
+      service.orchestrate,
+      ...mainNodes(service),
+      stopBudgetMs(service),
+      ...new Set(leasedResources(service).map(({type}) => type)),
+    ].join(' '),
   );
   return new Map([...groups.values()].map((group) => [group[0]!, group.map(({name}) => name)]));
 }
@@ -98,17 +106,18 @@ function daysOf(question: Question): readonly Day[] {
     const isDown = both.some(({outcome}) => outcome === 'down');
     return isDown ? [{...base, kind: 'down', condition: null, remedy: ''}] : [];
   });
-  return [...faults, ...guardDays(question)];
+  return [...faults, ...safeguardDays(question)];
 }
 
 /**
  * Returns the worst cases in which a safeguard also fails: the fencing or the watchdog. These cases
  * are listed by hand, because the simulation of `ha timeline` assumes that both work.
  */
-function guardDays({config, service, weak}: Question): readonly Day[] {
+function safeguardDays({config, service, weak}: Question): readonly Day[] {
   const {serviceClass} = service;
   const nodes = mainNodes(service);
-  const {source, possible, proofNeeded} = takeoverOf(config, serviceClass, {nodes, weak});
+  const among = {nodes, weak, unguarded: isUnguarded(config, service, weak)};
+  const {source, possible, proofNeeded} = takeoverOf(config, serviceClass, among);
   if (source === 'fencing') {
     const title = 'a node becomes silent, and its fence device can not confirm that it is off';
     return [{kind: 'down', title, condition: null, remedy: ''}];

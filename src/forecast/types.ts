@@ -71,8 +71,9 @@ export interface FaultForecast {
   readonly title: string;
   readonly outcome: Outcome;
   /**
-   * For the outcome `split`: what must happen in addition to the fault for the service to run
-   * twice, such as `a stop takes longer than 10s`. Null if there is no such condition.
+   * What must happen in addition to the fault for the service to run twice, such as `a stop takes
+   * longer than 10s`. Null if there is no such condition. The outcome is `split` only if that can
+   * happen without a failure of the guard.
    */
   readonly condition: string | null;
   /** Text that says what happens to the service. */

@@ -1,5 +1,6 @@
 /** The times that the guard enforces: no other node starts the service before they have passed. */
 
+import {addressHoldMs, guardStopMs} from '../config/guard.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import type {Engine} from '../engine/state/state.ts';
 import {isAlive} from '../engine/state/peer.ts';
@@ -9,11 +10,6 @@ export interface BothRights {
   readonly presumed: Rights;
   readonly proven: Rights;
 }
-
-/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
-const precedenceMs = 100;
-/** The addresses of class `address` go this long before another node may add them. */
-const addressLeadMs = 150;
 
 /**
  * When the guard runs the stop of a leased service, and when it ends the service. `lastMs` is the
@@ -34,8 +30,7 @@ export function deadlineOf(
   const endMs = Math.max(provenMs, Math.min(lastMs, graceMs));
   // A new daemon gets half of the time for the stop to obtain a right of its own.
   if (endMs > provenMs) return {stopMs: endMs - reserveMs / 2, endMs};
-  const stopMs = Math.max(proven.stopBeginsMs(service) + precedenceMs, endMs - reserveMs);
-  return {stopMs: Math.min(stopMs, endMs), endMs};
+  return {stopMs: guardStopMs({beginMs: proven.stopBeginsMs(service), endMs, reserveMs}), endMs};
 }
 
 /**
@@ -43,18 +38,13 @@ export function deadlineOf(
  * other node is there to take them.
  */
 export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number | null {
-  const {links, disks} = engine.config;
   const isThere = config.nodes.some((node) => {
     const peer = engine.peers.get(node);
     const isWilling = peer !== undefined && !peer.frozen && !peer.drained && !peer.leaving;
     return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
   });
   if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
-  const silencesMs = [
-    ...links.map(({deadMs}) => deadMs),
-    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
-  ];
-  return engine.nowMs + Math.max(...silencesMs) - addressLeadMs;
+  return engine.nowMs + addressHoldMs(engine.config);
 }
 
 /**

@@ -4,10 +4,11 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumPeerView, MediumView, NodeState, NodeView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import {freezeSentence} from './freeze.ts';
+import {guardlessNodes, unguardedInstance} from './guard.ts';
 import {isFenceUnsure, isProtected} from './headline.ts';
 import type {Item} from './item.ts';
 import {peerStateNotes} from './links.ts';
-import {isPresent} from './model.ts';
+import {isPresent, movesByItself} from './model.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {unguarded} from './unguarded.ts';
 
@@ -23,6 +24,7 @@ export function nodeItems(view: DaemonView): readonly Item[] {
       ...fenceItem(node),
       ...modeItems(view, node),
     ]),
+    ...guardlessNodes(view).map(guardlessItem),
     ...view.media.flatMap((medium) => mediumItems(medium, view.node, living)),
   ];
 }
@@ -83,9 +85,12 @@ function unprovenServices(view: DaemonView): string | null {
   const others = view.nodes.some((node) => !node.local && isPresent(node));
   const held = view.clusterFrozen !== null || view.nodeFrozen !== null || own?.drained === true;
   if (!others || held || view.joining || isProtected(view)) return null;
-  if (!view.takeover.possible) return 'no service would';
+  // An unguarded service has its own item, which names the cause.
+  const told = new Set(view.services.filter(unguardedInstance).map(({name}) => name));
+  const isAllTold = view.services.filter(movesByItself).every(({name}) => told.has(name));
+  if (!view.takeover.possible) return isAllTold ? null : 'no service would';
   const except = view.takeover.except ?? [];
-  const names = unguarded(view).names.filter((name) => except.includes(name));
+  const names = unguarded(view).names.filter((name) => except.includes(name) && !told.has(name));
   return names.length === 0 ? null : `${names.join(', ')} would not`;
 }
 
@@ -175,6 +180,18 @@ function fenceItem(node: NodeView): readonly Item[] {
       commands: ['ha check'],
     },
   ];
+}
+
+function guardlessItem({name}: NodeView): Item {
+  return {
+    ...base('NO_GUARD', name, 'warning'),
+    title: `${name} has no guard: it runs an older release`,
+    sentences: [
+      `Nothing enforces the lease of ${name}. If its daemon dies or hangs, or a stop is slow, ` +
+        `a service may run twice. Upgrade ${name}.`,
+    ],
+    commands: [],
+  };
 }
 
 function modeItems(view: DaemonView, node: NodeView): readonly Item[] {

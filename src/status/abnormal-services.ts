@@ -11,9 +11,11 @@ import {reasons} from '../kernel/reasons.ts';
 import type {Cause} from '../kernel/words.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence} from './freeze.ts';
+import {unguardedInstance} from './guard.ts';
 import {isDown} from './headline.ts';
 import type {Item} from './item.ts';
 import {formatWait, isFailed, isFrozenInstance, isMoving, runningNodes} from './model.ts';
+import {movesByItself} from './model.ts';
 import {progressText} from './progress.ts';
 import {remediesFor} from './remedies.ts';
 import {whereaboutsText} from './whereabouts.ts';
@@ -31,6 +33,7 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...unprobedItem(view, service),
     ...unclearItem(service),
     ...impairedItem(service),
+    ...unguardedItem(view, service),
   ]);
 }
 
@@ -109,6 +112,7 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
         sentences: [
           ...causeSentence((passes ? known?.waiting : known?.cause) ?? null),
           ...follows,
+          ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
           ...(isStop
             ? [`${name} may still run there, so no other node starts it until this is resolved.`]
             : runs && follows.length === 0
@@ -368,6 +372,38 @@ function impairedItem(service: ServiceView): readonly Item[] {
       ageMs: own.local?.probeAgeMs ?? null,
       sentences: impaired.map(({rid, detail}) => `${rid}: ${detail}`),
       commands: [`ha status ${service.name}`],
+    },
+  ];
+}
+
+/** Reports a service that may outlive its lease, unless a watchdog or fencing makes up for that. */
+function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): readonly Item[] {
+  const {name} = service;
+  const instance = unguardedInstance(service);
+  const isTaken = takeover.possible && takeover.except?.includes(name) !== true;
+  if (instance === undefined || isTaken || !movesByItself(service)) return [];
+  const {node, local} = instance;
+  const loose = local?.hold?.loose.join(', ') ?? '';
+  const why =
+    local === null || guard === undefined
+      ? `${node} says that it can neither end ${name} with its lease nor reset itself.`
+      : guard.state === 'failed'
+        ? `${node} has no guard.`
+        : `The guard can not end ${loose}, nor reset ${node}, because ${guard.noReset ?? ''}.`;
+  return [
+    {
+      kind: 'UNGUARDED',
+      severity: 'warning',
+      subject: name,
+      where: node,
+      title: `${name} is unguarded on ${node}: an expired lease permits no takeover`,
+      ageMs: null,
+      sentences: [
+        why,
+        `If ${node} fails, an operator must confirm that it is off. To avoid that, let the ` +
+          'guard reset the node, or add fencing.',
+      ],
+      commands: ['ha check', `ha explain ${name}`],
     },
   ];
 }

@@ -17,6 +17,7 @@ import {reasons} from '../kernel/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {conditionOf} from './condition.ts';
 import {freezeSentence} from './freeze.ts';
+import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong} from './lines.ts';
 import type {Line, Piece} from './lines.ts';
 import {instanceCell, nodeTones} from './matrix.ts';
@@ -144,7 +145,7 @@ function localLines(
   local: LocalInstanceView,
 ): readonly Line[] {
   const progress = progressText(instance);
-  const guard = service.serviceClass === 'data' ? watchdogText(view) : null;
+  const watchdog = service.serviceClass === 'data' ? watchdogText(view) : null;
   const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
   const third = isLeased ? arbiterText(view) : null;
   return [
@@ -153,7 +154,10 @@ function localLines(
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
     ...field('probe', [probeText(local)]),
-    ...(guard === null ? [] : field('guard', [guard])),
+    ...field('guard', [
+      ...holdSentences(view, service),
+      ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
+    ]),
     ...(third === null ? [] : field('arbiter', [third])),
     ...waitingLines(view, service, instance, local),
     ...skewLines(view, local),

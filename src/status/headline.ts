@@ -8,6 +8,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {AlarmView, NodeView, ServiceView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import {reasons} from '../kernel/reasons.ts';
+import {guardlessNodes} from './guard.ts';
 import {
   countLinks,
   formatWait,
@@ -100,7 +101,9 @@ export function headlineText(view: DaemonView, line: Headline): string {
  * `2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)`
  */
 function counts(view: DaemonView): string {
-  return `${presence(view)}, ${takeoverText(view)}`;
+  const bare = guardlessNodes(view).map(({name}) => name);
+  const warning = bare.length === 0 ? '' : `; no guard on ${someOf(bare)}`;
+  return `${presence(view)}, ${takeoverText(view)}${warning}`;
 }
 
 function presence(view: DaemonView): string {
@@ -166,13 +169,13 @@ function down(view: DaemonView): string | null {
  */
 function downReason(view: DaemonView, service: ServiceView): string {
   const failed = service.instances.find(isFailed);
-  if (failed !== undefined) return `, ${failed.state} on ${failed.node}`;
-  const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
-  if (own === null || own.waiting === null) return '';
-  const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
   const nodes = mayStillRunOn(view, service);
-  const where = nodes.length === 0 ? ',' : `, which may still run on ${nodes.join(' or ')}:`;
-  return `${where} ${reasons[own.waiting.reason]}${until}`;
+  const doubt = nodes.length === 0 ? '' : `, which may still run on ${nodes.join(' or ')}`;
+  if (failed !== undefined) return `${doubt}, ${failed.state} on ${failed.node}`;
+  const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
+  if (own === null || own.waiting === null) return doubt;
+  const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
+  return `${doubt}${doubt === '' ? ',' : ':'} ${reasons[own.waiting.reason]}${until}`;
 }
 
 /**
@@ -260,7 +263,7 @@ function isDegraded(view: DaemonView): boolean {
  * status` uses this shortcut to run faster: it need not load the modules that describe faults.
  */
 export function isQuiet(view: DaemonView): boolean {
-  if (headline(view, null).level !== 'OK') return false;
+  if (headline(view, null).level !== 'OK' || guardlessNodes(view).length > 0) return false;
   const nodesQuiet = view.nodes.every(
     (node) => !node.configSkew && !node.keeping && !isFenceUnsure(node),
   );

@@ -27,6 +27,7 @@ export function statusJson(view: DaemonView, stale: Stale | null): Record<string
     stale: stale === null ? null : {ageMs: Math.round(stale.ageMs), why: stale.why},
     takeover: view.takeover,
     watchdog: view.watchdog ?? null,
+    guard: view.guard ?? null,
     ping: view.ping ?? null,
     arbiter: view.arbiter ?? null,
     joining: view.joining,
@@ -63,6 +64,7 @@ function nodeJson(view: DaemonView, node: NodeView): Record<string, unknown> {
     since: instantBefore(view, node.stateAgeMs),
     heardAgeMs: node.heardAgeMs,
     configSkew: node.configSkew,
+    guard: node.guard ?? null,
     ...(node.local ? {} : {differences: view.differences?.[node.name] ?? null}),
     ...(node.local ? {} : {fence: node.fence ?? null}),
     ...(node.local ? {} : {links: nodeLinks(view, node.name), addresses: node.addresses}),
@@ -122,6 +124,7 @@ function instanceJson(view: DaemonView, instance: InstanceView): Record<string, 
     epoch: instance.epoch,
     avail: instanceAvail(instance),
     since: instantBefore(view, instance.stateAgeMs),
+    unguarded: instance.unguarded === true,
     ...(local === null
       ? {}
       : {
@@ -138,6 +141,7 @@ function instanceJson(view: DaemonView, instance: InstanceView): Record<string, 
           planBudgetMs: local.planBudgetMs,
           resources: local.probe?.resources ?? null,
           faults: local.faults ?? [],
+          hold: local.hold ?? null,
         }),
   };
 }

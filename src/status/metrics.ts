@@ -5,6 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
+import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -206,6 +207,48 @@ export const metrics: readonly Metric[] = [
       {labels: {quantile: '0.99'}, value: seconds(loopLag.p99Ms)},
       {labels: {quantile: '1'}, value: seconds(loopLag.maxMs)},
     ],
+  },
+  {
+    name: 'ha_guard_up',
+    type: 'gauge',
+    help: '1 if the guard of this node runs; absent if no service needs one.',
+    samples: ({guard}) => (guard === undefined ? [] : one(flag(guard.state === 'holding'))),
+  },
+  {
+    name: 'ha_guard_replaced_total',
+    type: 'counter',
+    help: 'How often this daemon had to replace its guard.',
+    samples: ({guard}) => (guard === undefined ? [] : one(guard.replacedCount)),
+  },
+  {
+    name: 'ha_guard_action_age_seconds',
+    type: 'gauge',
+    help: 'Time since the guard last acted. The labels say on what, and how. Absent if it has not.',
+    samples: ({guard}) =>
+      guard?.last == null
+        ? []
+        : one(seconds(guard.last.ageMs), {service: guard.last.service, kind: guard.last.kind}),
+  },
+  {
+    name: 'ha_service_guard_seconds',
+    type: 'gauge',
+    help: 'Time until the deadline of a service that the guard of this node holds.',
+    samples: ({services}) =>
+      services.flatMap(({name, instances}) =>
+        instances.flatMap(({local}) =>
+          local?.hold === undefined ? [] : one(seconds(local.hold.leftMs), {service: name}),
+        ),
+      ),
+  },
+  {
+    name: 'ha_service_unguarded',
+    type: 'gauge',
+    help: '1 for each running service that may outlive its lease on its node.',
+    samples: ({services}) =>
+      services.flatMap((service) => {
+        const node = unguardedInstance(service)?.node;
+        return node === undefined ? [] : one(1, {service: service.name, node});
+      }),
   },
   {
     name: 'ha_watchdog_armed',

@@ -1,13 +1,14 @@
 /**
- * `ha status` prints the summary, the services on each node, the links, and the arbiter and the
- * watchdog if they are configured. All problems follow at the end. The output for a healthy cluster
- * fits on one screen.
+ * `ha status` prints the summary, the services on each node, the links, and the arbiter, the guard
+ * and the watchdog if they are used. All problems follow at the end. The output for a healthy
+ * cluster fits on one screen.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {arbiterText} from './arbiter.ts';
 import {formatAge} from '../kernel/duration.ts';
 import type {Line, Tone} from './lines.ts';
+import {guardText} from './guard.ts';
 import {headline, headlineText} from './headline.ts';
 import type {Level} from './headline.ts';
 import {blank, faded, paragraph} from './lines.ts';
@@ -64,6 +65,7 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
     blank,
     ...linkTable(view),
     ...arbiterLines(view),
+    ...guardLines(view),
     ...watchdogLines(view),
     ...(options.abnormal ?? []),
   ];
@@ -72,6 +74,11 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
 function arbiterLines(view: DaemonView): readonly Line[] {
   const text = arbiterText(view);
   return text === null ? [] : [blank, ...paragraph(`${view.arbiter?.id ?? ''} ${text}`, 0)];
+}
+
+function guardLines(view: DaemonView): readonly Line[] {
+  const text = guardText(view);
+  return text === null ? [] : [blank, ...paragraph(`guard of ${view.node}: ${text}`, 0)];
 }
 
 function watchdogLines(view: DaemonView): readonly Line[] {

@@ -37,6 +37,7 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   'peer-not-proven-dead': confirmDead,
   'ping-unanswered': () => ['ha hb'],
   'proof-too-weak': confirmDead,
+  'lease-unguarded': confirmDead,
   'disk-unreadable': (context) => ['ha hb', ...confirmDead(context)],
   'peer-unheard': confirmDead,
   'fence-failed': ({peer}) => ['ha check', ...(peer === null ? [] : [`ha fence ${peer} --yes`])],

@@ -7,8 +7,9 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
+import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
-import {blank, dim, faded} from './lines.ts';
+import {blank, dim, faded, paragraph} from './lines.ts';
 import type {Line, Piece} from './lines.ts';
 import {instanceCell} from './matrix.ts';
 import type {Stale} from './model.ts';
@@ -21,7 +22,9 @@ export function servicePage(
   service: ServiceView,
   stale: Stale | null,
 ): readonly Line[] {
-  const body = [...tree(view, service), blank, ...instances(service)];
+  const held = holdSentences(view, service).flatMap((sentence) => paragraph(sentence, 0));
+  const guard = held.length === 0 ? [] : [blank, ...held];
+  const body = [...tree(view, service), blank, ...instances(service), ...guard];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
   const items = [...alarms.map(alarmItem), ...serviceItems({...view, services: [service]})];

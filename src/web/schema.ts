@@ -12,6 +12,7 @@ import type {
   MediumView,
   PingView,
   TakeoverView,
+  GuardView,
   WatchdogView,
 } from '../engine/state/view.ts';
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
@@ -130,6 +131,25 @@ const watchdog = of<WatchdogView>()(
   }),
 ).meta({id: 'Watchdog'});
 
+const guard = of<GuardView>()(
+  object({
+    state: z.enum(['holding', 'failed']),
+    detail: z.string(),
+    pid: z.int().nullable(),
+    replacedCount: z.int(),
+    noReset: z.string().nullable(),
+    resetFault: z.string().nullable(),
+    keepRisk: z.string().nullable(),
+    last: object({
+      service: z.string(),
+      kind: z.enum(['stopping', 'stopped', 'ended', 'unplugged', 'reset', 'left']),
+      remains: texts,
+      lateMs: z.number(),
+      ageMs: ms,
+    }).nullable(),
+  }),
+).meta({id: 'Guard'});
+
 const ping = of<PingView>()(
   object({
     needed: z.int(),
@@ -163,6 +183,7 @@ const node = object({
   since: instant,
   heardAgeMs: ms.nullable(),
   configSkew: z.boolean(),
+  guard: z.enum(['whole', 'partial']).nullable(),
   /**
    * The next four fields describe a peer. They are absent in the entry of the responding node
    * itself.
@@ -187,6 +208,7 @@ const instance = object({
   epoch: z.int().exactOptional(),
   avail: z.enum(['up', 'down', 'warn', 'n/a']).exactOptional(),
   since: instant.exactOptional(),
+  unguarded: z.boolean().exactOptional(),
   reason: z.string().exactOptional(),
   detail: z.string().exactOptional(),
   waiting: object({reason: z.string(), detail: z.string()}).nullable().exactOptional(),
@@ -200,6 +222,7 @@ const instance = object({
   planBudgetMs: ms.nullable().exactOptional(),
   resources: z.array(anything).nullable().exactOptional(),
   faults: z.array(anything).exactOptional(),
+  hold: object({leftMs: ms, loose: texts}).nullable().exactOptional(),
 }).meta({id: 'Instance'});
 
 const resource = object({
@@ -301,6 +324,7 @@ export const status = object({
   stale: z.null(),
   takeover,
   watchdog: watchdog.nullable(),
+  guard: guard.nullable(),
   ping: ping.nullable(),
   arbiter: arbiter.nullable(),
   joining: z.boolean(),

@@ -5,6 +5,7 @@ import {judge} from '../../src/ownership/judge.ts';
 import {keepQuestion} from '../../src/arbitration/question.ts';
 import {chainOrigin, linkRecord} from '../../src/journal/chain.ts';
 import {sha256Text} from '../../src/journal/io/journal-directory.ts';
+import type {JournalEntry} from '../../src/journal/types.ts';
 import {questionOf, silentLink} from '../arbitration/question.ts';
 import type {Place} from './cli.ts';
 
@@ -16,21 +17,25 @@ export function writeVerdicts(
   place: Place,
   datas: readonly Readonly<Record<string, unknown>>[],
 ): string {
+  const {cause, decision, proof, clauses} = judge(question);
+  const known = {decision, proof, clauses, over: 'node1', question: keepQuestion(question)};
+  return writeJournal(
+    place,
+    datas.map((data) => ({kind: 'verdict', cause, data: {...known, ...data}})),
+  );
+}
+
+/** Writes records about `web`, and returns the directory. */
+export function writeJournal(
+  place: Place,
+  records: readonly Pick<JournalEntry, 'kind' | 'cause' | 'data'>[],
+): string {
   const directory = `${place.env['HA_STATE']!}/journal`;
   mkdirSync(directory, {recursive: true});
-  const {cause, decision, proof, clauses} = judge(question);
   let point = chainOrigin;
   let text = '';
-  for (const [at, data] of datas.entries()) {
-    const known = {decision, proof, clauses, over: 'node1', question: keepQuestion(question)};
-    const entry = {
-      kind: 'verdict',
-      service: 'web',
-      node: 'node2',
-      atMs: at,
-      cause,
-      data: {...known, ...data},
-    };
+  for (const [at, {kind, cause, data}] of records.entries()) {
+    const entry = {kind, service: 'web', node: 'node2', atMs: at, cause, data};
     const stamp = {at: `2026-11-20T22:1${at}:00.000Z`, incarnation: 1};
     const linked = linkRecord(point, entry, {stamp, hashText: sha256Text});
     point = linked.record;

@@ -2,10 +2,11 @@ import {mkdirSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
 import {describe, expect, test} from 'vitest';
 import {readKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import {canMount, smallDisk} from '../daemon/small-disk.ts';
-import {healthy} from '../status/views.ts';
+import {healthy, holding} from '../status/views.ts';
 import {initFailure} from '../../src/cli/verbs/init.ts';
 import {Place, serve} from './cli.ts';
 import {initialised, serviceConf} from './initialised.ts';
+import {writeJournal} from './journal.ts';
 
 describe('ha init', () => {
   test('makes a key that the daemon accepts and a configuration that is valid', async () => {
@@ -85,6 +86,28 @@ describe('ha check', () => {
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(0);
     expect(stdout).toMatchSnapshot();
+  });
+
+  test('warns of a stop in the journal that took longer than its reserve', async () => {
+    const place = await initialised();
+    const cause = {reason: 'stop-done', detail: ''} as const;
+    writeJournal(place, [
+      {kind: 'plan', cause, data: {plan: 'web#2', kind: 'stop'}},
+      {kind: 'plan-end', cause, data: {plan: 'web#2', kind: 'done', durationMs: 25_000}},
+    ]);
+    expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
+      findings: [{code: 'HA_CONF_GUARD_SLOW_STOP', file: 'web.conf'}],
+      guarded: [{service: 'web', way: 'resets', reserveMs: 1_000, longestStopMs: 25_000}],
+    });
+  });
+
+  test('believes a daemon that says it can not reset its machine', async () => {
+    const place = await initialised();
+    const why = 'the daemon does not run as root';
+    await serve(place, healthy({guard: {...holding, noReset: why, resetFault: why}}));
+    expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
+      findings: [{code: 'HA_CONF_GUARD_NO_RESET'}, {code: 'HA_CONF_GUARD_UNGUARDED'}],
+    });
   });
 
   test('with --all prints each rule in numbers, and why the others do not apply', async () => {

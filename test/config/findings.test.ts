@@ -472,11 +472,10 @@ describe('each finding', () => {
 
   it('of the table has a row here, or belongs to the reader, the editor or the limit', () => {
     const names = ['FILE_UNREADABLE', 'NOT_UTF8', 'NO_SUCH_LINE', 'NO_SUCH_KEY', 'MORE_FINDINGS'];
-    const elsewhere = names.map((name) => `HA_CONF_${name}`);
-    const covered = [...rows.map(({code}) => code), ...elsewhere];
-    expect(
-      Object.keys(configCodes).filter((code) => !covered.includes(code as ConfigCode)),
-    ).toEqual([]);
+    // test/forecast/guard-check.test.ts has the codes of the guard.
+    const codes = Object.keys(configCodes).filter((code) => !code.startsWith('HA_CONF_GUARD_'));
+    const covered = [...rows.map(({code}) => code), ...names.map((name) => `HA_CONF_${name}`)];
+    expect(codes.filter((code) => !covered.includes(code))).toEqual([]);
   });
 
   it('is kept within a limit per severity, and errors are not crowded out', () => {

@@ -44,11 +44,11 @@ describe('the forecast of a fault', () => {
         "data down stays stays absent absent absent stays absent",
         "none moves split stays stays split absent split absent",
         "address moves split stays stays split absent split absent",
-        "exclusive moves split stays stays split absent split absent",
+        "exclusive moves moves stays stays moves absent split absent",
         "data down stays stays stays stays absent stays absent",
         "none moves split stays stays split absent split absent",
         "address moves split stays stays split absent split absent",
-        "exclusive moves split stays stays split absent split absent",
+        "exclusive moves moves stays stays moves absent split absent",
         "data moves moves stays stays moves absent moves absent",
       ]
     `);
@@ -77,7 +77,7 @@ describe('the forecast of a fault', () => {
         "data moves moves stays absent absent absent moves absent",
         "none moves split stays stays split absent split absent",
         "address moves split stays stays split absent split absent",
-        "exclusive moves split stays stays split absent split absent",
+        "exclusive moves moves stays stays moves absent split absent",
         "data moves moves stays stays moves absent moves absent",
       ]
     `);

@@ -45,6 +45,7 @@ describe('the JSON form', () => {
         "stale",
         "takeover",
         "watchdog",
+        "guard",
         "ping",
         "arbiter",
         "joining",

@@ -316,3 +316,14 @@ export function starting(said: Partial<PlanProgress> = {}): DaemonView {
   });
   return healthy({services: [service('web', {instances: [web, other('STOPPED')]}), service('db')]});
 }
+
+export const holding: NonNullable<DaemonView['guard']> = {
+  state: 'holding',
+  detail: '',
+  pid: 70,
+  replacedCount: 0,
+  noReset: null,
+  resetFault: null,
+  keepRisk: null,
+  last: null,
+};

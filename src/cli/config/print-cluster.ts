@@ -59,9 +59,10 @@ function plainOf(value: unknown): unknown {
  * every service and every resource.
  */
 function configText(config: ClusterConfig): string {
-  const {links, disks, services, fences, arrays, alerts = [], ...cluster} = config;
+  const {links, disks, services, fences, arrays, alerts = [], neverReset, ...cluster} = config;
+  const resets = neverReset && {guardReset: new Map(neverReset.map((node) => [node, 'no']))};
   return [
-    sectionText('cluster', {...cluster, quorum: quorumWords(cluster.quorum)}),
+    sectionText('cluster', {...cluster, quorum: quorumWords(cluster.quorum), ...resets}),
     ...links.map((link) => sectionText(link.id, link)),
     ...disks.map((disk) => sectionText(disk.id, {kind: 'disk', ...disk})),
     ...fences.map(fenceText),

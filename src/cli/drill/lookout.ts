@@ -1,6 +1,6 @@
 /**
  * During a drill, asks the daemon of each node which services run there. If a daemon does not
- * answer, its services still count as running, because a dead daemon does not stop them.
+ * answer, its services count as running until the deadline that its guard had for them.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -23,7 +23,8 @@ const lookMs = 200;
 export class Lookout {
   readonly #ports: LookoutPorts;
   readonly #services: readonly ServiceName[];
-  readonly #runs = new Map<NodeName, ReadonlySet<ServiceName>>();
+  /** The services that each node runs, and when its guard ends them if the node stays silent. */
+  readonly #runs = new Map<NodeName, ReadonlyMap<ServiceName, number>>();
   readonly #silent = new Set<NodeName>();
   /**
    * Maps each node to the peers that it currently reports as alive. `#aliveBefore` is a copy from
@@ -91,7 +92,7 @@ export class Lookout {
     if (view !== null) {
       this.#runs.set(node, runningOn(node, view));
       this.#alive.set(node, aliveBy(view));
-    } else if (node === this.#dark) this.#runs.set(node, new Set());
+    } else if (node === this.#dark) this.#runs.set(node, new Map());
     const atMs = performance.now();
     for (const service of this.#services) this.#turn(service, atMs);
     if (!this.#isCalm()) this.#calmSinceMs = Infinity;
@@ -120,7 +121,10 @@ export class Lookout {
   }
 
   #nodesOf(service: ServiceName): readonly NodeName[] {
-    return [...this.#runs].filter(([, services]) => services.has(service)).map(([node]) => node);
+    const nowMs = performance.now();
+    return [...this.#runs]
+      .filter(([, services]) => (services.get(service) ?? -Infinity) > nowMs)
+      .map(([node]) => node);
   }
 }
 
@@ -128,10 +132,14 @@ function aliveBy(view: DaemonView): ReadonlySet<NodeName> {
   return new Set(view.nodes.filter(({state}) => state === 'alive').map(({name}) => name));
 }
 
-function runningOn(node: NodeName, view: DaemonView): ReadonlySet<ServiceName> {
-  const runs = view.services.filter(({instances}) => {
-    const state = instances.find((one) => one.node === node)?.state;
-    return state === 'STARTED' || state === 'FROZEN_START';
-  });
-  return new Set(runs.map(({name}) => name));
+function runningOn(node: NodeName, view: DaemonView): ReadonlyMap<ServiceName, number> {
+  const nowMs = performance.now();
+  return new Map(
+    view.services.flatMap(({name, serviceClass, instances}) => {
+      const {state, local} = instances.find((one) => one.node === node) ?? {};
+      if (state !== 'STARTED' && state !== 'FROZEN_START') return [];
+      const isEnded = view.guard?.state === 'holding' && serviceClass !== 'address';
+      return [[name, nowMs + ((isEnded ? local?.hold?.leftMs : undefined) ?? Infinity)] as const];
+    }),
+  );
 }

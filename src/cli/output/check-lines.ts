@@ -6,6 +6,7 @@
 import type {Inequality, RuleStatus} from '../../config/inequalities.ts';
 import type {AbsentRule} from '../../config/rules.ts';
 import type {ServiceGrade, Timeline} from '../../config/timeline.ts';
+import type {Guarded} from '../../forecast/guard-check.ts';
 import type {Scenario} from '../../forecast/scenarios.ts';
 import type {WeakWatchdog} from '../../forecast/weak-watchdogs.ts';
 import {formatDuration} from '../../kernel/duration.ts';
@@ -16,7 +17,7 @@ import {table} from '../../status/table.ts';
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and every node has a watchdog',
   B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'a takeover assumes that the silent node has stopped its services in time',
+  C: 'the guard of a silent node ends its services in time, unless the machine is paused',
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
@@ -78,6 +79,30 @@ export function serviceLines(
   const left = services.length - ordered.length;
   const more = left === 0 ? [] : [[dim(`and ${left} more: ha check --all`)]];
   return [blank, ...table([header, ...rows], {elastic: 0}), ...more];
+}
+
+/** Says how the services are guarded. Services that are guarded alike share a paragraph. */
+export function guardLines(
+  guarded: readonly Guarded[],
+  options: {readonly all: boolean},
+): readonly Line[] {
+  const alike = [...Map.groupBy(guarded, guardText)];
+  const shown = options.all ? alike : alike.slice(0, servicesShownMax);
+  const lines = shown.flatMap(([text, group]) => {
+    const names = group.map(({service}) => service);
+    const listed = options.all ? names : names.slice(0, servicesShownMax);
+    const rest = listed.length < names.length ? ` and ${names.length - listed.length} more` : '';
+    return labelled('guard', 'plain', `${listed.join(', ')}${rest}: ${text}`);
+  });
+  const more = shown.length < alike.length ? [[dim('other services: ha check --all')]] : [];
+  return lines.length === 0 ? [] : [blank, ...lines, ...more];
+}
+
+function guardText({reserveMs, atDeadline}: Guarded): string {
+  return reserveMs === null
+    ? `if the daemon is dead or hangs, the guard ${atDeadline} before another node adds them.`
+    : `at the end of a lease the stop has ${formatDuration(reserveMs)}. ` +
+        `Then the guard ${atDeadline}.`;
 }
 
 function byGrade(left: ServiceGrade, right: ServiceGrade): number {

@@ -3,6 +3,7 @@
  * this as a parameter, so that tests can replace it. No command reads the environment directly.
  */
 
+import type {Machine} from '../../forecast/guard-check.ts';
 import type {ViewMemory} from './seen-view.ts';
 
 export interface Output {
@@ -45,6 +46,8 @@ export interface World {
   onInterrupt(listener: () => void): () => void;
   /** Returns who runs the command, for example `root@pts/1`. The journal records it. */
   actor(): Promise<string>;
+  /** What a daemon that this user starts here would lack. If absent, nothing. */
+  readonly machine?: () => Promise<Machine>;
   /** Wall clock, ms since 1970. */
   wallMs(): number;
   /**

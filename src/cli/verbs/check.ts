@@ -4,16 +4,19 @@
  */
 
 import type {Inequality} from '../../config/inequalities.ts';
-import {timeline} from '../../config/timeline.ts';
-import {scenariosOf} from '../../forecast/scenarios.ts';
+import type {Finding} from '../../config/place.ts';
+import {timeline, type Timeline} from '../../config/timeline.ts';
+import {checkGuard, onMachine} from '../../forecast/guard-check.ts';
+import type {Guarded, GuardQuestion} from '../../forecast/guard-check.ts';
+import {scenariosOf, type Scenario} from '../../forecast/scenarios.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {blank, paragraph, type Line} from '../../status/lines.ts';
-import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import {
   gradeLines,
+  guardLines,
   labelled,
   nextLines,
   ruleLines,
@@ -22,15 +25,10 @@ import {
 } from '../output/check-lines.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
+import {daemonView, machineOf, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {printJson, printLines} from '../terminal/print.ts';
-
-/**
- * How long to wait for the local daemon to report what it knows about the other nodes, in ms. The
- * wait can be short, because the files can be checked without that answer.
- */
-const askMs = 1_000;
 
 /**
  * Checks the configuration and prints the result. Only errors make the command fail, because the
@@ -38,19 +36,19 @@ const askMs = 1_000;
  */
 export async function check(invocation: Invocation): Promise<number> {
   const {world, paths, flags} = invocation;
-  const {config, findings, inequalities, files} = await loadConfiguration(paths, {
-    asksAgents: true,
-  });
-  const weak = config === null ? [] : weakWatchdogs(config, files.facts);
-  const weakNodes = new Set(weak.map(({node}) => node));
-  const line =
-    config === null
-      ? null
-      : {...timeline(config, weakNodes), scenarios: scenariosOf(config, weakNodes)};
-  const all = flags['all'] === true;
+  const loaded = await loadConfiguration(paths, {asksAgents: true});
+  const {config, inequalities, files} = loaded;
   const view = await daemonView(invocation);
-  const differences = view?.differences ?? {};
   const node = files.facts.nodeName as NodeName;
+  const weak = config === null ? [] : weakWatchdogs(config, files.facts);
+  const weakNodes = new Set(weak.map((one) => one.node));
+  const {line, findings: ofGuard} =
+    config === null
+      ? {line: null, findings: []}
+      : await assess(invocation, {config, node, weak: weakNodes}, view);
+  const findings = [...loaded.findings, ...ofGuard];
+  const all = flags['all'] === true;
+  const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
   if (flags['json'] === true) {
     const valid = config !== null;
@@ -78,6 +76,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...arbiterLines(config?.arbiter?.id, view),
       ...gradeLines(line, weak),
       ...serviceLines(line.services, {all}),
+      ...guardLines(line.guarded, {all}),
       ...(all ? ruleLines : ruleSummaryLines)(line.inequalities, line.absent),
       ...nextLines(line.services, {all, valid: true}),
     ]);
@@ -85,10 +84,27 @@ export async function check(invocation: Invocation): Promise<number> {
   return config === null ? exitCodes.configuration : exitCodes.done;
 }
 
-/** Returns what the local daemon knows about the other nodes, or null if no daemon answers. */
-async function daemonView(invocation: Invocation): Promise<DaemonView | null> {
-  const answer = await askPart(invocation, {node: null, about: null}, {silenceMs: askMs});
-  return answer.ok ? viewOf(answer.value) : null;
+interface Assessment {
+  readonly line: Timeline & {
+    readonly scenarios: readonly Scenario[];
+    readonly guarded: readonly Guarded[];
+  };
+  readonly findings: readonly Finding[];
+}
+
+/** Works out what a valid configuration achieves on this machine. */
+async function assess(
+  invocation: Invocation,
+  question: Pick<GuardQuestion, 'config' | 'node' | 'weak'>,
+  view: DaemonView | null,
+): Promise<Assessment> {
+  const {node, weak} = question;
+  const machine = await machineOf(invocation, view);
+  const stops = await measuredStops(invocation, question.config);
+  const {guarded, findings} = checkGuard({...question, machine, stops});
+  const config = onMachine(question.config, node, machine);
+  const line = {...timeline(config, weak), scenarios: scenariosOf(config, weak), guarded};
+  return {line, findings};
 }
 
 function differenceLines(

@@ -12,7 +12,7 @@ import {askView} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {carryOut} from '../drill/carry-out.ts';
 import {conclude} from '../drill/conclude.ts';
-import {forecastDrill, forecastWithoutRestart} from '../drill/forecast.ts';
+import {asGuarded, forecastDrill, forecastWithoutRestart} from '../drill/forecast.ts';
 import {planDrill} from '../drill/order.ts';
 import {stuckIn} from '../drill/standing.ts';
 import {drillAll} from '../drill/series.ts';
@@ -34,9 +34,9 @@ export async function drill(invocation: Invocation): Promise<number> {
   const {world, flags, command} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const {config} = loaded;
   const view = needDaemon(invocation, await askView(invocation));
   if (typeof view === 'number') return view;
+  const config = asGuarded(loaded.config, view);
   const faults = readFaults(flags, config);
   if (!faults.ok) return misuse(world, command, faults.error);
   if (flags['all'] === true) {
@@ -59,10 +59,10 @@ export async function drill(invocation: Invocation): Promise<number> {
   }
   const late = forecastWithoutRestart(config, view, {plan: plan.value, afterMs});
   for (const one of late?.services ?? []) {
-    if (one.twiceMs === 0) continue;
+    if (one.before.length === 0 || one.twiceMs + one.downMs === 0) continue;
     const fate = `${one.service}: ${fateOf(one)}`;
     world.stderr.write(
-      `forecast, if the killed daemon restarts only after its lease expires: ${printable(fate)}\n`,
+      `forecast, if the killed daemon restarts too late to renew its lease: ${printable(fate)}\n`,
     );
   }
   if (flags['dry-run'] === true) return exitCodes.done;

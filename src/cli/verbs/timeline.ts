@@ -1,9 +1,12 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
 import {timeline as timelineOf} from '../../config/timeline.ts';
+import {onMachine} from '../../forecast/guard-check.ts';
 import {forecastService} from '../../forecast/play.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {daemonView, machineOf} from '../config/guard-facts.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import {forecastLines, matrixLines, takeoverLines} from '../output/timeline-lines.ts';
@@ -13,7 +16,10 @@ export async function timeline(invocation: Invocation): Promise<number> {
   const {world, paths, flags, operands} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const {config, files} = loaded;
+  const {files} = loaded;
+  const local = files.facts.nodeName as NodeName;
+  const machine = await machineOf(invocation, await daemonView(invocation));
+  const config = onMachine(loaded.config, local, machine);
   const weak = new Set(weakWatchdogs(config, files.facts).map(({node}) => node));
   const line = timelineOf(config, weak);
   const [name] = operands;

@@ -1,5 +1,6 @@
 /** Reports the state of the daemon to systemd. Does nothing if systemd did not start the daemon. */
 
+import {performance} from 'node:perf_hooks';
 import {hangTime} from '../../config/hang-time.ts';
 import {feedsPerTimeout} from '../../config/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
@@ -18,6 +19,8 @@ export interface ServiceManager {
    * COMPLETE, because these may block the event loop for longer.
    */
   follow(config: ClusterConfig): void;
+  /** Keeps systemd from ending the pause of a drill, which is to last as long as was forecast. */
+  allowPause(forMs: number): void;
   /** Also restores the timeout of the unit: nothing replaces a daemon that is killed in a stop. */
   stopping(): void;
   close(): void;
@@ -57,6 +60,9 @@ export async function openServiceManager(
     follow: (config) => {
       if (isFollowing) feeder.set(hangTime(config, unitMs).timeoutMs);
     },
+    allowPause: (forMs) => {
+      if (isFollowing) feeder.extend(forMs);
+    },
     stopping: () => {
       if (isFollowing) feeder.set(Math.max(unitMs, feeder.timeoutMs()));
       isFollowing = false;
@@ -72,6 +78,8 @@ export async function openServiceManager(
 
 interface Feeder {
   set(timeoutMs: number): void;
+  /** Adds this much to the timeout, until a pause of that length would be over. */
+  extend(byMs: number): void;
   timeoutMs(): number;
   stop(): void;
 }
@@ -79,14 +87,22 @@ interface Feeder {
 function createFeeder(notify: Notify): Feeder {
   let timer: NodeJS.Timeout | undefined;
   let currentMs = 0;
+  let extra = {byMs: 0, untilMs: 0};
   // Each feed repeats the timeout. If the message with a longer one were lost, systemd would kill a
   // daemon that feeds it less often.
-  const feed = (): void => notify(`WATCHDOG_USEC=${Math.round(currentMs * 1_000)}\nWATCHDOG=1`);
+  const feed = (): void => {
+    const totalMs = currentMs + (performance.now() < extra.untilMs ? extra.byMs : 0);
+    notify(`WATCHDOG_USEC=${Math.round(totalMs * 1_000)}\nWATCHDOG=1`);
+  };
   return {
     set: (timeoutMs) => {
       clearInterval(timer);
       currentMs = timeoutMs;
       timer = setInterval(feed, timeoutMs / feedsPerTimeout);
+      feed();
+    },
+    extend: (byMs) => {
+      extra = {byMs, untilMs: performance.now() + byMs + currentMs};
       feed();
     },
     timeoutMs: () => currentMs,

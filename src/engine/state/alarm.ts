@@ -18,6 +18,7 @@ export const alarmReasons = {
   DUP_NODE: 'duplicate-node',
   FENCE_FAILED: 'fence-failed',
   FENCE_LIED: 'fence-lied',
+  GUARD_FAILED: 'guard-failed',
   IMPAIRED: 'resource-impaired',
   JEOPARDY: 'links-degraded',
   NO_QUORUM: 'no-quorum',

@@ -251,6 +251,8 @@ export interface GuardView {
   readonly replacedCount: number;
   /** Why it would not reset this node. Null if it would. */
   readonly noReset: string | null;
+  /** Why it could not, whatever the configuration says. Null if it could. */
+  readonly resetFault: string | null;
   /** Why it would end services after `ha daemon stop --keep`. Null if it would not. */
   readonly keepRisk: string | null;
   readonly last: (GuardNews & {readonly ageMs: number}) | null;

@@ -89,6 +89,10 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const severity = config?.mode === 'required' ? 'critical' : 'warning';
     standing.set('watchdog', {...alarm, severity});
   }
+  if (engine.guard.state === 'failed') {
+    const text = `no guard enforces the lease of this node: ${engine.guard.detail}`;
+    standing.set('guard', warning('GUARD_FAILED', text, ['journalctl -u ha', 'df -h /run']));
+  }
   const targets = engine.config.pings.get(engine.node);
   if (targets !== undefined && pingReachable(engine) === false) {
     const remedies = ['ha hb', `ping ${targets.targets[0]}`];

@@ -10,6 +10,7 @@ import type {Takeover} from '../../config/takeover.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {canBeFenced} from '../proof/power-check.ts';
+import {unguardedOn} from '../state/guard.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {TakeoverView} from '../state/view.ts';
@@ -54,12 +55,23 @@ function possibleTakeovers(
   const possible = new Map<ServiceRuntime, Takeover>();
   for (const service of services) {
     const {serviceClass, nodes} = service.config;
-    const key = `${serviceClass} ${nodes.join(' ')}`;
-    const takeover = known.get(key) ?? takeoverOf(engine.config, serviceClass, {nodes, unfenced});
+    const unguarded = isUnguarded(engine, service);
+    const key = `${serviceClass} ${unguarded} ${nodes.join(' ')}`;
+    const takeover =
+      known.get(key) ?? takeoverOf(engine.config, serviceClass, {nodes, unfenced, unguarded});
     known.set(key, takeover);
     if (takeover.possible && isInOrder(engine, takeover)) possible.set(service, takeover);
   }
   return possible;
+}
+
+/** True if the service may outlive its lease on its active node. */
+function isUnguarded(engine: Engine, service: ServiceRuntime): boolean {
+  const {name} = service.config;
+  const last = lastOwner(engine, service);
+  const peer = last === null ? undefined : engine.peers.get(last);
+  if (peer !== undefined) return unguardedOn(peer, name) === 'service';
+  return last !== null && engine.guard.unguarded.has(name);
 }
 
 /**

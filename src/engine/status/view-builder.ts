@@ -59,11 +59,11 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
 }
 
 function guardView(engine: Engine): Pick<EngineView, 'guard'> {
-  const {state, detail, pid, replacedCount, last: latest} = engine.guard;
+  const {state, detail, pid, replacedCount, resetFault, last: latest} = engine.guard;
   if (state === 'off') return {};
   const last = latest && {...latest.news, ageMs: Math.max(0, engine.nowMs - latest.atMs)};
   const risks = {noReset: noResetWhy(engine), keepRisk: guardKeepRisk(engine)};
-  return {guard: {state, detail, pid, replacedCount, ...risks, last}};
+  return {guard: {state, detail, pid, replacedCount, resetFault, ...risks, last}};
 }
 
 function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {

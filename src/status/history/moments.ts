@@ -100,7 +100,7 @@ function tell(record: EventRecord): Told {
 }
 
 /**
- * Describes a daemon event: a start, a shutdown, a change in the watchdog's state, or a self-fence.
+ * Describes a daemon event: a start, a shutdown, news of the guard or watchdog, or a self-fence.
  */
 function tellDaemon(record: EventRecord): Told {
   const {node, data, cause} = record;
@@ -109,6 +109,10 @@ function tellDaemon(record: EventRecord): Told {
     return {tone: 'plain', title: `the daemon of ${node} shuts down`};
   }
   if (typeof data['method'] === 'string') return {tone: 'bad', title: `${node} resets itself`};
+  if (cause.reason.startsWith('guard-')) {
+    const tone = cause.reason === 'guard-replaced' ? 'warn' : 'bad';
+    return {tone, title: `guard of ${node}: ${cause.reason.slice('guard-'.length)}`};
+  }
   const {watchdog} = data;
   if (typeof watchdog !== 'string') return null;
   return {tone: watchdog === 'failed' ? 'bad' : 'plain', title: `watchdog of ${node}: ${watchdog}`};

@@ -3,6 +3,7 @@
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {reasons} from '../../kernel/reasons.ts';
+import {holdText} from '../../status/guard.ts';
 import type {Moment} from '../../status/history/moments.ts';
 import {ask, errorOf} from './ask.ts';
 import {State} from './marks.tsx';
@@ -119,8 +120,10 @@ export function ServiceText({
   return (
     <section class="explain">
       {service.nodes.map((node) => {
-        const known = nodes[node]?.services[name]?.instances[node];
-        return <Instance key={node} node={node} state={known ?? service.instances[node]} />;
+        const state = nodes[node]?.services[name]?.instances[node] ?? service.instances[node];
+        const {guard} = nodes[node] ?? status;
+        const held = guard && state?.hold && holdText({...guard, ...state.hold}, service.class);
+        return <Instance key={node} node={node} state={state} held={held ?? null} />;
       })}
       {typeof told === 'string' && <p class="bad">{told}</p>}
     </section>
@@ -130,9 +133,11 @@ export function ServiceText({
 function Instance({
   node,
   state,
+  held,
 }: {
   readonly node: string;
   readonly state: InstanceStatus | undefined;
+  readonly held: string | null;
 }): JSX.Element {
   const {reason, detail, waiting, freeze} = state ?? {};
   return (
@@ -141,6 +146,7 @@ function Instance({
       <State word={state?.state ?? 'UNKNOWN'} />
       {reason !== undefined && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
+      {held !== null && <p>{held}</p>}
       {freeze && (
         <p>
           Frozen by {freeze.by}

@@ -7,6 +7,7 @@ export interface Status {
   readonly level: string;
   readonly summary: string;
   readonly joining: boolean;
+  readonly guard?: {readonly state: string; readonly noReset: string | null} | null;
   readonly nodes: Readonly<Record<string, NodeStatus>>;
   readonly links: readonly LinkStatus[];
   readonly services: Readonly<Record<string, ServiceStatus>>;
@@ -50,6 +51,7 @@ export interface ServiceStatus {
 }
 
 export interface InstanceStatus {
+  readonly hold?: {readonly leftMs: number; readonly loose: readonly string[]} | null;
   readonly state: string;
   readonly since?: string | null;
   readonly reason?: string;

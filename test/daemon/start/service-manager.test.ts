@@ -11,7 +11,7 @@ import {hasPython, receiverText} from '../notify-receiver.ts';
 const config = accept({'cluster.conf': withDisk, 'web.conf': webService});
 
 test.runIf(hasPython).each([
-  ['follows the lease between start and shutdown', '30000000', [30, 8, 30]],
+  ['follows the lease and a drill, from start to shutdown', '30000000', [30, 8, 28, 50]],
   ['stays off if the unit has none', undefined, []],
 ])("systemd's watchdog %s", async (_, unit, seconds) => {
   const folder = mkdtempSync(join(tmpdir(), 'ha-notify-'));
@@ -27,6 +27,7 @@ test.runIf(hasPython).each([
   const manager = await openServiceManager({NOTIFY_SOCKET: path, WATCHDOG_USEC: unit});
   manager.ready('up');
   manager.follow(config);
+  manager.allowPause(20_000);
   manager.stopping();
   manager.follow(config);
   manager.stopping();

@@ -1,0 +1,31 @@
+import {expect, test} from 'vitest';
+import {Lookout} from '../../src/cli/drill/lookout.ts';
+import {eventually} from '../eventually.ts';
+import {healthy, holding, local, node1, node2, other, own, service} from '../status/views.ts';
+
+test.each([
+  ['exclusive', ['node2'], false],
+  ['address', ['node1', 'node2'], true],
+] as const)('a silent node with class %s is left to its guard, or not', async (...row) => {
+  const [serviceClass, after, isTwice] = row;
+  const held = own('STARTED', {local: local({hold: {leftMs: 150, loose: []}})});
+  const viewOf = (instance: typeof held): ReturnType<typeof healthy> =>
+    healthy({guard: holding, services: [service('web', {serviceClass, instances: [instance]})]});
+  let hasBegun = false;
+  const lookout = new Lookout(
+    {services: [service('web').name], dark: null},
+    {
+      look: async (node) => {
+        if (node === node1) return hasBegun ? null : viewOf(held);
+        return viewOf(other(lookout.isSilent(node1) ? 'STARTED' : 'STOPPED'));
+      },
+      onChange: (_, nodes) => (latest = nodes),
+    },
+  );
+  let latest: readonly string[] = [];
+  await lookout.begin([node1, node2]);
+  hasBegun = true;
+  await eventually(() => expect(latest).toContain('node2'));
+  const [seen] = lookout.end();
+  expect([seen!.after, seen!.twiceMs > 0]).toEqual([after, isTwice]);
+});
