@@ -42,6 +42,7 @@ const operations = [
   'drill',
   'alert-notes',
   'reload',
+  'processes',
   'still-asked',
   'forget',
   'hello',
@@ -79,6 +80,8 @@ function readRequest(fields: FieldReader): Request {
   switch (op) {
     case 'view':
       return {...base, op, ...readAbout(fields)};
+    case 'processes':
+      return {...base, op, service: serviceName(fields.name('service'))};
     case 'reload':
     case 'ssh-keys':
     case 'hello':

@@ -65,6 +65,8 @@ export type Request =
        */
       readonly allAlarms?: boolean;
     })
+  /** Returns the processes of a service on the node that answers (`ServiceProcesses`). */
+  | (RequestBase & {readonly op: 'processes'; readonly service: ServiceName})
   /** Reports what a command would do, without doing it. */
   | (RequestBase & {
       readonly op: 'plan';

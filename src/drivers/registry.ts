@@ -2,8 +2,9 @@
 
 import {createArrayPool, type ArrayPool} from '../arrays/io/array-pool.ts';
 import type {ArrayCopy, DataCopyResource, ResourceOf} from '../config/resources/table.ts';
-import type {ResourceConfig} from '../config/types.ts';
+import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
+import type {ServiceProcesses} from '../kernel/process-view.ts';
 import {createAppDriver} from './app.ts';
 import {createSimpleAppDriver} from './app-simple.ts';
 import {guardedDriver} from './guarded-driver.ts';
@@ -36,6 +37,7 @@ import {createScsiReservationDriver} from './scsi-reservation.ts';
 import {createIscsiShareDriver} from './share/iscsi.ts';
 import {createNfsShareDriver} from './share/nfs.ts';
 import {createSystemdDriver} from './systemd.ts';
+import {serviceProcesses} from './service-processes.ts';
 import {serviceTriggers} from './service-triggers.ts';
 import {withTags} from './tagged.ts';
 import {createTaskDriver, type TaskDriver} from './task.ts';
@@ -85,6 +87,7 @@ export interface DriverRegistry {
     resource: ResourceOf<'disk.drbd'>,
     context: DriverContext,
   ) => Promise<boolean>;
+  readonly processesOf: (service: ServiceConfig) => Promise<ServiceProcesses>;
   /** The connections to storage arrays. They are closed when the daemon ends. */
   readonly arrays: ArrayPool;
   /** Runs the configured commands before and after the start or stop of a whole service. */
@@ -105,12 +108,18 @@ const createCopiers = (host: DriverHost) => ({
 /** The drivers of one node. */
 export function createRegistry(host: DriverHost): DriverRegistry {
   const groups = ResourceGroups.of(host);
-  return groups === null
-    ? registryOf(host, null)
-    : registryOf({...host, groups}, new TrackedDrivers(host, groups));
+  const own = groups === null ? host : {...host, groups};
+  const registry = registryOf(own, groups === null ? null : new TrackedDrivers(host, groups));
+  return {
+    ...registry,
+    processesOf: (service) => serviceProcesses(own, registry.driverFor, service),
+  };
 }
 
-function registryOf(host: DriverHost, tracked: TrackedDrivers | null): DriverRegistry {
+function registryOf(
+  host: DriverHost,
+  tracked: TrackedDrivers | null,
+): Omit<DriverRegistry, 'processesOf'> {
   const task = createTaskDriver(host);
   const arrays = createArrayPool({find: host.findArray ?? (() => null)});
   const groups = createHp3parDriver({pool: arrays});

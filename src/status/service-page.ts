@@ -1,11 +1,12 @@
 /**
  * `ha status SVC` prints the resources of the service on this node, the state of the service on
- * each node, and its problems.
+ * each node, its processes, and its problems.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
+import type {ServiceProcesses} from '../kernel/process-view.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
 import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
@@ -14,6 +15,7 @@ import type {Line, Piece} from './lines.ts';
 import {instanceCell} from './matrix.ts';
 import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
+import {processLines} from './processes.ts';
 import {table} from './table.ts';
 import {tree} from './tree.ts';
 
@@ -21,10 +23,12 @@ export function servicePage(
   view: DaemonView,
   service: ServiceView,
   stale: Stale | null,
+  processes: ServiceProcesses | null = null,
 ): readonly Line[] {
   const held = holdSentences(view, service).flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
-  const body = [...tree(view, service), blank, ...instances(service), ...guard];
+  const below = [...processLines(processes), ...guard];
+  const body = [...tree(view, service), blank, ...instances(service), ...below];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
   const items = [...alarms.map(alarmItem), ...serviceItems({...view, services: [service]})];

@@ -48,7 +48,10 @@ describe('ha status', () => {
     const json = JSON.parse(stdout) as {readonly services: object; readonly alarms: unknown};
     expect(Object.keys(json.services)).toEqual(['web']);
     expect(json.alarms).toEqual(alarms);
-    expect(requests).toEqual([expect.objectContaining({op: 'view', about: 'web'})]);
+    expect(requests).toMatchObject([
+      {op: 'view', about: 'web'},
+      {op: 'processes', service: 'web'},
+    ]);
   });
 
   test('colours only a terminal, and not against NO_COLOR', async () => {

@@ -1,6 +1,7 @@
 /** Daemons on nodes with each kind of cgroups, and with none. */
 
 import {describe, expect} from 'vitest';
+import type {ServiceProcesses} from '../../src/kernel/process-view.ts';
 import type {NodeCgroups} from './harness/node-cgroups.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
@@ -35,6 +36,19 @@ describe('a service', () => {
       expect(await groupsNow()).toBe(groups);
       const child = await said(pair, "pgrep -fx 'sleep 2000'");
       const server = await said(pair, 'cat /run/server');
+      const asked = await pair.must('node2', 'status', serviceName, '--json');
+      const {list, ...rest} = (JSON.parse(asked) as {processes: ServiceProcesses}).processes;
+      expect(rest).toEqual({node: 'node1', count: 3, faults: []});
+      expect(list.map(({rid, name}) => `${rid} ${name}`)).toEqual([
+        'app#1 sleep',
+        'app#2 sleep',
+        'app#2 sleep',
+      ]);
+      expect(list[1]).toMatchObject({pid: Number(server), cpuMs: expect.any(Number)});
+      expect(list[1]?.memoryBytes).toBeGreaterThan(100_000);
+      expect(await pair.must('node1', 'status', serviceName)).toMatch(
+        new RegExp(`^sleep +app#2 +${child} `, 'm'),
+      );
 
       pair.daemon('node1').signal('SIGKILL');
       await pair.daemon('node1').ended;

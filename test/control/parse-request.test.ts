@@ -51,6 +51,7 @@ describe('a request', () => {
     ['copy-ready', {...base, op: 'copy-ready', service: 'web', rid: 'sync#1'}],
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
+    ['processes', {...base, op: 'processes', service: 'web'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
     ['log-part', {...base, op: 'log-part', service: 'web', after: null, waitMs: 1_000}],
     ['config-sums', {...base, op: 'config-sums', seen: 'ab'}],
@@ -117,7 +118,7 @@ describe('a request', () => {
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
         'config-files, config-entries, log-part, ssh-keys, fence-copy, outdate-copy, hint, ' +
-        'drill, alert-notes, reload, ' +
+        'drill, alert-notes, reload, processes, ' +
         'still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],

@@ -144,6 +144,33 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
     expect(await inside('ls /run/systemd/system')).not.toContain('db.service');
   });
 
+  test.each([
+    ['as it is', ''],
+    ['without Delegate=', 'Delegate=no'],
+  ])('keeps the cgroups of its services %s', {timeout: deadlineMs}, async (_, line) => {
+    const change = '/etc/systemd/system/ha.service.d/delegate.conf';
+    await inside(`printf "[Service]\\n${line}\\n" >${change}; systemctl daemon-reload`);
+    await inside('systemctl restart ha');
+    await isStarted();
+    await order();
+    const delegates = await inside('systemctl show --property=Delegate --value ha');
+    expect(delegates).toBe(line === '' ? 'yes' : 'no');
+    const group = (): Promise<string> => inside('cat /proc/$(pgrep -x server)/cgroup');
+    const inUnit = /\/ha\.service\/ha-\w+\/web\.svc\/app#3$/m;
+    expect(await group()).toMatch(inUnit);
+    const pid = await mainPid();
+    await inside(`systemctl daemon-reload; kill -KILL ${pid}`);
+    await replaced(pid);
+    await isStarted();
+    expect(await group()).toMatch(inUnit);
+    expect(await order()).toEqual([]);
+    const page = await ha('status web');
+    for (const row of [/^server +app#3 /m, /^sleep +systemd#2 /m]) expect(page).toMatch(row);
+    await inside(`systemctl stop ha; rm ${change}; systemctl daemon-reload`);
+    expect(await order()).toEqual(downOrder);
+    expect(await inside('find /sys/fs/cgroup -name web.svc')).toBe('');
+  });
+
   test('gets the timeout of its watchdog from the daemon', {timeout: deadlineMs}, async () => {
     const timeout = (expected: string): Promise<void> =>
       eventually(async () => {

@@ -34,24 +34,25 @@ async function show(invocation: Invocation, seen: SeenView): Promise<number> {
   return exitCodes.done;
 }
 
-async function showService(
-  {flags, world}: Invocation,
-  {view, stale}: SeenView,
-  name: string,
-): Promise<number> {
+async function showService(invocation: Invocation, seen: SeenView, name: string): Promise<number> {
+  const {flags, world} = invocation;
+  const {view, stale} = seen;
   const {findService} = await import('../config/find-service.ts');
   const service = findService(world, view, name);
   if (typeof service === 'number') return service;
   const narrowed = {...view, services: [service]};
+  const {askProcesses} = await import('../ask-daemon/processes.ts');
   if (flags['json'] === true) {
     const {statusJson} = await import('../../status/json.ts');
-    printJson(world, statusJson(narrowed, stale));
+    const processes = await askProcesses(invocation, seen, service);
+    printJson(world, {...statusJson(narrowed, stale), processes});
   } else if (flags['compact'] === true) {
     const {compact} = await import('../../status/compact.ts');
     printLines(world, compact(narrowed, stale).slice(1));
   } else {
     const {servicePage} = await import('../../status/service-page.ts');
-    printLines(world, servicePage(view, service, stale));
+    const processes = await askProcesses(invocation, seen, service);
+    printLines(world, servicePage(view, service, stale, processes));
   }
   return exitCodes.done;
 }

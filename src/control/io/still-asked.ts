@@ -21,6 +21,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'events',
   'log-part',
   'ssh-keys',
+  'processes',
   'copy-lags',
   'config-sums',
   'config-files',

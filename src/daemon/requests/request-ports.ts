@@ -36,7 +36,7 @@ export interface RequestPorts {
   give(input: Input, done: () => void): boolean;
   readonly registry: Pick<
     DriverRegistry,
-    'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten'
+    'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten' | 'processesOf'
   >;
   readonly log: Log;
   /**

@@ -42,6 +42,7 @@ const peerOnly: readonly Request['op'][] = [
 /** Requests that change nothing, and whose work grows with the cluster. */
 const slowReads: readonly Request['op'][] = [
   'plan',
+  'processes',
   'copy-lags',
   'config-sums',
   'config-files',
@@ -130,6 +131,8 @@ export class Requests {
       case 'view':
         done('', this.#viewFor(request));
         return;
+      case 'processes':
+        return this.#processes(request.service).then((found) => done('', found));
       case 'events':
         return this.#ports.events.answer(request, exchange);
       case 'run-task':
@@ -188,6 +191,11 @@ export class Requests {
     if (allAlarms === true) return narrowView(this.#ports.view(), about, true);
     const view = about === null ? this.#ports.view() : this.#ports.view(about as ServiceName);
     return narrowView(view, about);
+  }
+
+  async #processes(name: ServiceName): Promise<unknown> {
+    const service = this.#ports.config().services.find((one) => one.name === name);
+    return service === undefined ? null : this.#ports.registry.processesOf(service);
   }
 
   async #reload(exchange: Exchange, actor: string): Promise<void> {

@@ -159,6 +159,12 @@ export async function familyOf(pid: number): Promise<readonly number[]> {
   return [pid, ...children.split(' ').filter(Boolean).map(Number)];
 }
 
+/** The resident memory of a process in bytes. Null if the system does not tell. */
+export async function memoryOf(pid: number): Promise<number | null> {
+  const size = /^VmRSS:\s*(\d+) kB/m.exec((await readProc(`${pid}/status`)) ?? '')?.[1];
+  return size === undefined ? null : Number(size) * 1_024;
+}
+
 /** The processes whose parent is not in the list. */
 export function firstOf(processes: readonly ProcessFacts[]): readonly ProcessFacts[] {
   const pids = new Set(processes.map(({pid}) => pid));

@@ -1,0 +1,23 @@
+/** The processes of a service, for `ha status SVC`. */
+
+import {formatDuration} from '../kernel/duration.ts';
+import type {ProcessView, ServiceProcesses} from '../kernel/process-view.ts';
+import {blank, dim, type Line} from './lines.ts';
+import {table} from './table.ts';
+
+const shownMax = 20;
+
+export function processLines(processes: ServiceProcesses | null): readonly Line[] {
+  if (processes === null || processes.count + processes.faults.length === 0) return [];
+  const {node, count, list, faults} = processes;
+  const header = [`process on ${node}`, 'resource', 'pid', 'CPU time', 'memory'].map(dim);
+  const rows = list.slice(0, shownMax).map(rowOf);
+  const more = count > rows.length ? [`and ${count - rows.length} more`] : [];
+  return [blank, ...table([header, ...rows]), ...[...more, ...faults].map((text) => [dim(text)])];
+}
+
+function rowOf({name, rid, pid, cpuMs, memoryBytes}: ProcessView): readonly string[] {
+  const cpu = cpuMs === null ? '-' : formatDuration(cpuMs);
+  const memory = memoryBytes === null ? '-' : `${(memoryBytes / 2 ** 20).toFixed(1)} MiB`;
+  return [name || '-', rid, String(pid), cpu, memory];
+}
