@@ -95,17 +95,8 @@ function readRequest(fields: FieldReader): Request {
         command: fields.nested('command', readCommand),
         wait: fields.flag('wait'),
       };
-    case 'events': {
-      const service = fields.nameOrNull('service');
-      return {
-        ...base,
-        op,
-        service: service === null ? null : serviceName(service),
-        sinceSeq: fields.count('sinceSeq', 0, Number.MAX_SAFE_INTEGER),
-        limit: fields.count('limit', 0, eventsMax),
-        follow: fields.flag('follow'),
-      };
-    }
+    case 'events':
+      return {...base, op, ...readEvents(fields)};
     case 'run-task':
       return {...base, op, ...readTask(fields), ...readManner(fields)};
     case 'task-ran':
@@ -139,6 +130,16 @@ function readRequest(fields: FieldReader): Request {
     default:
       return unreachable(op);
   }
+}
+
+function readEvents(fields: FieldReader) {
+  const service = fields.nameOrNull('service');
+  return {
+    service: service === null ? null : serviceName(service),
+    sinceSeq: fields.count('sinceSeq', 0, Number.MAX_SAFE_INTEGER),
+    limit: fields.count('limit', 0, eventsMax),
+    follow: fields.flag('follow'),
+  };
 }
 
 function readAbout(fields: FieldReader): {about?: string | null; allAlarms?: boolean} {

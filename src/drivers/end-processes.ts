@@ -67,9 +67,7 @@ async function killEach(
   sets: readonly ProcessSet[],
   targets: readonly ProcessFacts[],
 ): Promise<void> {
-  // A daemon that a script of the service has started is in the group itself.
-  const isInside = targets.some(({pid}) => pid === process.pid);
-  for (const set of sets) if ('group' in set && !isInside) killGroup(set.group);
+  for (const set of sets) if ('group' in set) killGroup(set.group);
   for (const one of targets) await signalOwn(one, 'SIGKILL');
 }
 

@@ -22,6 +22,8 @@ export class TrackedDrivers {
   readonly #host: DriverHost;
   readonly #groups: ResourceGroups;
   readonly #starting = new Set<string>();
+  /** The resources whose group had processes when their stop began, and were not up since. */
+  readonly #stoppedWhole = new Set<string>();
   /** The resources whose processes the last stop could not end. */
   readonly #survived = new Set<string>();
 
@@ -40,10 +42,17 @@ export class TrackedDrivers {
       start: async (resource, context) => {
         const key = keyOf({resource, context});
         this.#starting.add(key);
+        this.#stoppedWhole.delete(key);
         return driver.start(resource, context).finally(() => this.#starting.delete(key));
+      },
+      stop: async (resource, context) => {
+        const order = {resource, context};
+        if (this.#isHeld(order)) this.#stoppedWhole.add(keyOf(order));
+        return driver.stop(resource, context);
       },
       probe: async (resource, context) => {
         const seen = await driver.probe(resource, context);
+        if (seen.state === 'up') this.#stoppedWhole.delete(keyOf({resource, context}));
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
       },
@@ -52,13 +61,22 @@ export class TrackedDrivers {
 
   /**
    * A start that leaves no process in the group has handed its work to another manager. While the
-   * start runs, its own process says nothing about that.
+   * start runs, its own process says nothing about that. A group that the stop has emptied does not
+   * either.
    */
   #grip(order: Order): Grip {
     const groups = this.#groups.setsOf(order);
-    const isHeld = this.#groups.pidsOf(order).length > 0;
+    const isHeld = this.#isHeld(order) || this.#stoppedWhole.has(keyOf(order));
     const isWhole = isHeld && !this.#starting.has(keyOf(order));
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
+  }
+
+  #isHeld(order: Order): boolean {
+    try {
+      return this.#groups.pidsOf(order).length > 0;
+    } catch {
+      return false; // The group can not be read, which must not prevent the stop command.
+    }
   }
 
   #outside(order: Order): readonly ProcessSet[] {

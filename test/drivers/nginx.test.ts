@@ -84,12 +84,11 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(nginx))('nginx', () => {
       const environ = (): Promise<string> => readFile(`/proc/${master}/environ`, 'latin1');
       await eventually(async () => expect(await environ()).not.toContain('HA_ACTION=start'));
       expect(await next.runner.probe(web)).toMatchObject({state: 'up'});
-      // Its workers alone are still its own.
+      // Its workers alone are not the program, but they are still its own.
       process.kill(Number(master), 'SIGKILL');
       await eventually(async () => {
-        const [{detail} = {detail: ''}] = (await next.runner.probe(web)).resources;
-        expect(detail).toMatch(/^process \d+$/);
-        expect(detail).not.toBe(`process ${master}`);
+        const {resources} = await next.runner.probe(web);
+        expect(resources).toMatchObject([{state: 'unknown', code: 'degraded', broken: true}]);
       });
       expect(await next.run(web, 'stop')).toMatchObject({kind: 'done', clean: true});
       expect(await page()).toBe('silence');

@@ -5,6 +5,7 @@ import {existsSync, readFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
+import type {TaskResource} from '../../src/config/resources/task.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
 import {findBase, findTracking} from '../../src/drivers/host/cgroup-place.ts';
 import {killAll, membersOf} from '../../src/drivers/host/process-set.ts';
@@ -190,6 +191,33 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect(findBase({node: 'node2', run: environment().HA_RUN, state: folder.path})).not.toBe(base);
   });
 
+  test('does not end a daemon that it has started', async () => {
+    const module = new URL('../../src/drivers/host/cgroups.ts', import.meta.url).href;
+    const places = {node, run: environment().HA_RUN, state: folder.path};
+    await folder.file(
+      'daemon.mjs',
+      `import {Cgroups} from '${module}';
+      console.log(new Cgroups(${JSON.stringify(places)}) && process.pid);
+      setTimeout(() => {}, 60_000);`,
+    );
+    const one = await app(`${process.execPath} daemon.mjs >pids 2>&1 &`);
+    const driver = registry().driverFor(one);
+    await driver.start(one, contextFor(one));
+    await until('the daemon runs', async () => (await living()) === 1);
+    expect((await driver.clear!(one, contextFor(one), 0)).kind).toBe('done');
+    expect(await living()).toBe(1);
+  });
+
+  test('of a task is emptied when the service stops', async () => {
+    const command = ['/bin/sh', '-c', `cd ${folder.path}; ${hide}`];
+    const own = {type: 'task', command, onError: null, neutral: true};
+    const one = {...appResource(), ...own} as unknown as TaskResource;
+    expect((await registry().tasks.run(one, contextFor(one))).kind).toBe('done');
+    expect(await living()).toBe(1);
+    expect((await act(one, 'stop')).kind).toBe('done');
+    expect(await living()).toBe(0);
+  });
+
   test.skipIf(!existsSync(freezer))('fails to stop while a process survives SIGKILL', async () => {
     const one = await app(hide, 'rm -f up', {stopMs: 500});
     await act(one, 'start');
@@ -238,6 +266,20 @@ describe.skipIf(!hasCgroups)('the grip', () => {
     expect([grip.isWhole, members(grip)]).toEqual([false, await pids()]);
     await act(one, 'stop');
     expect(await living()).toBe(0);
+  });
+
+  test('on a script stays whole while its stop hangs, and ends that stop', async () => {
+    const one = await app(hide, 'kill $(cat pids); exec sleep 1000');
+    await act(one, 'start');
+    const driver = registry().driverFor(one);
+    const stopping = driver.stop(one, contextFor(one));
+    await until('the program has ended', async () => (await living()) === 0);
+    const grip = await driver.grip!(one, contextFor(one));
+    expect(grip.isWhole).toBe(true);
+    for (const set of grip.processes!) killAll(set);
+    expect((await stopping).code).toBe('signalled');
+    expect((await driver.probe(one, contextFor(one))).state).toBe('up');
+    expect((await driver.grip!(one, contextFor(one))).isWhole).toBe(false);
   });
 
   test('on a program in the foreground is whole, and has what it hides', async () => {

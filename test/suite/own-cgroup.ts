@@ -3,7 +3,7 @@
  * and a test that kills a daemon and its services leaves these behind.
  */
 
-import {existsSync, mkdtempSync, readdirSync, rmdirSync, writeFileSync} from 'node:fs';
+import {chmodSync, existsSync, mkdtempSync, readdirSync, rmdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {findTracking} from '../../src/drivers/host/cgroup-place.ts';
 import {pidsInGroup} from '../../src/drivers/host/process-set.ts';
@@ -34,7 +34,9 @@ export function setup(): () => void {
   const tracking = findTracking();
   if (tracking.way === 'marks') return () => undefined;
   const home = tracking.group;
-  writeFileSync(join(mkdtempSync(join(home, prefix)), 'cgroup.procs'), '0');
+  const own = mkdtempSync(join(home, prefix));
+  chmodSync(own, 0o755);
+  writeFileSync(join(own, 'cgroup.procs'), '0');
   return () => {
     writeFileSync(join(home, 'cgroup.procs'), '0');
     sweep(home);

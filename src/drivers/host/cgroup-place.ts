@@ -4,8 +4,8 @@
  */
 
 import {createHash} from 'node:crypto';
-import {accessSync, constants, readFileSync, readlinkSync, statSync} from 'node:fs';
-import {basename, join, resolve} from 'node:path';
+import {accessSync, constants, readFileSync, readlinkSync, statSync, writeFileSync} from 'node:fs';
+import {basename, dirname, join, resolve} from 'node:path';
 import {pidsInGroup} from './process-set.ts';
 
 /** How the processes of services are tracked, and without cgroups why. */
@@ -108,6 +108,17 @@ export function findBase(places: NodePlaces): string | null {
     return `${dev}:${ino}`;
   });
   return `${tracking.group}/${prefix}${digest([folder])}`;
+}
+
+/**
+ * Moves this process out of the groups of this node's services. A daemon that a script of a service
+ * has started is inside, and would be ended with that service.
+ */
+export function leaveServices(places: NodePlaces): void {
+  if (!textOr('', () => readFileSync('/proc/self/cgroup', 'utf8')).includes('.svc/')) return;
+  const base = findBase(places);
+  if (base === null || !pidsInGroup(base).includes(process.pid)) return;
+  writeFileSync(`${dirname(base)}/cgroup.procs`, '0');
 }
 
 function digest(parts: readonly string[]): string {

@@ -3,10 +3,12 @@
  * groups limit nothing, and the daemon may stay in the group above them.
  */
 
+import {existsSync} from 'node:fs';
 import {mkdir, readdir, rename, rmdir, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {faultOf} from './boot-folder.ts';
-import {baseRecord, findBase, type NodePlaces} from './cgroup-place.ts';
+import {baseRecord, findBase, leaveServices, type NodePlaces} from './cgroup-place.ts';
+import {attempt} from './faults.ts';
 import {pidsInGroup} from './process-set.ts';
 
 export class Cgroups {
@@ -19,6 +21,11 @@ export class Cgroups {
 
   constructor(places: NodePlaces) {
     this.#places = places;
+    attempt(
+      'leaving the cgroup of a service',
+      () => leaveServices(places),
+      () => undefined,
+    );
   }
 
   /** The directory of a group of a service, whether it exists or not. Null without cgroups. */
@@ -82,8 +89,8 @@ export class Cgroups {
 
 async function removeEmpty(group: string): Promise<void> {
   try {
-    if (pidsInGroup(group).length > 0) return;
-    await removeTree(group);
+    if (!existsSync(group) || pidsInGroup(group).length > 0) return;
+    await rmdir(group).catch(() => removeTree(group));
     await rmdir(dirname(group));
     await rmdir(dirname(dirname(group)));
   } catch {

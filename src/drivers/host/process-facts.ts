@@ -114,7 +114,7 @@ export function selectMarked(
   const startedOf = new Map(known.map(({pid, started}) => [pid, started]));
   const isOwn = (one: ListedProcess): boolean =>
     (marks.length > 0 && marks.every((mark) => one.variables.includes(mark))) ||
-    startedOf.get(one.pid) === one.started ||
+    (one.started > 0 && startedOf.get(one.pid) === one.started) ||
     inSession(one);
   const found = new Set(others.filter(isOwn));
   if (found.size === 0) return [];

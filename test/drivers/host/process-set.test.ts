@@ -31,6 +31,24 @@ describe.each(['cgroup2', 'cgroup1'])('a group of %s', (way) => {
     await expect.poll(() => removeGroups(set.group)).toBeUndefined();
     expect([existsSync(set.group), membersOf(set)]).toEqual([false, []]);
   });
+
+  test.skipIf(home === undefined)('is used without root if it is delegated', () => {
+    const group = mkdtempSync(`${home}/ha-set-`);
+    const module = new URL('../../../src/drivers/host/cgroup-place.ts', import.meta.url).href;
+    const code = `const {findTracking} = await import('${module}');
+      process.setuid(65534);
+      console.log(JSON.stringify(findTracking()));`;
+    const line = `echo 0 >${group}/cgroup.procs; exec "$0" --input-type=module -e "$1"`;
+    const found = (): unknown =>
+      JSON.parse(execFileSync('sh', ['-c', line, process.execPath, code], {encoding: 'utf8'}));
+    try {
+      expect(found()).toMatchObject({way: 'marks', reason: 'not-permitted'});
+      execFileSync('chown', ['-R', '65534', group]);
+      expect(found()).toEqual({way, group});
+    } finally {
+      removeGroups(group);
+    }
+  });
 });
 
 test('a group is not empty where no cgroups are mounted', () => {

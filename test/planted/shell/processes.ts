@@ -126,8 +126,8 @@ export const processes: readonly Defect[] = [
   {
     name: 'the time in which a record waits for the disk does not count in the deadline',
     file: 'drivers/call.ts',
-    find: ': await runEntered(withRestOf(order, sinceMs), record);',
-    replace: ': await runEntered(order, record);',
+    find: 'runEntered(withRestOf(order, sinceMs), record, group)',
+    replace: 'runEntered(order, record, group)',
     by: {test: 'test/failover/io/deadline.test.ts'},
   },
 ];
