@@ -12,6 +12,7 @@ import {apart} from '../drivers/host/faults.ts';
 import {nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
+import {watchOf} from './guard/watch-order.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {Hint} from '../kernel/hint.ts';
@@ -250,6 +251,7 @@ export class Daemon {
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
         service: (name) => this.#engine?.byName.get(name),
+        watch: () => watchOf(this.#engine!, this.#keys, this.#media.lastRead),
         report: (report) => {
           if (this.#engine === null) this.#guardReports.push(report);
           else this.#loop.give({type: 'guard', report});

@@ -5,6 +5,8 @@
  * 2. At `endMs` it removes the addresses and kills the processes.
  * 3. If anything is left `checkMs` later, it resets the node.
  *
+ * While all other nodes are off, a lookout moves the deadlines too, so they need no daemon.
+ *
  * This class has no clock and no operating system, so the simulator runs it too.
  */
 
@@ -35,7 +37,7 @@ interface Hold {
   /** From the deadline on: when the guard struck, and how to check each resource. */
   struckMs: number;
   readonly checks: Map<string, () => string | null>;
-  /** The addresses of class `address` stay until this time, whatever the term says. */
+  /** After a stall of the guard: nothing is done until this time, whatever the term says. */
   sparedMs: number;
 }
 
@@ -44,6 +46,10 @@ const pollMs = 10;
 const stalledMs = 100;
 /** After such a stall the daemon gets this time to keep an address of class `address`. */
 const graceMs = 500;
+/** After such a stall the lookout gets this time to find that the other nodes are still off. */
+const lookMs = 1_000;
+/** It gets that time for at most this many stalls in a row. */
+const stallsMax = 3;
 
 export class Guard {
   readonly #ports: GuardPorts;
@@ -51,6 +57,10 @@ export class Guard {
   readonly #grips = new Map<ServiceName, Map<string, Grip>>();
   #absentMs = -Infinity;
   #mayReset = false;
+  #isAlone = false;
+  #keptMs = -Infinity;
+  #dueMs = Infinity;
+  #stallCount = 0;
 
   constructor(ports: GuardPorts) {
     this.#ports = ports;
@@ -65,6 +75,31 @@ export class Guard {
   /** True if no deadline is pending. */
   get isIdle(): boolean {
     return [...this.#holds.values()].every(({phase}) => phase === 'over');
+  }
+
+  /** The last time that was given to `keep`. */
+  get keptMs(): number {
+    return this.#keptMs;
+  }
+
+  /**
+   * The lookout has found that no node has taken anything over, and that none can until `untilMs`.
+   * So this also moves a deadline that has passed, unless the guard has acted on it.
+   */
+  keep(untilMs: number): void {
+    this.#keptMs = Math.max(this.#keptMs, untilMs);
+    this.#stallCount = 0;
+    for (const hold of this.#holds.values()) {
+      if (hold.phase !== 'held' || hold.term.endMs >= untilMs) continue;
+      hold.term = this.#kept(hold.term);
+      if (hold.term.scope === 'service') hold.sparedMs = 0;
+    }
+  }
+
+  #kept(term: Term): Term {
+    const laterMs = this.#keptMs - term.endMs;
+    if (term.scope !== 'service' || laterMs <= 0) return term;
+    return {...term, stopMs: term.stopMs + laterMs, endMs: this.#keptMs};
   }
 
   isDaemonAbsent(nowMs: number): boolean {
@@ -82,9 +117,10 @@ export class Guard {
       }));
   }
 
-  order({atMs, quietMs, mayReset, terms, released}: GuardOrder): void {
+  order({atMs, quietMs, mayReset, isAlone, terms, released}: GuardOrder): void {
     this.#absentMs = atMs + quietMs;
     this.#mayReset = mayReset;
+    this.#isAlone = isAlone === true;
     for (const term of terms) for (const name of term.services) this.#move(name, term, atMs);
     for (const name of released === 'others' ? this.#unnamed(terms) : released) this.#forget(name);
   }
@@ -118,9 +154,24 @@ export class Guard {
 
   /** Does what is due. Returns when to call it again. Pass all waiting orders first. */
   tick(nowMs: number): number {
+    const lateMs = nowMs - this.#dueMs;
+    if (this.#isAlone && lateMs > stalledMs) this.#awaitLook(nowMs, lateMs);
     let dueMs = Infinity;
     for (const [name, hold] of this.#holds) dueMs = Math.min(dueMs, this.#tend(name, hold, nowMs));
+    this.#dueMs = dueMs;
     return dueMs;
+  }
+
+  /** A deadline that can still be met is met. Only a long stall renews a wait. */
+  #awaitLook(nowMs: number, lateMs: number): void {
+    this.#stallCount += 1;
+    const isAgain = lateMs > lookMs && this.#stallCount <= stallsMax;
+    for (const hold of this.#holds.values()) {
+      const {scope, stopMs, endMs} = hold.term;
+      if (scope !== 'service' || hold.phase !== 'held' || nowMs < stopMs) continue;
+      if (hold.sparedMs > 0 && !isAgain) continue;
+      hold.sparedMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
+    }
   }
 
   #unnamed(terms: readonly Term[]): readonly ServiceName[] {
@@ -138,7 +189,7 @@ export class Guard {
     const hasLapsed = hold.term.scope === 'service' && atMs >= hold.term.endMs;
     if (hasLapsed || hold.phase === 'ending' || hold.phase === 'over') return;
     if (hold.phase === 'tried' && term.stopMs > atMs) hold.phase = 'held';
-    hold.term = term;
+    hold.term = hold.phase === 'held' ? this.#kept(term) : term;
     hold.sparedMs = 0;
   }
 
@@ -151,6 +202,7 @@ export class Guard {
       const dueMs = Math.max(endMs, hold.sparedMs);
       return nowMs < dueMs ? dueMs : this.#strike(service, hold, nowMs);
     }
+    if (nowMs < hold.sparedMs) return hold.sparedMs;
     if (nowMs >= endMs) return this.#strike(service, hold, nowMs);
     const beginMs = isStopping ? Math.max(stopMs, this.#absentMs) : stopMs;
     if (hold.phase === 'held' && nowMs >= beginMs && this.#ports.stop(service)) {

@@ -22,6 +22,8 @@ export interface GuardOrder {
   /** The daemon counts as absent if no further order follows within this time. */
   readonly quietMs: number;
   readonly mayReset: boolean;
+  /** Set while all other nodes are off. A lookout then moves the deadlines too: `Guard.keep`. */
+  readonly isAlone?: true;
   readonly terms: readonly Term[];
   /** The services that need no deadline any more. `others`: all that `terms` does not name. */
   readonly released: readonly ServiceName[] | 'others';

@@ -99,6 +99,7 @@ export class Rights {
   readonly #diskMs: number;
   readonly #arbiterMs: number;
   readonly #quorumMs: number;
+  readonly #trustedMs: number;
   /**
    * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
    * the time when each peer's promise expires.
@@ -117,6 +118,7 @@ export class Rights {
     this.#diskMs = diskRightMs(engine, basis);
     this.#arbiterMs = arbiterMs(engine, basis);
     this.#quorumMs = quorumMs(engine, basis);
+    this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
     this.#promisesMs = promisesOf(engine, basis);
   }
 
@@ -138,7 +140,9 @@ export class Rights {
     const stopMs = stopReserveMs(service.config, this.#leases);
     const lease = this.#leaseMs - stopMs;
     const promise = this.#promiseMs(service) - promiseReserveMs(stopMs, this.#linkDeadMs);
-    return Math.max(lease, promise);
+    const isTrusted =
+      this.#trustedMs > lease && this.#engine.guard.deadlines.has(service.config.name);
+    return Math.max(isTrusted ? this.#trustedMs : lease, promise);
   }
 
   /** The time that is reserved for the stop of the service. */

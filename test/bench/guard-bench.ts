@@ -98,10 +98,11 @@ async function latenessRows(): Promise<readonly Row[]> {
 async function withGuard(work: (line: GuardLine) => Promise<number>): Promise<number> {
   const built = (await import(builtLine)) as {GuardLine: typeof GuardLine};
   const run = mkdtempSync(join(tmpdir(), 'ha-guard-'));
-  const setup = {run, state: run, version: 'bench', stopper: {url: '', argument: ''}};
+  const setup = {run, state: run, version: 'bench', lookout: '', stopper: {url: '', argument: ''}};
   const ignore = (): void => undefined;
   const begun = await built.GuardLine.start(setup, {
     news: ignore,
+    kept: ignore,
     answered: ignore,
     closed: ignore,
   });

@@ -183,3 +183,58 @@ describe('the guard of a service of class address', () => {
     expect(done).toEqual([]);
   });
 });
+
+describe('the guard of a node that is alone', () => {
+  const isAlone = true;
+
+  it('keeps the service while the lookout moves the deadline, and no longer', () => {
+    const {guard, done, order, runTo, tick} = rig();
+    order({}, {isAlone});
+    for (let ms = 1_000; ms <= 60_000; ms += 1_000) {
+      runTo(ms);
+      guard.keep(ms + 8_000);
+      tick();
+    }
+    expect(guard.found()).toEqual([{service: web, endMs: 68_000, isDoomed: false}]);
+    // A daemon that wakes still has its old times.
+    order({stopMs: 4_000, endMs: 8_000});
+    runTo(80_000);
+    expect(done).toEqual(['64000 stopping', '68000 remove', '68000 kill', '68000 ended']);
+  });
+
+  it('moves neither a deadline whose stop has begun, nor that of an address', () => {
+    for (const scope of ['service', 'addresses'] as const) {
+      const {guard, done, order, runTo, tick} = rig();
+      order({scope}, {isAlone});
+      runTo(5_000);
+      guard.keep(13_000);
+      tick();
+      runTo(9_000);
+      expect(done).toContain('8000 remove');
+    }
+  });
+
+  it.each([
+    {wokeMs: 30_000, keptMs: 38_000, first: '34000 stopping'},
+    {wokeMs: 30_000, keptMs: null, first: '31000 remove'},
+    {wokeMs: 7_500, keptMs: null, first: '8000 remove'},
+  ])('waits for one look after a stall: $first', ({wokeMs, keptMs, first}) => {
+    const {guard, world, done, order, runTo, tick} = rig();
+    order({}, {isAlone});
+    world.nowMs = wokeMs;
+    // A renewal after the deadline proves nothing.
+    if (wokeMs > 8_000) order({}, {isAlone});
+    tick();
+    if (keptMs !== null) guard.keep(keptMs);
+    tick();
+    runTo(40_000);
+    expect(done[0]).toBe(first);
+  });
+
+  it('waits again after a further stall, but not for ever', () => {
+    const {world, done, order, tick} = rig();
+    order({}, {isAlone});
+    for (world.nowMs = 10_000; world.nowMs < 90_000; world.nowMs += 10_000) tick();
+    expect(done[0]).toBe('40000 remove');
+  });
+});

@@ -21,14 +21,16 @@ import type {ServiceName} from '../../kernel/ids.ts';
 import {err} from '../../kernel/result.ts';
 import {askGrip} from './ask-grip.ts';
 import {GuardLine, programUrl} from './line.ts';
+import {packWatch, type WatchOrder} from './watch-order.ts';
 import {dropNotes, takeNotes} from './notes.ts';
 import {packStop, type StopOrder, type StopperSetup} from './stop-order.ts';
 
 export interface KeeperPorts {
   service(name: ServiceName): StopOrder | undefined;
   readonly driverFor: (resource: ResourceConfig) => Driver;
-  readonly setup: Omit<GuardSetup, 'stopper'>;
+  readonly setup: Omit<GuardSetup, 'stopper' | 'lookout'>;
   readonly stopper: StopperSetup;
+  watch(): WatchOrder;
   report(report: GuardReport): void;
 }
 
@@ -54,6 +56,8 @@ export class GuardKeeper {
   #line: GuardLine | null = null;
   /** Guards that stay until their successor has answered its first order. */
   #former: GuardLine[] = [];
+  /** What the guard has for its lookout. Undefined if that is not known. */
+  #watch: string | null | undefined;
   #isWanted = false;
   #isStarting = false;
   #fault = '';
@@ -115,6 +119,9 @@ export class GuardKeeper {
     const shifted = {...order, atMs: shift(order.atMs), terms};
     // A former guard of another version may not understand this, but must not act on old times.
     for (const line of [this.#line ?? [], this.#former].flat()) line.send({order: shifted});
+    const watch = order.isAlone === true ? packWatch(this.#ports.watch()) : null;
+    if (watch !== this.#watch) this.#line?.send({watch});
+    this.#watch = watch;
     this.#backup.order(order);
     this.#wakeBackup();
   }
@@ -136,6 +143,10 @@ export class GuardKeeper {
       dropNotes(this.#ports.setup.state);
       if (news.kind !== 'stopping') this.#backup.settle(news.service);
       this.#hear(news);
+    },
+    kept: (untilMs: number): void => {
+      this.#backup.keep(untilMs - this.#offsetMs);
+      this.#wakeBackup();
     },
     answered: (line: GuardLine): void => {
       if (line === this.#line) for (const former of this.#former.splice(0)) former.kill();
@@ -174,7 +185,8 @@ export class GuardKeeper {
   async #start(found: readonly FoundHold[]): Promise<void> {
     const {setup, stopper} = this.#ports;
     const url = programUrl(new URL('./stopper-main.js', import.meta.url)).href;
-    const whole = {...setup, stopper: {url, argument: JSON.stringify(stopper)}};
+    const lookout = programUrl(new URL('./lookout-main.js', import.meta.url)).href;
+    const whole = {...setup, lookout, stopper: {url, argument: JSON.stringify(stopper)}};
     this.#isStarting = true;
     const begun = await settled(
       'starting the guard',
@@ -193,6 +205,7 @@ export class GuardKeeper {
     this.#fault = '';
     this.#silence = {answers: 0, looks: 0};
     this.#described.clear();
+    this.#watch = undefined;
     this.#book.repeat();
     this.#ports.report({kind: 'holding', pid: line.pid, resetFault: resetFault(), found});
   }

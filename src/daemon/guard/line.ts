@@ -11,6 +11,7 @@ import {err, ok, type Result} from '../../kernel/result.ts';
 
 export interface LineListener {
   news(news: GuardNews): void;
+  kept(untilMs: number): void;
   answered(line: GuardLine): void;
   closed(line: GuardLine): void;
 }
@@ -140,6 +141,7 @@ export class GuardLine {
       this.hello = message.hello;
       this.#greeted.resolve();
     } else if ('news' in message) listener.news(message.news);
+    else if ('keptMs' in message) listener.kept(message.keptMs);
     else {
       this.unanswered -= 1;
       this.answers += 1;

@@ -30,7 +30,7 @@ export interface LocalServicesPorts {
   readonly hostIds: NonNullable<DriverHost['hostIds']>;
   readonly folders: NonNullable<DriverHost['folders']>;
   readonly give: (input: Input) => boolean;
-  readonly guard: Pick<KeeperPorts, 'setup' | 'service' | 'report'>;
+  readonly guard: Pick<KeeperPorts, 'setup' | 'service' | 'watch' | 'report'>;
 }
 
 export interface LocalServices {

@@ -12,6 +12,7 @@ import {UdpLink} from '../../heartbeat/io/udp-link.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {DrillOrder} from '../../kernel/drill.ts';
 import type {DiskId, LinkId, NodeName} from '../../kernel/ids.ts';
+import {heartbeatIn, slotKey} from '../guard/watch-order.ts';
 import {beginDrill, Outages} from './drills.ts';
 import type {Log} from '../log/log.ts';
 
@@ -46,6 +47,8 @@ const lastWriteMsMax = 1_000;
 const drillFault = 'disabled by a drill';
 
 export class Media {
+  /** The heartbeat that was last read from each slot, by `slotKey`. */
+  readonly lastRead = new Map<string, string>();
   readonly #outages = new Outages(() => performance.now());
   readonly #options: MediaOptions;
   readonly #links = new Map<LinkId, OpenLink>();
@@ -191,7 +194,9 @@ export class Media {
       node,
       nowMs: () => performance.now(),
       onSlot: (peer, bytes) => {
-        if (!this.#outages.isDeaf(id)) give({type: 'slot', disk: id, node: peer, bytes});
+        if (this.#outages.isDeaf(id)) return;
+        this.lastRead.set(slotKey(id, peer), heartbeatIn(bytes));
+        give({type: 'slot', disk: id, node: peer, bytes});
       },
       onState: (state) => {
         if (state.action === 'write') open.endedMs = state.issuedMs;

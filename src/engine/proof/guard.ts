@@ -8,6 +8,7 @@ import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Cause} from '../../kernel/words.ts';
+import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isWritten, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {Rights} from '../../ownership/rights.ts';
@@ -46,6 +47,9 @@ export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void
   const {beatMs, stallMs} = engine.config.timing;
   const rights = {presumed, proven: new Rights(engine, 'proven')};
   const isRenewed = Math.abs(rights.proven.stamp - guard.stamp) >= beatMs / 2;
+  const alone = guard.state === 'holding' && isAlone(engine);
+  if (alone !== guard.isAlone) guard.isStale = true;
+  guard.isAlone = alone;
   const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
   if (!isAll && guard.changed.size === 0) return;
   noteTold(engine);
@@ -66,9 +70,15 @@ export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void
   guard.isStale = false;
   guard.changed.clear();
   const order = {atMs: nowMs, quietMs: beatMs + stallMs, mayReset: noResetWhy(engine) === null};
+  const watched = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
   engine.out.push({
     type: 'guard',
-    order: {...order, terms: [...terms.values()], released: isAll ? 'others' : released},
+    order: {
+      ...order,
+      ...watched,
+      terms: [...terms.values()],
+      released: isAll ? 'others' : released,
+    },
   });
 }
 
@@ -107,6 +117,7 @@ function termOf(
   const {state, plan, config} = service;
   const isStopping = state === 'STOPPING' || plan?.aborted === true;
   if (isLeased) {
+    if (isBeyondLease(engine)) return null;
     const {deadlines, spent} = engine.guard;
     const lastMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
     const times = deadlineOf(engine, service, {rights, lastMs});
@@ -211,14 +222,11 @@ export function sayLeftGuarded({guard}: Engine): string {
 
 /** Why the guard would end services after `ha daemon stop --keep`, or null if it would not. */
 export function guardKeepRisk(engine: Engine): string | null {
-  const {guard, media, config, arbiter} = engine;
+  const {guard} = engine;
   const deaf = [...engine.peers.values()].filter(
     (peer) => !peer.left && !isCountedOut(engine, peer) && !(isAlive(peer) && peer.proven),
   );
-  const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
-  const hasMedium =
-    working.length * 2 > config.disks.length || (config.arbiter !== null && arbiter.fault === null);
-  if (guard.deadlines.size === 0 || deaf.length === 0 || hasMedium) return null;
+  if (guard.deadlines.size === 0 || deaf.length === 0 || hasMedium(engine)) return null;
   return `this node has no contact with ${deaf.map(({name}) => name).join(', ')}`;
 }
 

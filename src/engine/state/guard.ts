@@ -25,6 +25,13 @@ export interface GuardRuntime {
   readonly unguarded: Set<ServiceName>;
   /** The services whose state has changed since the last order to the guard. */
   readonly changed: Set<ServiceName>;
+  /** True if the last order said that all other nodes are off. */
+  isAlone: boolean;
+  /**
+   * After a stall while alone, only the guard knows whether the services may still run. Until this
+   * time the daemon leaves their stop to it, and renews its lease.
+   */
+  trustedMs: number;
   /** True if the next order must be about all services. */
   isStale: boolean;
   /** `Rights.stamp` at the last order about all services. */
@@ -49,6 +56,8 @@ export function createGuard(): GuardRuntime {
     loose: new Map(),
     unguarded: new Set(),
     changed: new Set(),
+    isAlone: false,
+    trustedMs: -Infinity,
     isStale: true,
     stamp: 0,
     told: null,

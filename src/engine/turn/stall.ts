@@ -2,9 +2,11 @@
  * Handles a stall: a period in which the daemon could not run (docs/safety.md). After a stall,
  * timers fire before the queued packets are read, so healthy peers would look silent. To avoid
  * this, the daemon first reads all packets, and then gives each peer a full dead time again. This
- * node's own leases are not extended like that, because the peers' clocks kept running.
+ * node's own leases are not extended like that, because the peers' clocks kept running. Only if
+ * the peers were off does it wait for a renewal, because the guard has watched for them meanwhile.
  */
 
+import {leasesOf} from '../../config/inequalities.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';
@@ -20,6 +22,7 @@ export function detectStall(engine: Engine, nowMs: number): boolean {
   engine.stallLastMs = nowMs;
   engine.stallWorstMs = Math.max(engine.stallWorstMs, lateMs);
   engine.draining = true;
+  trustGuard(engine, nowMs);
   const why = cause('stalled', `this daemon stalled for ${Math.round(lateMs)} ms`);
   record(engine, {kind: 'stall', service: null, cause: why, data: {lateMs: Math.round(lateMs)}});
   notice(engine, 'warning', null, why);
@@ -34,6 +37,8 @@ export function detectStall(engine: Engine, nowMs: number): boolean {
 export function onDrained(engine: Engine): void {
   if (!engine.draining) return;
   engine.draining = false;
+  // A further stall while draining is not detected.
+  trustGuard(engine, engine.nowMs);
   engine.peerView.restartTimers({sinceMs: engine.stallSinceMs, nowMs: engine.nowMs});
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
   engine.unfitUntilMs = engine.nowMs + engine.config.timing.graceMs;
@@ -46,6 +51,11 @@ export function onDrained(engine: Engine): void {
   for (const service of engine.services) service.rightLost = rights.isOver(service);
   markAllDirty(engine);
   engine.reviewLeft = engine.dirty.length;
+}
+
+function trustGuard({guard, config}: Engine, nowMs: number): void {
+  const leasesMs = leasesOf(config).map(({leaseMs}) => leaseMs);
+  if (guard.isAlone) guard.trustedMs = nowMs + Math.max(0, ...leasesMs);
 }
 
 /** True during the grace time after a stall. */

@@ -10,6 +10,7 @@ import {hardenGuard} from '../../drivers/host/urgency.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {drive, note, reset, strike} from './last-steps.ts';
+import {Lookout} from './lookout.ts';
 import {Stopper} from './stopper.ts';
 import {lineOf, machineMs, readLines, socketPrefix} from './wire.ts';
 import type {FromGuard, GuardSetup, ToGuard} from './wire.ts';
@@ -39,6 +40,11 @@ const stopper = new Stopper(setup.stopper, {
   stopEnded: (service, isClean) => guard.stopEnded(service, isClean),
   wake,
 });
+const lookout = new Lookout(setup.lookout, (keptMs) => {
+  guard.keep(keptMs);
+  if (!guard.isDaemonAbsent(machineMs())) say({keptMs});
+  wake();
+});
 
 function say(message: FromGuard): void {
   if (daemon !== null && daemon.writableLength < unreadBytesMax) daemon.write(lineOf(message));
@@ -52,7 +58,10 @@ function tell(news: GuardNews): void {
 function hear(message: ToGuard): void {
   if ('order' in message) {
     guard.order(message.order);
+    if (guard.keptMs > machineMs()) say({keptMs: guard.keptMs});
     say({alive: true});
+  } else if ('watch' in message) {
+    lookout.watch(message.watch);
   } else {
     guard.grip(message.service, message.grips);
     if (message.stop !== undefined) stopper.describe(message.service, message.stop);

@@ -13,10 +13,14 @@ export interface GuardSetup {
   readonly version: string;
   /** The program that runs ordinary stops, and its argument. */
   readonly stopper: {readonly url: string; readonly argument: string};
+  /** The URL of the program that watches for other nodes while they are off. */
+  readonly lookout: string;
 }
 
 export type ToGuard =
   | {readonly order: GuardOrder}
+  /** What the lookout needs, sent when it has changed. Null if none is wanted. */
+  | {readonly watch: string | null}
   /** `stop` is what the stopper needs, and is sent when it has changed. */
   | {readonly service: ServiceName; readonly grips: Grips; readonly stop?: string};
 
@@ -26,8 +30,14 @@ export type FromGuard =
    */
   | {readonly hello: {readonly version: string; readonly found: readonly FoundHold[]}}
   | {readonly news: GuardNews}
+  | FromLookout
   /** The answer to an order. */
   | {readonly alive: true};
+
+/** See `Guard.keep`. */
+export interface FromLookout {
+  readonly keptMs: number;
+}
 
 export type ToStopper = {readonly stop: string} | {readonly cancel: ServiceName};
 

@@ -41,6 +41,7 @@ function site() {
       stopper: {node: node1},
       service: () => ({config: config.services[0]!, epoch: 1}),
       driverFor: (resource) => ({...registry.driverFor(resource), grip: async () => grip}),
+      watch: () => expect.unreachable('no order of these tests is that of a node alone'),
       report: (report) => reports.push(report),
     });
     onTestFinished(() => keeper.close());

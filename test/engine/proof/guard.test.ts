@@ -185,3 +185,71 @@ describe('news of the guard', () => {
     expect([one.state(), termOf(one)]).toEqual(['STOPPING', null]);
   });
 });
+
+describe('a node that is alone', () => {
+  const isAlone = ({effects}: Desk): boolean =>
+    effects.findLast((effect) => effect.type === 'guard')?.order.isAlone === true;
+
+  /** node2 is not heard any more, and node1 renews its lease. */
+  function alone(): Desk {
+    const [one] = pair();
+    expect(isAlone(one)).toBe(false);
+    for (let ms = 3_000; ms <= 20_000; ms += 1_000) {
+      one.runUntil(ms);
+      written(one);
+    }
+    return one;
+  }
+
+  function fail(desk: Desk): void {
+    desk.give({type: 'disk-state', disk, action: 'write', issuedMs: desk.nowMs, fault: 'EIO'});
+    desk.runUntil(desk.nowMs + 1_000);
+  }
+
+  function stall(desk: Desk): void {
+    desk.nowMs += 60_000;
+    desk.give({type: 'tick'});
+    desk.give({type: 'drained'});
+  }
+
+  it('says so while it has a disk on which to watch', () => {
+    const one = alone();
+    expect(isAlone(one)).toBe(true);
+    fail(one);
+    expect([isAlone(one), termOf(one)?.endMs]).toEqual([false, 28_000]);
+  });
+
+  it('has no deadline if a confirmation replaces the lease', () => {
+    const one = alone();
+    one.command({verb: 'confirm-dead', node: node2});
+    expect(termOf(one)).not.toBeNull();
+    fail(one);
+    expect([one.state(), termOf(one)]).toEqual(['STARTED', null]);
+  });
+
+  it('keeps the service after a stall, without moving the deadline, until it renews', () => {
+    const one = alone();
+    stall(one);
+    expect([one.state(), termOf(one)?.endMs, isAlone(one)]).toEqual(['STARTED', 28_000, true]);
+    written(one);
+    expect(termOf(one)?.endMs).toBe(88_000);
+  });
+
+  it('keeps it if it stalls again before it has drained', () => {
+    const one = alone();
+    one.nowMs += 60_000;
+    one.give({type: 'tick'});
+    stall(one);
+    expect(one.state()).toBe('STARTED');
+  });
+
+  it('stops it if no renewal follows, or if the guard has acted', () => {
+    const [one, other] = [alone(), alone()];
+    stall(one);
+    one.runUntil(88_100);
+    stall(other);
+    hear(other, 'stopping');
+    other.runUntil(80_100);
+    expect([one.state(), other.state()]).toEqual(['STOPPING', 'STOPPING']);
+  });
+});

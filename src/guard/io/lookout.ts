@@ -1,0 +1,40 @@
+/**
+ * Runs the lookout for the guard. It needs the shared disks or etcd, so it gets a process of its
+ * own. That runs whenever this node is alone: a busy machine might not start it in time later.
+ */
+
+import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
+import {readLines, type FromLookout} from './wire.ts';
+
+const flags = ['--disable-sigusr1', '--v8-pool-size=1', '--max-semi-space-size=1'];
+/** The pause before a lookout that has ended is started again, ms. */
+const pauseMs = 500;
+
+export class Lookout {
+  readonly #url: string;
+  readonly #keep: (untilMs: number) => void;
+  #servant: Servant | null = null;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(url: string, keep: (untilMs: number) => void) {
+    this.#url = url;
+    this.#keep = keep;
+  }
+
+  /** Replaces the lookout by one with this order, or by none. */
+  watch(order: string | null): void {
+    clearTimeout(this.#timer);
+    this.#servant?.kill();
+    this.#servant = null;
+    if (order === null) return;
+    this.#servant = startServant({
+      script: new URL(this.#url),
+      flags,
+      argument: '',
+      onText: readLines((message) => this.#keep((message as FromLookout).keptMs)),
+      onEnd: () => (this.#timer = setTimeout(() => this.watch(order), pauseMs)),
+    });
+    // The order contains the cluster's keys, and everybody can read an argument.
+    this.#servant.tell(`${order}\n`);
+  }
+}
