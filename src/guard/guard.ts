@@ -135,7 +135,18 @@ export class Guard {
     this.#absentMs = -Infinity;
   }
 
+  /** The guard's own stop empties the cgroups, as if they had never held the service. */
   grip(service: ServiceName, grips: Grips): void {
+    const phase = this.#holds.get(service)?.phase;
+    const before = phase === 'stopping' || phase === 'tried' ? this.#grips.get(service) : undefined;
+    if (before !== undefined) {
+      for (const [rid, {isWhole}] of before) {
+        const grip = grips[rid];
+        if (grip === undefined) before.delete(rid);
+        else if (grip.isWhole || !isWhole) before.set(rid, grip);
+      }
+      return;
+    }
     this.#grips.set(service, new Map(Object.entries(grips)));
   }
 

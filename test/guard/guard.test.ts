@@ -66,6 +66,16 @@ describe('the guard', () => {
     expect(guard.isIdle).toBe(true);
   });
 
+  it('keeps its grip when its own stop has emptied the cgroup', () => {
+    const {guard, done, order, runTo} = rig();
+    order({});
+    runTo(5_000);
+    guard.stepDone(web, 'ip#1');
+    guard.grip(web, {'app#1': {...program, isWhole: false}, 'ip#1': noGrip});
+    runTo(20_000);
+    expect(done).toEqual(['4000 stopping', '8000 kill', '8000 ended']);
+  });
+
   it('removes the addresses and then kills, if the stop fails', () => {
     const {guard, done, order, runTo} = rig();
     order({});
