@@ -100,13 +100,22 @@ function tend(
   }
   noteUnguarded(engine, service, isLeased);
   const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isLeased}) : null;
-  if (term === null || term.endMs <= (guard.spent.get(name) ?? -Infinity)) {
+  if (term === null || isSpent(engine, name, term)) {
     guard.deadlines.delete(name);
     return null;
   }
   guard.spent.delete(name);
   guard.deadlines.set(name, term.endMs);
   return term;
+}
+
+/**
+ * True if the guard has acted on the service, and no new right has come since. A write that ended
+ * while the daemon hung moves the deadline a little, but that time has passed as well.
+ */
+function isSpent({guard, nowMs}: Engine, name: ServiceName, term: Omit<Term, 'services'>): boolean {
+  const spentMs = guard.spent.get(name);
+  return spentMs !== undefined && (term.endMs <= spentMs || term.stopMs <= nowMs);
 }
 
 function termOf(
