@@ -9,6 +9,7 @@ import type {BmcMode} from './bmc.ts';
 import type {PathMode} from './disk.ts';
 import {formatEdit} from './files.ts';
 import type {Edit} from './files.ts';
+import type {GuardFault} from './guard/guards.ts';
 import type {Version} from './other-version.ts';
 import type {ProbeMode, ScriptMode} from './resource.ts';
 import type {SkewKind} from './skew.ts';
@@ -22,6 +23,9 @@ export type Action =
   | {readonly verb: 'boot' | 'crash' | 'pause' | 'resume'; readonly node: string}
   /** Ends or starts only the daemon. The services of the node continue to run. */
   | {readonly verb: 'kill-daemon' | 'start-daemon'; readonly node: string}
+  | {readonly verb: 'guard'; readonly node: string; readonly fault: GuardFault}
+  /** On a node of release 0.2, installs this version for the next start of the daemon. */
+  | {readonly verb: 'upgrade'; readonly node: string}
   /** Cuts or repairs one direction of a link. `*` means all links or nodes. */
   | {
       readonly verb: 'cut' | 'heal';
@@ -178,6 +182,8 @@ export function formatAction(action: Action): string {
       return `${action.verb} ${action.node} ${action.ageMs}`;
     case 'edit':
       return `edit ${action.node} ${formatEdit(action.edit)}`;
+    case 'guard':
+      return `guard ${action.node} ${action.fault}`;
     case 'speaks':
       return `speaks ${action.node} ${action.version}`;
     case 'skew':

@@ -60,6 +60,11 @@ export class SimEtcd {
     );
   }
 
+  /** True if etcd answers this node in time. */
+  serves(node: NodeName): boolean {
+    return this.#hasMajority && (this.#modes.get(node) ?? 'ok') === 'ok';
+  }
+
   setMode(node: NodeName, mode: ArbiterMode): void {
     this.#modes.set(node, mode);
   }

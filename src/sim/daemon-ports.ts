@@ -10,6 +10,7 @@ import type {VirtualClock} from '../kernel/virtual-clock.ts';
 import type {SimEtcd} from './arbiter.ts';
 import type {SimBmc} from './bmc.ts';
 import type {SharedDisk} from './disk.ts';
+import type {Guards} from './guard/guards.ts';
 import type {Machine} from './machine.ts';
 import type {Observer} from './observer.ts';
 import type {SlotNews} from './servant.ts';
@@ -23,6 +24,8 @@ export interface DaemonPorts {
   readonly auth: Authenticator;
   readonly disks: readonly SharedDisk[];
   readonly etcd: SimEtcd | null;
+  /** Null for a daemon of release 0.2, which has no guard. */
+  readonly guards: Guards | null;
   readonly bmc: (node: NodeName) => SimBmc;
   /** True if the ping target answers now. */
   readonly hasPing: () => boolean;

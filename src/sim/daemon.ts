@@ -9,8 +9,10 @@ import {createEngine, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../engine/state/types.ts';
 import {isPlacedByLoad} from '../config/placement.ts';
-import type {ServiceConfig} from '../config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
+import type {GuardReport} from '../guard/types.ts';
 import type {LinkId, ServiceName} from '../kernel/ids.ts';
+import {SimKeeper} from './guard/keeper.ts';
 import {SimLeftovers} from './leftovers.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import {Roughness} from './rough.ts';
@@ -29,6 +31,9 @@ export class Daemon implements ShellProcess {
   readonly #ports: DaemonPorts;
   readonly #executor: WriteAheadExecutor;
   readonly #shell: SimShell;
+  readonly #keeper: SimKeeper | null;
+  /** What the guard reports before the engine exists. Null afterwards. */
+  #firstReports: GuardReport[] | null = [];
   /**
    * Unblocks service starts. After a pause, starts are blocked until the daemon has read and
    * processed all queued packets.
@@ -69,7 +74,8 @@ export class Daemon implements ShellProcess {
       config,
       give: (input) => this.give(input),
     });
-    this.#shell = new SimShell(this, ports, {rough: this.#rough, leftovers});
+    this.#keeper = this.#openKeeper();
+    this.#shell = new SimShell(this, ports, {rough: this.#rough, leftovers, keeper: this.#keeper});
     const nowMs = machine.localMs();
     const {engine, effects} = createEngine({
       config,
@@ -80,11 +86,13 @@ export class Daemon implements ShellProcess {
       facts: machine.storage.facts(),
       leftovers: leftovers.kinds(),
       load: isPlacedByLoad(config.services) ? machine.load : null,
+      guard: this.#firstReports!,
       auth,
       wallOffsetMs: wallOffsetMs + machine.dateOffMs,
       nowMs,
     });
     this.engine = engine;
+    this.#firstReports = null;
     this.#submit({type: 'tick'}, effects);
     leftovers.begin();
     this.#arm();
@@ -183,6 +191,11 @@ export class Daemon implements ShellProcess {
     this.event(() => this.give({type: 'command', id, command, actor}));
   }
 
+  reload(config: ClusterConfig): void {
+    this.give({type: 'reload', config});
+    this.event(() => this.#keeper?.apply(config));
+  }
+
   give(input: Input): void {
     const lateMs = this.#rough.lateMs(input);
     if (lateMs === 0) this.#take(input);
@@ -218,6 +231,22 @@ export class Daemon implements ShellProcess {
   kill(): void {
     this.#dead = true;
     this.#shell.close();
+  }
+
+  #openKeeper(): SimKeeper | null {
+    const {guards, config} = this.#ports;
+    if (guards === null) return null;
+    const keeper = new SimKeeper({
+      life: this,
+      guards,
+      service: (name) => this.engine.byName.get(name),
+      report: (report) => {
+        if (this.#firstReports === null) this.give({type: 'guard', report});
+        else this.#firstReports.push(report);
+      },
+    });
+    keeper.open(config);
+    return keeper;
   }
 
   /**

@@ -8,12 +8,20 @@ import type {ActionPlan, PlanId} from '../failover/types.ts';
 import type {ServiceName} from '../kernel/ids.ts';
 import {drive} from '../kernel/work.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
+import type {SimKeeper} from './guard/keeper.ts';
 import type {SimLeftovers} from './leftovers.ts';
 import type {Life} from './life.ts';
 import type {Roughness} from './rough.ts';
 import {SimScripts} from './scripts.ts';
 
 type Process = Life & {give(input: Input): void};
+
+/** The other parts of the daemon. A daemon of release 0.2 has no keeper of a guard. */
+export interface Helpers {
+  readonly rough: Roughness;
+  readonly leftovers: SimLeftovers;
+  readonly keeper: SimKeeper | null;
+}
 
 export class LocalServices {
   readonly #process: Process;
@@ -25,7 +33,7 @@ export class LocalServices {
   constructor(
     process: Process,
     {machine, observer, clock, parallelMax}: DaemonPorts,
-    {rough, leftovers}: {readonly rough: Roughness; readonly leftovers: SimLeftovers},
+    {rough, leftovers, keeper}: Helpers,
   ) {
     this.#process = process;
     const scripts = new SimScripts({
@@ -36,6 +44,7 @@ export class LocalServices {
         observer.onScript({node: machine.node, plan, action, rid, atMs: clock.nowMs()});
       },
       failsTrigger: () => rough.failsTrigger(),
+      isRecorded: true,
     });
     this.#runner = new PlanRunner({
       runtime: process,
@@ -45,6 +54,7 @@ export class LocalServices {
       parallelMax,
       onProgress: (progress) => {
         this.#running.set(progress.service, this.#open.get(progress.plan)!);
+        keeper?.step(progress);
         process.give({type: 'plan-progress', progress});
       },
       onResult: ({id, service}, outcome) => {

@@ -17,14 +17,16 @@ import type {StepFunction} from './daemon-ports.ts';
 import type {SharedDisk} from './disk.ts';
 import type {Files} from './files.ts';
 import {frameOrder} from './frame-order.ts';
+import {Guards} from './guard/guards.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {MachineAction} from './machine-actions.ts';
 import {Machine} from './machine.ts';
 import type {Packet, Sender} from './network.ts';
 import type {DaemonEvent, Observer} from './observer.ts';
-import {asRead, asVersion, isReadable} from './other-version.ts';
+import {asRead, asVersion, isReadable, withoutGuard} from './other-version.ts';
 import type {Version} from './other-version.ts';
 import type {Behaviour} from './resource.ts';
+import {natureOf} from './shape-resources.ts';
 import type {SlotNews} from './servant.ts';
 import {defaultService} from './shape.ts';
 import type {ClusterShape} from './shape.ts';
@@ -67,6 +69,9 @@ export class SimNode {
   readonly machine: Machine;
   /** The fence device of the node. Null if no node can fence it. */
   readonly bmc: SimBmc | null;
+  readonly guards: Guards;
+  /** True if the next daemon is of release 0.2. */
+  isOld: boolean;
   /** The software version that the node imitates in its heartbeats. */
   version: Version = 'same';
   readonly #ports: NodePorts;
@@ -100,6 +105,14 @@ export class SimNode {
       behaviour: (service, index) => this.#behaviour(service, index),
       onTruth: (service) => ports.observer().onTruth(name, service, clock.nowMs()),
       onExpire: () => this.#reset(),
+    });
+    this.isOld = shape.old?.includes(config.nodes.indexOf(name) + 1) === true;
+    this.guards = new Guards({
+      clock,
+      machine: this.machine,
+      dateMs: () => wallOffsetMs + clock.nowMs() + this.machine.dateOffMs,
+      acted: (news) => ports.observer().onGuard(name, news, clock.nowMs()),
+      reset: () => this.#reset(),
     });
     this.bmc = config.fences.length === 0 ? null : this.#createBmc();
   }
@@ -180,11 +193,12 @@ export class SimNode {
         auth,
         disks: ports.disks,
         etcd: ports.etcd,
+        guards: this.isOld ? null : this.guards,
         bmc: ports.bmc,
         hasPing: () => machine.hasPing,
         observer: ports.observer(),
         onSlotHeard: (disk, news) => this.#onSlotHeard(disk, news),
-        step: ports.step,
+        step: this.isOld ? withoutGuard(ports.step) : ports.step,
         rough: ports.isRough() ? chance.fork() : null,
         lateness: ports.noise ? chance.fork() : null,
         send: (link, bytes) =>
@@ -214,6 +228,7 @@ export class SimNode {
     const {watchdog} = this.machine;
     if (suspended) watchdog.suspend();
     else watchdog.wake();
+    this.guards.suspend(suspended);
     this.pause(suspended);
   }
 
@@ -257,7 +272,7 @@ export class SimNode {
     if (this.#config.digest === config.digest) return;
     this.#config = config;
     this.#configSinceMs = this.#ports.clock.nowMs();
-    this.#daemon?.give({type: 'reload', config});
+    this.#daemon?.reload(config);
     this.#tellUnplugged();
   }
 
@@ -327,10 +342,14 @@ export class SimNode {
     const shape = this.#ports.shape.services.find((one) => one.name === service) ?? defaultService;
     const {startMs, stopMs, weak} = shape;
     const isSpared = weak?.includes(index + 1) === false;
-    return {start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
+    const {type} = this.#ports.config.services.find(({name}) => name === service)!.resources[
+      index
+    ]!;
+    const nature = type === 'ip' ? 'address' : natureOf(shape, index + 1);
+    return {nature, start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
   }
 
-  /** Simulates a watchdog reset or a self-fence: powers the node off, and then boots it again. */
+  /** Simulates a reset by the watchdog, the guard or the daemon: off, and then on again. */
   #reset(): void {
     const {clock} = this.#ports;
     this.crash();

@@ -3,6 +3,7 @@
 import type {Command, Effect, Input} from '../engine/state/types.ts';
 import type {Engine} from '../engine/index.ts';
 import type {ActionPlan, FenceReport} from '../failover/types.ts';
+import type {GuardNews} from '../guard/types.ts';
 import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {Action} from './actions.ts';
 import type {Sender} from './network.ts';
@@ -64,6 +65,8 @@ export interface Observer {
   /** The state directory of the node was damaged, emptied or restored. */
   onStateReplaced?(node: NodeName): void;
   onDaemon?(node: NodeName, event: DaemonEvent, atMs: number): void;
+  /** The guard has acted, or the daemon has in its place. */
+  onGuard?(node: NodeName, news: GuardNews, atMs: number): void;
   onStorage?(node: NodeName, failed: boolean, atMs: number): void;
   /**
    * `onFenceBegin` is called before `node` runs a fence agent, and `onFenceEnd` after the agent has

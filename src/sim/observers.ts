@@ -36,6 +36,9 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     onDaemon: (...news) => {
       for (const one of observers) one.onDaemon?.(...news);
     },
+    onGuard: (...news) => {
+      for (const one of observers) one.onGuard?.(...news);
+    },
     onStorage: (...news) => {
       for (const one of observers) one.onStorage?.(...news);
     },

@@ -16,6 +16,7 @@ import {
 } from '../heartbeat/layout.ts';
 import type {Authenticator, Frame} from '../heartbeat/types.ts';
 import {frameBytesMax} from '../kernel/limits.ts';
+import type {StepFunction} from './daemon-ports.ts';
 
 /** `unreadable`: a format that this version can not read, as after a skipped release. */
 export const versions = ['older', 'same', 'newer', 'unreadable'] as const;
@@ -58,6 +59,16 @@ export function asRead(
   });
   return encode({...decoded.value, claims}, engine.auth);
 }
+
+/** The engine of release 0.2 does not understand what the heartbeats say about a guard. */
+export function withoutGuard(step: StepFunction): StepFunction {
+  return (engine, input, nowMs) => {
+    for (const peer of engine.peers.values()) Object.defineProperty(peer, 'guard', deaf);
+    return step(engine, input, nowMs);
+  };
+}
+
+const deaf = {get: () => null, set: () => undefined};
 
 function older(frame: Frame, auth: Authenticator): Uint8Array {
   const claims = frame.claims.map((claim) => ({...claim, looks: [], reach: 'unknown' as const}));

@@ -6,6 +6,7 @@ import {arbiterModes} from './arbiter.ts';
 import {bmcModes} from './bmc.ts';
 import {pathModes} from './disk.ts';
 import {parseEdit} from './files.ts';
+import {guardFaults} from './guard/guards.ts';
 import {versions} from './other-version.ts';
 import {probeModes, scriptModes} from './resource.ts';
 import {skewKinds} from './skew.ts';
@@ -17,6 +18,7 @@ const nodeVerbs = [
   'resume',
   'kill-daemon',
   'start-daemon',
+  'upgrade',
   'suspend',
   'wake',
   'state-tear',
@@ -68,6 +70,10 @@ export function parseAction(line: string): Action | null {
     case 'ha':
     case 'ha-all':
       return {verb, node: first, command: line.trim().split(/\s+/).slice(2).join(' ')};
+    case 'guard': {
+      const fault = guardFaults.find((one) => one === second);
+      return fault === undefined ? null : {verb, node: first, fault};
+    }
     case 'repair-all':
       return {verb};
     default:

@@ -33,7 +33,16 @@ export type ProbeMode = (typeof probeModes)[number];
 
 export type Exit = 'ok' | 'failed' | 'killed' | 'refused';
 
+/**
+ * What the guard can do with a resource:
+ * - `program`: kill it. `address`: remove it, also for class `address`.
+ * - `loose`: only kill its scripts, as with a script that hands its work to another manager.
+ * - `unkillable`: it looks like a program, but survives SIGKILL.
+ */
+export type Nature = 'program' | 'address' | 'loose' | 'unkillable';
+
 export interface Behaviour {
+  readonly nature: Nature;
   start: ScriptMode;
   stop: ScriptMode;
   probe: ProbeMode;
@@ -76,6 +85,7 @@ export class Resource {
   /** The scripts that the daemon has recorded as started, but not yet as finished. */
   #entered: Entered[] = [];
   #unaskableUntilMs = -Infinity;
+  #stoppedMs = Infinity;
 
   constructor(clock: VirtualClock, behaviour: Behaviour, onChange: () => void) {
     this.#clock = clock;
@@ -99,6 +109,11 @@ export class Resource {
     if (mode === this.behaviour.probe) return;
     this.behaviour.probe = mode;
     this.#unaskableUntilMs = mode === 'ok' ? this.#clock.nowMs() : Infinity;
+  }
+
+  /** When a stop script last reported success. Infinity if a start has begun since, or none has. */
+  get stoppedMs(): number {
+    return this.#stoppedMs;
   }
 
   get refusesStart(): boolean {
@@ -135,6 +150,7 @@ export class Resource {
       },
     };
     this.#processes.add(process);
+    if (action === 'start') this.#stoppedMs = Infinity;
     this.#entered.push({process, isKnown: true, isOrphan: false});
     const works = mode === 'ok' || mode === 'slow' || mode === 'half';
     // A hanging start script still starts the resource. A hanging stop script does not stop it.
@@ -226,6 +242,22 @@ export class Resource {
     return ended.length > 0;
   }
 
+  get survivesKill(): boolean {
+    const isStuck = [...this.#processes].some(({stuck}) => stuck);
+    return isStuck || (this.#up && this.behaviour.nature === 'unkillable');
+  }
+
+  /**
+   * Applies the guard's grip: SIGKILL, or the removal of an address. Returns true if the guard sees
+   * nothing of the resource afterwards.
+   */
+  strike(): boolean {
+    const {nature} = this.behaviour;
+    for (const process of this.#processes) if (!process.stuck) process.release();
+    if (this.#up && (nature === 'program' || nature === 'address')) this.#set(false);
+    return !this.survivesKill;
+  }
+
   /** Lets the scripts that are stuck in the kernel exit. */
   unstick(): void {
     for (const process of this.#processes) if (process.stuck) process.release();
@@ -257,6 +289,7 @@ export class Resource {
 
   #end(process: Running, onExit: (exit: Exit) => void, exit: Exit): void {
     this.#processes.delete(process);
+    if (process.action === 'stop' && exit === 'ok') this.#stoppedMs = this.#clock.nowMs();
     this.#onChange();
     onExit(exit);
   }

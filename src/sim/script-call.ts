@@ -14,6 +14,8 @@ export interface ScriptCall {
   readonly action: 'start' | 'stop';
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
+  /** False if no later daemon can find the script. */
+  readonly isRecorded: boolean;
 }
 
 /**
@@ -33,6 +35,7 @@ export function callScript(call: ScriptCall, resume: (ending: Ending) => void): 
   const process = resource.run(action, (exit) => {
     life.event(() => settle(exit === 'killed' ? (killedFor ?? 'killed') : exit));
   });
+  if (!call.isRecorded) resource.noteEnded(process);
   const end = (why: 'timed-out' | 'aborted'): void => {
     if (!open || killedFor !== null) return;
     killedFor = why;

@@ -18,6 +18,8 @@ export interface ScriptPorts {
   /** Called before a start or stop script runs. */
   onScript(service: ServiceName, action: 'start' | 'stop', rid: ResourceId): void;
   failsTrigger(): boolean;
+  /** True if running scripts are recorded for the next daemon. */
+  readonly isRecorded: boolean;
 }
 
 /** The duration of one call of a status script, and of one trigger, ms. */
@@ -74,13 +76,13 @@ export class SimScripts implements WorkDriver {
   }
 
   *#call(action: 'start' | 'stop', rid: ResourceId, context: DriverContext): Work<StepOutcome> {
-    const {life} = this.#ports;
+    const {life, isRecorded} = this.#ports;
     const {service, deadlineMs, signal} = context;
     const begunMs = life.nowMs();
     this.#ports.onScript(service.name, action, rid);
     const resource = this.#ports.resource(service.name, rid);
     const ended = yield* wait<Ending>((resume) => {
-      callScript({life, resource, action, deadlineMs, signal}, resume);
+      callScript({life, resource, action, deadlineMs, signal, isRecorded}, resume);
     });
     return outcomeOf(action, ended, life.nowMs() - begunMs);
   }

@@ -5,6 +5,7 @@ import type {Place} from '../config/place.ts';
 import type {ScriptResource} from '../config/resources/script.ts';
 import {Chance} from '../kernel/chance.ts';
 import {resourceId} from '../kernel/ids.ts';
+import type {Nature} from './resource.ts';
 
 /** Resources are named by their numbers, counted from 1. A list is absent if it would be empty. */
 export interface ResourcesShape {
@@ -16,12 +17,30 @@ export interface ResourcesShape {
   readonly requires?: readonly number[];
   /** The resources that the faults of the service hit. If absent, they hit all. */
   readonly weak?: readonly number[];
+  /** The resources that are no plain programs for the guard (see `Nature`). */
+  readonly addresses?: readonly number[];
+  readonly loose?: readonly number[];
+  readonly unkillable?: readonly number[];
   /** True if the service has blocking triggers before and after its start and its stop. */
   readonly triggers?: true;
 }
 
 /** The fields of `ResourcesShape` that are lists. */
-export const resourceLists = ['optional', 'parallel', 'requires', 'weak'] as const;
+export const resourceLists = [
+  'optional',
+  'parallel',
+  'requires',
+  'weak',
+  'addresses',
+  'loose',
+  'unkillable',
+] as const;
+
+export function natureOf({addresses, loose, unkillable}: ResourcesShape, number: number): Nature {
+  if (addresses?.includes(number) === true) return 'address';
+  if (loose?.includes(number) === true) return 'loose';
+  return unkillable?.includes(number) === true ? 'unkillable' : 'program';
+}
 
 export const everyTrigger: readonly Trigger[] = (['start', 'stop'] as const).flatMap((action) =>
   (['blocking_pre', 'blocking_post'] as const).map((moment) => ({

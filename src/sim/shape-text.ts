@@ -32,6 +32,8 @@ export function formatShape(shape: ClusterShape): readonly string[] {
     quorum: [shape.quorum ?? 'no', 'no'],
     ping: [shape.ping === true ? 'yes' : 'no', 'no'],
     stopfailed: [shape.stopFailed ?? 'fence', 'fence'],
+    reset: [shape.reset ?? 'yes', 'yes'],
+    old: [shape.old?.join('+') ?? '', ''],
   });
   return [`cluster${cluster}`, ...shape.services.map(formatService)];
 }
@@ -45,10 +47,9 @@ function formatService(service: ServiceShape): string {
     nodes: [service.nodes.join('+'), ''],
     drp: [service.drp?.join('+') ?? '', ''],
     resources: [service.resources, standard.resources],
-    optional: [service.optional?.join('+') ?? '', ''],
-    parallel: [service.parallel?.join('+') ?? '', ''],
-    requires: [service.requires?.join('+') ?? '', ''],
-    weak: [service.weak?.join('+') ?? '', ''],
+    ...Object.fromEntries(
+      resourceLists.map((name) => [name, [service[name]?.join('+') ?? '', ''] as const]),
+    ),
     triggers: [service.triggers === true ? 'yes' : 'no', 'no'],
     probe: [service.probe ? 'yes' : 'no', 'yes'],
     start: [formatDuration(service.startMs), formatDuration(standard.startMs)],
@@ -99,6 +100,8 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'quorum',
     'ping',
     'stopfailed',
+    'reset',
+    'old',
   ]);
   const {fence} = given;
   const kind = watchdogKinds.find((one) => one === given['driver']);
@@ -120,13 +123,15 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     ...(quorum === undefined ? {} : {quorum}),
     ...(given['ping'] === 'yes' ? {ping: true} : {}),
     ...(given['stopfailed'] === 'latch' ? {stopFailed: 'latch'} : {}),
+    ...(given['reset'] === 'no' ? {reset: 'no'} : {}),
+    ...(given['old'] === undefined ? {} : {old: numbers(given['old'])}),
     services: [],
   };
 }
 
 const serviceFields = (
-  'class orchestrate origin nodes drp resources optional parallel requires weak triggers ' +
-  'probe start stop ' +
+  'class orchestrate origin nodes drp resources optional parallel requires weak ' +
+  'addresses loose unkillable triggers probe start stop ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
 

@@ -119,6 +119,10 @@ export interface ClusterShape {
    * `latch` it is not, and the service stays in STOP_FAILED.
    */
   readonly stopFailed?: 'latch';
+  /** Set for `guard_reset = no`. */
+  readonly reset?: 'no';
+  /** The numbers of the nodes that run release 0.2, which has no guard. */
+  readonly old?: readonly number[];
   readonly services: readonly ServiceShape[];
 }
 
@@ -199,6 +203,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     watchdogs: watchdogsOf(shape, nodes),
     pings: shape.ping === true ? pingsOf(nodes, timing) : new Map(),
     arbiter: shape.etcd === true ? arbiterOf(shape, nodes) : null,
+    ...(shape.reset === 'no' ? {neverReset: nodes} : {}),
     freezeSecondaryOnStart: false,
     digest: digestText(JSON.stringify(shape)),
   };

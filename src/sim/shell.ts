@@ -10,9 +10,8 @@ import type {ActionPlan} from '../failover/types.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import type {SharedDisk} from './disk.ts';
 import {SimFencer} from './fencer.ts';
-import type {SimLeftovers} from './leftovers.ts';
 import type {Life} from './life.ts';
-import {LocalServices} from './local-services.ts';
+import {LocalServices, type Helpers} from './local-services.ts';
 import type {Roughness} from './rough.ts';
 import {Servant} from './servant.ts';
 
@@ -34,18 +33,16 @@ export class SimShell {
   readonly #process: ShellProcess;
   readonly #ports: DaemonPorts;
   readonly #rough: Roughness;
+  readonly #keeper: Helpers['keeper'];
   readonly #bootId: string;
   readonly #fencer: SimFencer;
   readonly #servants: readonly Servant[];
 
-  constructor(
-    process: ShellProcess,
-    ports: DaemonPorts,
-    own: {readonly rough: Roughness; readonly leftovers: SimLeftovers},
-  ) {
+  constructor(process: ShellProcess, ports: DaemonPorts, own: Helpers) {
     this.#process = process;
     this.#ports = ports;
     this.#rough = own.rough;
+    this.#keeper = own.keeper;
     this.#bootId = ports.machine.bootId;
     this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
@@ -55,6 +52,7 @@ export class SimShell {
   /** Call this when the process has ended. */
   close(): void {
     for (const servant of this.#servants) servant.close();
+    this.#keeper?.close();
   }
 
   perform(effect: OutwardEffect): void {
@@ -117,6 +115,8 @@ export class SimShell {
         onExit();
         return;
       case 'guard':
+        this.#keeper?.order(effect.order);
+        return;
       case 'learn-address':
       case 'notice':
       case 'progress':

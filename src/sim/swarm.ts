@@ -8,6 +8,7 @@
 import {serviceClasses} from '../config/types.ts';
 import {Chance} from '../kernel/chance.ts';
 import {drawClientFaults, withClientNetworks} from './faults-clients.ts';
+import {withGuardTroubles} from './faults-guard.ts';
 import {drawRare} from './faults-rare.ts';
 import {drawRollbacks, drawStartFaults, withShortPauses} from './faults-starts.ts';
 import {etcdFaultKinds, faultKinds, fenceFaultKinds} from './faults.ts';
@@ -71,7 +72,8 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
   const calm = calmOf(quietFromMs, nodesOf(shape), lifted);
   const early = actions.filter(({atMs}) => atMs < quietFromMs);
   early.sort((left, right) => left.atMs - right.atMs);
-  return {seed, shape, actions: [...early, ...calm], quietFromMs, endMs: quietFromMs + quietMs};
+  const endMs = quietFromMs + quietMs;
+  return withGuardTroubles({seed, shape, actions: [...early, ...calm], quietFromMs, endMs});
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 
 import type {Effect, RecordEntry} from '../engine/state/types.ts';
+import type {GuardNews} from '../guard/types.ts';
 import {nodeName} from '../kernel/ids.ts';
 import type {NodeName} from '../kernel/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';
@@ -53,6 +54,10 @@ export class Transcript implements Observer {
 
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     this.note(`${node} (${event})`, atMs);
+  }
+
+  onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
+    this.note(`${node} (guard: ${service} ${kind})`, atMs);
   }
 
   text(): string {

@@ -6,6 +6,7 @@
 
 import {Chance} from '../kernel/chance.ts';
 import type {Action} from './actions.ts';
+import {withGuardTroubles} from './faults-guard.ts';
 import {chores, notePresence, troubles} from './workday-events.ts';
 import type {Day, Event} from './workday-events.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
@@ -55,7 +56,8 @@ export function drawWorkday(seed: number, options: {readonly nodes: number | nul
   const quietFromMs = atMs + eveningMs;
   const names = chance.percent(60) ? day.services : null;
   const calm = calmOf(quietFromMs, nodes, names);
-  return {seed, shape, actions: [...actions, ...calm], quietFromMs, endMs: quietFromMs + quietMs};
+  const endMs = quietFromMs + quietMs;
+  return withGuardTroubles({seed, shape, actions: [...actions, ...calm], quietFromMs, endMs});
 }
 
 function drawShape(chance: Chance, count: number | null): ClusterShape {

@@ -180,6 +180,16 @@ export class World {
     return this.#node(node).daemon;
   }
 
+  /** True if the next daemon of the node is of release 0.2. */
+  isOld(node: NodeName): boolean {
+    return this.#node(node).isOld;
+  }
+
+  /** True if a guard runs on the node, and is not paused. */
+  hasGuard(node: NodeName): boolean {
+    return this.#node(node).guards.current?.process.isPaused === false;
+  }
+
   /** Returns the node's fence device. Throws if the node has none. */
   bmc(node: NodeName): SimBmc {
     const {bmc} = this.#node(node);
@@ -209,6 +219,8 @@ export class World {
       case 'suspend':
       case 'wake':
         return this.#nodeOf(action).suspend(action.verb === 'suspend');
+      case 'guard':
+        return this.#nodeOf(action).guards.apply(action.fault);
       case 'skew':
       case 'unskew':
         return this.#nodeOf(action).reload(action.verb === 'skew' ? action.kind : null);
@@ -258,7 +270,7 @@ export class World {
     }
   }
 
-  #maintain(action: Maintenance): void {
+  #maintain(action: Maintenance | (Action & {readonly verb: 'upgrade'})): void {
     const node = this.#nodeOf(action);
     switch (action.verb) {
       case 'edit':
@@ -266,6 +278,9 @@ export class World {
         return node.install(this.#files);
       case 'reload':
         return node.install(this.#files);
+      case 'upgrade':
+        node.isOld = false;
+        return;
       case 'reinstall':
         return node.reinstall(this.#files);
       case 'restore':
@@ -346,6 +361,8 @@ export class World {
         }
       }
       node.version = 'same';
+      node.guards.apply('ok');
+      node.guards.apply('resume');
       node.daemon?.smooth();
       node.install(this.#files);
       this.#plug(name, '*', true);

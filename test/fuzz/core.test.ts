@@ -9,6 +9,7 @@ import {describe, expect, it} from 'vitest';
 import type {ClusterConfig, ServiceConfig} from '../../src/config/types.ts';
 import {reloadBarrier} from '../../src/engine/index.ts';
 import type {Command, Effect, Input, Scope} from '../../src/engine/state/types.ts';
+import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 import {clusterConfig, Desk, freeze, link, node1, node2, serviceConfig} from '../engine/rig.ts';
 import {play} from './play.ts';
@@ -186,6 +187,20 @@ const kinds = {
     state: pick(['gone', 'ended', 'lingers'] as const, draw >> 2),
     detail: 'as told',
   }),
+  guard: (_scene: Scene, draw: number): Input => {
+    const name = pick(services, draw);
+    const found = [{service: name, endMs: draw >> 4, isDoomed: draw % 5 === 0}];
+    const news = {service: name, kind: pick(newsKinds, draw >> 2), remains: [], lateMs: 0};
+    const reports: readonly GuardReport[] = [
+      {kind: 'holding', pid: draw, resetFault: null, found: []},
+      {kind: 'holding', pid: draw, resetFault: 'not root', found},
+      {kind: 'failed', detail: 'as told'},
+      {kind: 'grips', service: name, loose: draw % 2 === 0 ? [] : ['script']},
+      {kind: 'news', news},
+      {kind: 'news', news, date: '2026-01-01T00:00:00Z'},
+    ];
+    return {type: 'guard', report: pick(reports, draw >> 6)};
+  },
   reload: ({desk}: Scene, draw: number) => {
     const config = pick(configs, draw);
     return reloadBarrier(desk.engine, config) === null ? {type: 'reload', config} : null;
@@ -195,7 +210,7 @@ const kinds = {
 const event: fc.Arbitrary<Event> = fc.record({
   kind: fc.oneof(
     {arbitrary: fc.constantFrom<Event['kind']>('tick', 'answer', 'hear'), weight: 8},
-    {arbitrary: fc.constant<Event['kind']>('command'), weight: 3},
+    {arbitrary: fc.constantFrom<Event['kind']>('command', 'command', 'guard'), weight: 5},
     fc.constantFrom<Event['kind']>('beLost', 'fail', 'leftover', 'reload'),
   ),
   draw: fc.nat(1 << 20),

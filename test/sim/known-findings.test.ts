@@ -34,11 +34,13 @@ function play(text: string, step: StepFunction = engineStep): Played {
 
 const up = 'boot node1; boot node2; run 20s';
 const isolate = 'cut * *>*; disk node1 * eio';
+const bothDead = 'kill-daemon node1; guard node1 kill';
 
-/** An engine that never stops a service. */
+/** An engine that never stops a service, and gives its guard no orders. */
 const neverStops: StepFunction = (engine, input, nowMs) =>
   engineStep(engine, input, nowMs).filter(
     (effect) =>
+      effect.type !== 'guard' &&
       !(effect.type === 'run-plan' && effect.plan.kind === 'stop') &&
       !(effect.type === 'record' && effect.entry.data['to'] === 'STOPPING'),
   );
@@ -58,22 +60,25 @@ describe('a known finding', () => {
     expect(files.toSorted()).toEqual(knownFindings.map(({name}) => `known-${name}.txt`).toSorted());
   });
 
-  it('does not explain an owner that lives and fails to begin its stop', () => {
-    const text = `cluster; service web; ${up}; ${isolate}; run 30s`;
-    expect(play(text)).toEqual({known: [], broken: null});
-    expect(play(text, neverStops)).toEqual({known: [], broken: 'S1'});
-  });
-
-  it('does not hide what is broken later in the same double run', () => {
-    const text = `cluster; service web; ${up}; pause node1; run 20s; resume node1; run 60s`;
-    expect(play(text)).toEqual({known: ['absent-daemon'], broken: null});
-    expect(play(text, neverStops)).toEqual({known: ['absent-daemon'], broken: 'S1'});
+  it('does not hide what is broken later', () => {
+    const frozen = `ha node1 freeze --node; ${isolate}; run 9s; repair-all; ha node1 unfreeze --node`;
+    const text = `cluster; service web; ${up}; ${frozen}; run 60s; pause node1; pause node2; run 30s`;
+    const hasty: StepFunction = (engine, input, nowMs) =>
+      engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < 70_000);
+    expect(play(text)).toEqual({known: ['frozen-node-stops'], broken: null});
+    expect(play(text, hasty)).toEqual({known: ['frozen-node-stops'], broken: 'S17'});
   });
 });
 
 describe('an excuse', () => {
   it.each([
     ['a split of class address', `cluster disks=0; service web class=address; ${up}; cut * *>*`],
+    ['a dead guard beside a dead daemon', `cluster; service web; ${up}; ${bothDead}`],
+    ['a dead daemon of release 0.2', `cluster old=1; service web; ${up}; kill-daemon node1`],
+    [
+      'a process that survives SIGKILL',
+      `cluster reset=no; service web unkillable=1; ${up}; script node1 web stop fail; kill-daemon node1`,
+    ],
     ['a paused machine', `cluster; service web; ${up}; suspend node1`],
     [
       'a false confirmation',
@@ -95,6 +100,18 @@ describe('an excuse', () => {
     };
     expect(play(`${text}; run 30s`, watched)).toEqual({known: [], broken: null});
     expect(takers).toEqual(['node1 start', 'node2 start']);
+  });
+
+  it.each([
+    ['an owner that lives', `cluster; service web; ${up}; ${isolate}`],
+    [
+      'a guard that was replaced',
+      `cluster; service web; ${up}; guard node1 kill; run 1s; pause node1`,
+    ],
+    ['a new owner beside release 0.2', `cluster old=2; service web; ${up}; kill-daemon node1`],
+  ])('does not cover %s', (_title, text) => {
+    expect(play(`${text}; run 60s`)).toEqual({known: [], broken: null});
+    expect(play(`${text}; run 60s`, neverStops)).toEqual({known: [], broken: 'S1'});
   });
 
   it('does not cover a machine that has woken and does not give way', () => {

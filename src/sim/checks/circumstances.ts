@@ -5,11 +5,11 @@
 
 import type {ServiceClass} from '../../config/types.ts';
 import type {Command, Effect} from '../../engine/state/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {nodeName, type NodeName, type ServiceName} from '../../kernel/ids.ts';
 import type {Action} from '../actions.ts';
 import type {Machine} from '../machine.ts';
 import type {Sender} from '../network.ts';
-import type {Observer, Turn} from '../observer.ts';
+import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import {PairMap} from './pair-map.ts';
 
@@ -30,6 +30,9 @@ export interface Sight {
   readonly believesUsDead: boolean;
   /** True if the two had different configurations, and no frame had told of that. */
   readonly hasUnheardFiles: boolean;
+  /** `Ledger.isLikeOld` of that machine, and of the one that started the service. */
+  readonly isOld: boolean;
+  readonly isSeenByOld: boolean;
   /** True if one of them uses a copy of a shared disk, and there was no time to notice that. */
   readonly hasUnseenCopy: boolean;
 }
@@ -65,6 +68,9 @@ export class Circumstances implements Observer {
   readonly #confirming = new Map<number, NodeName>();
   readonly #cloned = new Set<string>();
   readonly #suspendedUntilMs = new Map<string, number>();
+  /** The nodes whose guard a fault has hit, and that may not have a new one yet. */
+  readonly #hurtGuards = new Set<NodeName>();
+  readonly #unwatchedMs = new Map<NodeName, number>();
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
@@ -80,7 +86,33 @@ export class Circumstances implements Observer {
     return this.#suspendedUntilMs.get(node) ?? -Infinity;
   }
 
+  /** When a fault last left the node with neither a daemon nor a guard at work. */
+  unwatchedMs(node: NodeName): number {
+    this.#noteUnwatched();
+    return this.#unwatchedMs.get(node) ?? -Infinity;
+  }
+
+  onDaemon(node: NodeName, event: DaemonEvent): void {
+    this.#noteUnwatched();
+    if (event === 'power-off') this.#unwatchedMs.delete(node);
+    if (event === 'power-off') this.#hurtGuards.delete(node);
+  }
+
+  #noteUnwatched(): void {
+    const {world} = this.#ledger;
+    for (const node of this.#hurtGuards) {
+      if (world.daemon(node)?.paused !== false && !world.hasGuard(node)) {
+        this.#unwatchedMs.set(node, world.clock.nowMs());
+      }
+    }
+  }
+
   onAction(atMs: number, action: Action): void {
+    this.#noteUnwatched();
+    for (const node of this.#hurtGuards) {
+      if (this.#ledger.world.hasGuard(node)) this.#hurtGuards.delete(node);
+    }
+    if (action.verb === 'guard') this.#hurtGuards.add(nodeName(action.node));
     if (action.verb === 'clone') this.#cloned.add(action.node);
     else if (action.verb === 'suspend') this.#suspendedUntilMs.set(action.node, Infinity);
     else if (action.verb === 'copy-disks') {
@@ -197,6 +229,8 @@ export class Circumstances implements Observer {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       heardTurn,
       isCloned,
+      isOld: ledger.isLikeOld(other.node),
+      isSeenByOld: ledger.isLikeOld(own.node),
       contradicts: heardMs > known.confirmedMs || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
       hasUnheardFiles:

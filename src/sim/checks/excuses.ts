@@ -3,7 +3,7 @@
  * simulator excuses nothing that the operator is not told.
  */
 
-import {isOutleased, isUnresolved, returnMs} from './suspect.ts';
+import {isOutleased, isUnresolved, mayReset, returnMs, survivesKill} from './suspect.ts';
 import type {Suspect} from './suspect.ts';
 
 interface Excuse {
@@ -28,6 +28,29 @@ export const excuses: readonly Excuse[] = [
       isOutleased(suspect) &&
       suspect.nowMs <
         suspect.circumstances.suspendedUntilMs(suspect.machine.node) + returnMs(suspect),
+  },
+  {
+    when: 'The daemon and the guard of a node are both dead or stopped, and the proof is P2.',
+    remedy: 'Use `data`, with a watchdog or fencing.',
+    covers: (suspect) =>
+      isOutleased(suspect) &&
+      suspect.nowMs < suspect.circumstances.unwatchedMs(suspect.machine.node) + returnMs(suspect),
+  },
+  {
+    when: 'With `guard_reset = no`, a process survives SIGKILL, and the proof is P2.',
+    remedy: 'Allow the reset.',
+    covers: (suspect) => isOutleased(suspect) && !mayReset(suspect) && survivesKill(suspect),
+  },
+  {
+    when:
+      'The stop at the end of a lease is late or fails, and the owner runs release 0.2 or shares ' +
+      'its machine with the other node. Or it may not reset itself, and the other node runs 0.2.',
+    remedy: 'Upgrade all nodes.',
+    covers: (suspect) =>
+      isOutleased(suspect) &&
+      isUnresolved(suspect) &&
+      (suspect.sight?.isOld === true ||
+        (suspect.sight?.isSeenByOld === true && !mayReset(suspect))),
   },
   {
     when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',

@@ -100,9 +100,13 @@ export class FrozenSilence implements Observer {
         return since <= turn && since > (this.#overruled.get(key) ?? -1);
       };
       const frozen = isHeard(`${over}/${service}`) ? 'service' : isHeard(over) ? 'node' : null;
+      // Release 0.2 heeds only the freeze of a service, and others judge it as it judges them.
+      const isOld = [node, over].some((one) => this.#ledger.isLikeOld(one));
+      if (frozen === 'node' && isOld) return;
       if (frozen === null || !this.#running.has(`${over}/${service}`)) return;
       const text = `the service is taken over from ${over} although the ${frozen} is frozen`;
-      const known = findingOf({frozenTakeover: {frozen}});
+      const frozenTakeover = {proof: String(data['proof'])};
+      const known = frozen === 'node' ? findingOf({frozenTakeover}) : undefined;
       this.#report({rule: 'S6', node, service, text, known});
     }
   }

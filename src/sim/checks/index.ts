@@ -12,6 +12,7 @@ import {Contact} from './contact.ts';
 import {FenceFirst} from './fencing.ts';
 import {FrozenSilence} from './frozen.ts';
 import {Grants} from './grants.ts';
+import {NeedlessEnd} from './needless-end.ts';
 import {Idle} from './idle.ts';
 import {LeaseMonotony} from './lease.ts';
 import {Ledger} from './ledger.ts';
@@ -69,6 +70,7 @@ export function createChecks(world: World): Checks {
       new FrozenSilence(ledger, report),
       new FenceFirst(ledger, report),
       new NeedlessFence(ledger, report),
+      new NeedlessEnd(ledger, report),
       new StopOrder(ledger, report),
       new Overdue(ledger, report),
       new Authenticity(report),

@@ -4,17 +4,7 @@
  * scenario `known-NAME.txt`. docs/safety.md prints this table. Delete an entry with its defect.
  */
 
-import {leasesOf} from '../../config/inequalities.ts';
-import {
-  configOf,
-  hasLingeringScript,
-  isOutleased,
-  isUnknownToDaemon,
-  isUnresolved,
-  returnMs,
-  stateAmong,
-  stoppingSinceMs,
-} from './suspect.ts';
+import {isUnresolved} from './suspect.ts';
 import type {Suspect} from './suspect.ts';
 
 /** The facts about a broken rule. */
@@ -23,8 +13,8 @@ export interface Breach {
   readonly twice?: Suspect;
   /** S6: a frozen node stops a service, for this reason. */
   readonly frozenStop?: {readonly reason: string};
-  /** S6: a service is taken over although it is frozen itself, or its node is. */
-  readonly frozenTakeover?: {readonly frozen: 'service' | 'node'};
+  /** S6: a service is taken over from a frozen node, with this proof. */
+  readonly frozenTakeover?: {readonly proof: string};
   /** S15: a node starts a stopped service. */
   readonly orderIgnored?: {readonly hasOrder: boolean};
   /** S16: a node is fenced although its frames arrive. */
@@ -38,50 +28,7 @@ interface KnownFinding {
   readonly explains: (breach: Breach) => boolean;
 }
 
-/** Recognises a service that still runs on a node whose lease has ended. */
-function outleased(isCause: (suspect: Suspect) => boolean): KnownFinding['explains'] {
-  return ({twice}) => twice !== undefined && isOutleased(twice) && isCause(twice);
-}
-
 export const knownFindings: readonly KnownFinding[] = [
-  {
-    name: 'slow-stop',
-    what: 'A stop that takes longer than its share of the lease overlaps the takeover (P2).',
-    explains: outleased(stopsTooLong),
-  },
-  {
-    name: 'failed-stop',
-    what: 'If the stop at the end of the lease fails, the service runs on two nodes (P2).',
-    explains: outleased(
-      (suspect) =>
-        stateAmong(suspect, ['STOP_FAILED']) !== undefined || hasLingeringScript(suspect),
-    ),
-  },
-  {
-    name: 'full-state-directory',
-    what: 'A daemon can not start on a full state directory, so it stops no service (P2).',
-    explains: outleased(
-      ({ledger, machine}) => machine.storage.mode === 'full' && !ledger.world.daemon(machine.node),
-    ),
-  },
-  {
-    name: 'absent-daemon',
-    what: 'While a daemon is dead or hangs, its services run on beside the new owner (P2).',
-    explains: outleased(
-      (suspect) =>
-        suspect.nowMs < suspect.ledger.blind(suspect.machine.node).untilMs + returnMs(suspect),
-    ),
-  },
-  {
-    name: 'silent-probe',
-    what: 'A new daemon whose probe gives no answer does not stop the service with the lease (P2).',
-    explains: outleased(isUnknownToDaemon),
-  },
-  {
-    name: 'unheard-freeze',
-    what: 'A service that is frozen on a cut-off node runs on beside the new owner (P2).',
-    explains: outleased(isFrozenUnheard),
-  },
   {
     name: 'unheard-files',
     what: 'If a node reloads and the other does not hear of it, each judges by its own files.',
@@ -97,8 +44,8 @@ export const knownFindings: readonly KnownFinding[] = [
   },
   {
     name: 'frozen-node-taken-over',
-    what: 'After a node is frozen, its services are still taken over.',
-    explains: ({frozenTakeover}) => frozenTakeover?.frozen === 'node',
+    what: 'After a node is frozen, its services are still taken over with any proof but a lease.',
+    explains: ({frozenTakeover}) => frozenTakeover !== undefined && frozenTakeover.proof !== 'P2',
   },
   {
     name: 'stop-forgotten',
@@ -115,21 +62,6 @@ export const knownFindings: readonly KnownFinding[] = [
 /** The name of the known finding that explains a broken rule. Undefined if it is a new one. */
 export function findingOf(breach: Breach): string | undefined {
   return knownFindings.find(({explains}) => explains(breach))?.name;
-}
-
-/** True if the stop began early enough to end with the lease (I4 in docs/safety.md). */
-function stopsTooLong(suspect: Suspect): boolean {
-  const sinceMs = stoppingSinceMs(suspect);
-  if (sinceMs === null) return false;
-  const stopMs = suspect.service.resources.reduce((sum, one) => sum + one.stopMs, 0);
-  const leaseMs = Math.min(...leasesOf(configOf(suspect)).map((lease) => lease.leaseMs));
-  return suspect.sinceMs - sinceMs >= 0.99 * Math.min(stopMs, leaseMs / 2);
-}
-
-/** True if the service is frozen here, and the rival had not heard of that when it took over. */
-function isFrozenUnheard(suspect: Suspect): boolean {
-  const frozen = stateAmong(suspect, ['FROZEN_START']);
-  return frozen !== undefined && suspect.sight !== null && suspect.sight.heardTurn < frozen.turn;
 }
 
 /** True if the two nodes know the service by different names, so that neither sees a rival. */

@@ -18,6 +18,8 @@ export type RuleId =
   | 'S14'
   | 'S15'
   | 'S16'
+  | 'S17'
+  | 'S18'
   | 'L1'
   | 'L2'
   | 'L3'

@@ -3,6 +3,7 @@
  * findings ask about it.
  */
 
+import {resetBarrier} from '../../config/guard.ts';
 import {leasesOf} from '../../config/inequalities.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../config/types.ts';
 import type {ServiceState} from '../../kernel/words.ts';
@@ -42,7 +43,7 @@ export function isOutleased({sight, ownSight, sinceMs, nowMs}: Suspect): boolean
 }
 
 /** The service's state on this node, under one of its names, if it is one of `states`. */
-export function stateAmong(
+function stateAmong(
   {ledger, machine, service}: Suspect,
   states: readonly ServiceState[],
 ): KnownState | undefined {
@@ -61,7 +62,7 @@ export function stoppingSinceMs(suspect: Suspect): number | null {
   return stateAmong(suspect, ['STOPPING'])?.sinceMs ?? undoing.find((ms) => ms !== null) ?? null;
 }
 
-export function configOf({ledger, machine}: Suspect): ClusterConfig {
+function configOf({ledger, machine}: Suspect): ClusterConfig {
   return ledger.world.configured(machine.node).config;
 }
 
@@ -85,13 +86,22 @@ export function returnMs(suspect: Suspect): number {
   return leaseMs + settleMs(suspect) + probeMs(service) + (wasBusy ? planMs : 0);
 }
 
+export function mayReset(suspect: Suspect): boolean {
+  return resetBarrier(configOf(suspect), suspect.machine.node) === null;
+}
+
+/** True if the service has a process here that SIGKILL does not end. */
+export function survivesKill({machine, service}: Suspect): boolean {
+  return machine.resourcesOf(service.name).some((resource) => resource.survivesKill);
+}
+
 /** True if an earlier daemon has left a script running that this daemon can not find or kill. */
-export function hasLingeringScript({machine, service}: Suspect): boolean {
+function hasLingeringScript({machine, service}: Suspect): boolean {
   return machine.resourcesOf(service.name).some((resource) => resource.lingers);
 }
 
 /** True if the daemon does not know that the service runs, because its probe gives no answer. */
-export function isUnknownToDaemon(suspect: Suspect): boolean {
+function isUnknownToDaemon(suspect: Suspect): boolean {
   const {ledger, machine, service, nowMs} = suspect;
   const isUnknown = ledger.world
     .namesOf(service.name)

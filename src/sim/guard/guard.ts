@@ -1,0 +1,126 @@
+/** The process of a simulated guard. It runs the real `Guard`, and outlives its daemon. */
+
+import {Guard} from '../../guard/guard.ts';
+import type {FoundHold, Grips, GuardNews, GuardOrder} from '../../guard/types.ts';
+import {noteMs} from '../../kernel/ending.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {Machine} from '../machine.ts';
+import {strike, ticker} from './last-steps.ts';
+import type {SimProcess} from './process.ts';
+import {SimStopper, type StopOrder} from './stopper.ts';
+
+/** What a guard needs from its machine. */
+export interface GuardHost {
+  readonly machine: Machine;
+  spawn(): SimProcess;
+  /** Called for all that a guard does. */
+  acted(news: GuardNews): void;
+  /** Leaves a note for the next daemon. */
+  note(news: GuardNews): void;
+  reset(): void;
+}
+
+/** The daemon's end of the connection. */
+export interface Line {
+  news(news: GuardNews): void;
+  closed(): void;
+}
+
+export class SimGuard {
+  readonly pid: number;
+  readonly process: SimProcess;
+  readonly #host: GuardHost;
+  readonly #guard: Guard;
+  readonly #wake: (byMs: number) => void;
+  readonly #orders = new Map<ServiceName, StopOrder>();
+  #stopper: SimStopper | null = null;
+  #line: Line | null = null;
+  #isResetting = false;
+
+  constructor(host: GuardHost, pid: number) {
+    this.pid = pid;
+    this.#host = host;
+    this.process = host.spawn();
+    this.#guard = new Guard({
+      stop: (service) => this.#stop(service),
+      release: (service) => {
+        this.#orders.delete(service);
+        this.#stopper?.cancel(service);
+      },
+      strike: (grip) => strike(host.machine, grip),
+      reset: (news) => {
+        this.#isResetting = true;
+        host.acted(news);
+        host.note(news);
+        this.process.later(noteMs, () => host.reset());
+      },
+      tell: (news) => {
+        host.acted(news);
+        if (this.#guard.isDaemonAbsent(this.process.nowMs())) host.note(news);
+        this.#line?.news(news);
+      },
+    });
+    this.#wake = ticker(this.process, () => this.#tick());
+  }
+
+  connect(line: Line): readonly FoundHold[] {
+    this.#line = line;
+    return this.#guard.found();
+  }
+
+  disconnect(): void {
+    this.#line = null;
+    this.#hear(() => this.#guard.daemonGone());
+  }
+
+  order(order: GuardOrder): void {
+    this.process.event(() => {
+      this.#guard.order(order);
+      for (const {stopMs} of order.terms) this.#wake(stopMs);
+    });
+  }
+
+  describe(service: ServiceName, grips: Grips, stop: StopOrder | undefined): void {
+    this.#hear(() => {
+      this.#guard.grip(service, grips);
+      if (stop !== undefined) this.#orders.set(service, stop);
+    });
+  }
+
+  /** The stops that have begun still run to their end. */
+  kill(): void {
+    if (!this.process.isAlive) return;
+    this.process.kill();
+    this.#line?.closed();
+  }
+
+  #hear(take: () => void): void {
+    this.process.event(() => {
+      take();
+      this.#wake(this.process.nowMs());
+    });
+  }
+
+  #stop(service: ServiceName): boolean {
+    const order = this.#orders.get(service);
+    if (order === undefined) return false;
+    this.#stopper ??= new SimStopper(this.#host.spawn(), this.#host.machine, {
+      ready: () => this.#hear(() => undefined),
+      stepDone: (name, rid) => this.#hear(() => this.#guard.stepDone(name, rid)),
+      stopEnded: (name, isClean) => this.#hear(() => this.#guard.stopEnded(name, isClean)),
+    });
+    if (this.#stopper.isReady) this.#stopper.stop(order);
+    return this.#stopper.isReady;
+  }
+
+  #tick(): number {
+    const dueMs = this.#guard.tick(this.process.nowMs());
+    const isBusy = this.#stopper?.isBusy === true;
+    if (this.#stopper?.isReady === true && !isBusy) {
+      this.#stopper.process.kill();
+      this.#stopper = null;
+    }
+    if (this.#line === null && !isBusy && !this.#isResetting && this.#guard.isIdle) this.kill();
+    return dueMs;
+  }
+}

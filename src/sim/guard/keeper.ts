@@ -1,0 +1,154 @@
+/**
+ * Keeps a guard beside a simulated daemon, as src/daemon/guard/keeper.ts does with processes: it
+ * adopts or replaces the guard, and takes the last steps itself if the guard misses a deadline.
+ */
+
+import {needsGuard} from '../../config/guard.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import {againMs, GripBook} from '../../engine/grip-book.ts';
+import type {PlanProgress} from '../../failover/types.ts';
+import {Guard} from '../../guard/guard.ts';
+import type {Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
+import {backupMs, noteMs} from '../../kernel/ending.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {Life} from '../life.ts';
+import type {SimGuard} from './guard.ts';
+import type {Guards} from './guards.ts';
+import {gripOf, strike, ticker} from './last-steps.ts';
+import type {StopOrder} from './stopper.ts';
+
+export interface KeeperPorts {
+  readonly life: Life;
+  readonly guards: Guards;
+  service(name: ServiceName): StopOrder | undefined;
+  report(report: GuardReport): void;
+}
+
+/** The times of a start of the guard, of the pause after a failed one, and of an answer, ms. */
+const startMs = 100;
+const retryMs = 2_000;
+const silentMsMax = 2_500;
+/** How long the drivers take to tell their grips, ms. */
+const askMs = 1;
+
+export class SimKeeper {
+  readonly #ports: KeeperPorts;
+  readonly #book: GripBook;
+  readonly #backup: Guard;
+  readonly #wakeBackup: (byMs: number) => void;
+  #guard: SimGuard | null = null;
+  #isWanted = false;
+  #hasFailed = false;
+
+  constructor(ports: KeeperPorts) {
+    const {life, guards} = ports;
+    this.#ports = ports;
+    this.#book = new GripBook({
+      service: (name) => ports.service(name)?.config,
+      ask: ({name}, resources, done) =>
+        life.later(askMs, () => done(resources.map((one) => gripOf(guards.machine, name, one)))),
+      changed: (...change) => this.#describe(...change),
+    });
+    this.#backup = new Guard({
+      stop: () => false,
+      release: () => undefined,
+      strike: (grip) => strike(guards.machine, grip),
+      reset: (news) => {
+        guards.acted(news);
+        guards.note(news);
+        life.later(noteMs, () => guards.reset());
+      },
+      tell: (news) => {
+        guards.acted(news);
+        ports.report({kind: 'news', news});
+      },
+    });
+    this.#wakeBackup = ticker(life, () => this.#backup.tick(life.nowMs() - backupMs) + backupMs);
+  }
+
+  /** Finds or starts the guard, before the engine exists. */
+  open(config: ClusterConfig): void {
+    const {guards} = this.#ports;
+    for (const note of guards.takeNotes()) this.#ports.report(note);
+    const {current} = guards;
+    if (current === null && !needsGuard(config)) return;
+    this.#want();
+    if (current === null || current.process.isPaused) this.#start();
+    else this.#use(current);
+  }
+
+  apply(config: ClusterConfig): void {
+    if (this.#isWanted || !needsGuard(config)) return;
+    this.#want();
+    this.#ports.life.later(startMs, () => this.#start());
+  }
+
+  order(order: GuardOrder): void {
+    const guard = this.#guard;
+    this.#book.follow(order);
+    guard?.order(order);
+    this.#backup.order(order);
+    for (const {endMs} of order.terms) this.#wakeBackup(endMs + backupMs);
+    if (guard?.process.isPaused !== true) return;
+    this.#ports.life.later(silentMsMax, () => {
+      if (guard.process.isPaused) guard.kill();
+    });
+  }
+
+  step(progress: PlanProgress): void {
+    this.#book.step(progress);
+  }
+
+  /** Call this when the daemon has ended. */
+  close(): void {
+    this.#guard?.disconnect();
+  }
+
+  #want(): void {
+    const again = (): void => {
+      this.#book.again();
+      this.#ports.life.later(againMs, again);
+    };
+    this.#isWanted = true;
+    this.#ports.life.later(againMs, again);
+  }
+
+  #start(): void {
+    const guard = this.#ports.guards.start();
+    if (guard !== null) return this.#use(guard);
+    this.#ports.life.later(retryMs, () => this.#start());
+    if (!this.#hasFailed) this.#ports.report({kind: 'failed', detail: 'it has ended at once'});
+    this.#hasFailed = true;
+  }
+
+  #use(guard: SimGuard): void {
+    const {life} = this.#ports;
+    const found = guard.connect({
+      news: (news) => life.event(() => this.#hear(news)),
+      closed: () =>
+        life.event(() => {
+          this.#guard = null;
+          life.later(startMs, () => this.#start());
+        }),
+    });
+    this.#guard = guard;
+    this.#hasFailed = false;
+    for (const {service} of found) this.#book.inherit(service);
+    this.#book.repeat();
+    this.#ports.report({kind: 'holding', pid: guard.pid, resetFault: null, found});
+  }
+
+  #hear(news: GuardNews): void {
+    this.#ports.guards.takeNotes();
+    if (news.kind !== 'stopping') this.#backup.settle(news.service);
+    this.#ports.report({kind: 'news', news});
+  }
+
+  #describe(service: ServiceName, grips: Grips, isMeasured: boolean): void {
+    const known = this.#ports.service(service);
+    this.#guard?.describe(service, grips, known && {config: known.config, epoch: known.epoch});
+    this.#backup.grip(service, grips);
+    const loose = Object.keys(grips).filter((rid) => !grips[rid]!.isWhole);
+    if (isMeasured) this.#ports.report({kind: 'grips', service, loose});
+  }
+}
