@@ -21,6 +21,7 @@ const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
   'fs.handover': 'always',
   'fs.origin': 'always',
   'fs.subvolume': 'always',
+  'task': 'always',
   'task.rsync': 'always',
   'task.zfs': 'always',
   'task.btrfs': 'always',
@@ -46,8 +47,8 @@ export function reachOf({type, leftovers}: ResourceConfig): Reach {
  */
 export function leasedResources({resources}: ServiceConfig): readonly ResourceConfig[] {
   return resources.filter(
-    ({disabled, starts, standby, encap, tags}) =>
-      !disabled && starts && !standby && !encap && !tags.includes('noaction'),
+    ({disabled, standby, encap, tags}) =>
+      !disabled && !standby && !encap && !tags.includes('noaction'),
   );
 }
 

@@ -13,6 +13,8 @@ export function callsGrip(
   action?: 'start',
 ): Grip {
   const marks = [`HA_SERVICE=${service.name}`, `HA_RESOURCE=${rid}`, `HA_NODE=${host.node}`];
+  const run = host.environment?.['HA_RUN'];
+  if (run !== undefined) marks.push(`HA_RUN=${run}`);
   if (action !== undefined) marks.push(`HA_ACTION=${action}`);
   return {processes: [{marks, leader: null}], isWhole: true};
 }

@@ -66,6 +66,10 @@ export class TrackedDrivers {
    */
   #grip(order: Order): Grip {
     const groups = this.#groups.setsOf(order);
+    // A run may begin at any time.
+    if (order.resource.type === 'task') {
+      return {processes: [...groups, ...this.#outside(order)], isWhole: true};
+    }
     const isHeld = this.#isHeld(order) || this.#stoppedWhole.has(keyOf(order));
     const isWhole = isHeld && !this.#starting.has(keyOf(order));
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};

@@ -4,6 +4,7 @@ import {execFileSync, spawn} from 'node:child_process';
 import {existsSync, readFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {leasedResources} from '../../src/config/guard.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TaskResource} from '../../src/config/resources/task.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
@@ -216,6 +217,19 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect(await living()).toBe(1);
     expect((await act(one, 'stop')).kind).toBe('done');
     expect(await living()).toBe(0);
+  });
+
+  test('of a task is in the grip of the guard before a run begins', async () => {
+    const command = ['/bin/sh', '-c', `cd ${folder.path}; ${hide}`];
+    const own = {type: 'task', command, onError: null, neutral: true, starts: false};
+    const one = {...appResource(), ...own} as unknown as TaskResource;
+    const drivers = registry();
+    const grip = await drivers.driverFor(one).grip!(one, contextFor(one));
+    expect([leasedResources(serviceOf([one])), grip.isWhole]).toEqual([[one], true]);
+    await drivers.tasks.run(one, contextFor(one));
+    for (const set of grip.processes!) killAll(set);
+    await until('the task has ended', async () => (await living()) === 0);
+    expect((await act(one, 'stop')).kind).toBe('done');
   });
 
   test.skipIf(!existsSync(freezer))('fails to stop while a process survives SIGKILL', async () => {
