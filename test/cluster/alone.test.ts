@@ -1,0 +1,67 @@
+/** While the other node is off, a service outlives its daemon, and still never runs twice. */
+
+import {setTimeout as delay} from 'node:timers/promises';
+import {describe, expect} from 'vitest';
+import {waitFor} from './harness/wait-for.ts';
+import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
+import {pairTest, type Pair, type PairOptions} from './kit/pair.ts';
+
+/** More than two leases. A stop that must not happen can only be waited for. */
+const leasesMs = 11_000;
+const media: Readonly<Record<string, PairOptions>> = {
+  'a shared disk': {},
+  'etcd': {disk: 'none', sections: arbitratorSection('5s')},
+};
+
+async function alone(pair: Pair, {disk}: PairOptions): Promise<void> {
+  const members = disk === 'none' ? await EtcdMembers.start(pair.cluster) : null;
+  await pair.start();
+  await pair.untilRuns('node1', 'node2');
+  if (members !== null) await waitFor('node1 has its lease', () => members.hasLease('node1'));
+  await pair.must('node2', 'daemon', 'stop', '--yes');
+  await pair.daemon('node2').ended;
+  await waitFor('node1 has a lookout', async () => {
+    const {stdout} = await pair.node('node1').exec(['sh', '-c', 'cat /proc/[0-9]*/comm']);
+    return stdout.includes('ha-lookout');
+  });
+}
+
+function story(pair: Pair): readonly string[] {
+  const entries = pair.service.entries().filter(({what}) => what !== 'start' && what !== 'stop');
+  return entries.map(({node, what}) => `${node} ${what}`);
+}
+
+async function expectKept(pair: Pair): Promise<void> {
+  await delay(leasesMs);
+  expect(story(pair)).toEqual(['node1 started']);
+  await pair.node('node1').must([pair.service.script, 'status']);
+}
+
+describe.each(Object.entries(media))('a node that is alone with %s', (_, options) => {
+  pairTest('keeps the service without a daemon, until the other is back', options, async (pair) => {
+    await alone(pair, options);
+    pair.daemon('node1').signal('SIGKILL');
+    await expectKept(pair);
+    await pair.start('node2');
+    await pair.untilState('node2', 'STARTED');
+    expect(story(pair)).toEqual(['node1 started', 'node1 stopped', 'node2 started']);
+  });
+
+  pairTest('keeps it through a hang, a stall and a new daemon', options, async (pair) => {
+    await alone(pair, options);
+    pair.daemon('node1').signal('SIGSTOP');
+    await expectKept(pair);
+    pair.daemon('node1').signal('SIGCONT');
+    await pair.untilState('node1', 'STARTED');
+    await pair.node('node1').freeze();
+    await delay(leasesMs);
+    pair.node('node1').thaw();
+    await pair.untilState('node1', 'STARTED');
+    await delay(leasesMs / 2);
+    pair.daemon('node1').signal('SIGKILL');
+    await expectKept(pair);
+    await pair.start('node1');
+    await pair.untilState('node1', 'STARTED');
+    await expectKept(pair);
+  });
+});
