@@ -45,8 +45,8 @@ export async function withStage(
   try {
     const stage = new Stage(cluster, options);
     await options.prepare?.(cluster);
-    if (options.count > 1) {
-      // All of them are to be where the crash comes.
+    if (options.count > 1 && (options.serviceClass ?? 'address') === 'address') {
+      // All of them are to be where the crash comes. Other classes do not start on one node alone.
       await stage.start('node1');
       await stage.untilAllStarted('node1', 0);
       await stage.start('node2');
