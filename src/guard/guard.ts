@@ -169,6 +169,10 @@ export class Guard {
     if (this.#isAlone && lateMs > stalledMs) this.#awaitLook(nowMs, lateMs);
     let dueMs = Infinity;
     for (const [name, hold] of this.#holds) dueMs = Math.min(dueMs, this.#tend(name, hold, nowMs));
+    // A check takes longer than a kill, so none comes before the last kill.
+    for (const [name, hold] of this.#holds) {
+      if (hold.phase === 'ending') dueMs = Math.min(dueMs, this.#check(name, hold, nowMs));
+    }
     this.#dueMs = dueMs;
     return dueMs;
   }
@@ -206,8 +210,7 @@ export class Guard {
 
   #tend(service: ServiceName, hold: Hold, nowMs: number): number {
     const {scope, stopMs, endMs, isStopping} = hold.term;
-    if (hold.phase === 'over') return Infinity;
-    if (hold.phase === 'ending') return this.#check(service, hold, nowMs);
+    if (hold.phase === 'over' || hold.phase === 'ending') return Infinity;
     if (scope === 'addresses') {
       if (nowMs - endMs > stalledMs && hold.sparedMs === 0) hold.sparedMs = nowMs + graceMs;
       const dueMs = Math.max(endMs, hold.sparedMs);
@@ -236,7 +239,7 @@ export class Guard {
       const unheld = grip.isWhole ? null : 'only its own stop ends it';
       hold.checks.set(rid, () => rest() ?? address() ?? unheld);
     }
-    return this.#check(service, hold, nowMs);
+    return Infinity;
   }
 
   #check(service: ServiceName, hold: Hold, nowMs: number): number {
