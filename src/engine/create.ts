@@ -310,6 +310,7 @@ export function addService(
     ...nothingAdrift,
     ahead: facts.ahead ?? null,
     holder: facts.holder ?? null,
+    outlives: facts.outlives ?? null,
     held: new Set(facts.held),
     startPart: null,
     startForced: false,

@@ -23,7 +23,7 @@ import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {Rights} from './rights.ts';
 import type {Engine, MediumRuntime} from '../engine/state/state.ts';
 import {fencesOf, isSpent} from '../engine/state/fences.ts';
-import {unguardedOn} from '../engine/state/guard.ts';
+import {outlivesOn} from '../engine/state/guard.ts';
 import {pingReachable} from '../engine/state/ping.ts';
 import {judgedBurst} from '../kernel/limits.ts';
 import {isOutdated} from './endings.ts';
@@ -59,7 +59,7 @@ export class Reading {
    */
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
-    const unguarded = unguardedOn(peer, service);
+    const unguarded = outlivesOn(peer, this.#engine.byName.get(service)!);
     const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}`;
     this.#judged ??= new Map();
     const known = this.#judged.get(key);

@@ -207,7 +207,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   const begun = value['underWay'];
   const underWay = begun === 'start' || begun === 'stop' ? begun : null;
-  const nodes = {...readNode('ahead', value), ...readNode('holder', value)};
+  const nodes = {...readNode('ahead', value), ...readNode('holder', value), ...readOutlives(value)};
   const unlooked = value['unlooked'] === true ? {unlooked: true as const} : {};
   const later = {...readHeld(value['held']), ...nodes, ...unlooked, ...readTries(value['tries'])};
   return {...later, epoch, owner, frozen, freeze, failed, lastAction, bootId, peerLatch, underWay};
@@ -219,6 +219,12 @@ function readNode(
   {[key]: value}: Readonly<Record<string, unknown>>,
 ): Pick<ServiceFacts, 'ahead' | 'holder'> {
   return typeof value === 'string' ? {[key]: nodeName(value)} : {};
+}
+
+function readOutlives({
+  outlives,
+}: Readonly<Record<string, unknown>>): Pick<ServiceFacts, 'outlives'> {
+  return outlives === 'service' || outlives === 'frozen' ? {outlives} : {};
 }
 
 /** Reads how many starts have failed. Returns an empty object if no count was saved. */

@@ -71,5 +71,6 @@ export function noteHolder(
   // (`isCurrent`) only if it acknowledges a heartbeat of this daemon.
   if (!isHeld && (state === 'UNKNOWN' || !isCurrent)) return false;
   service.holder = isHeld ? node : null;
+  service.outlives = null;
   return true;
 }

@@ -7,7 +7,8 @@ import type {ServiceFacts} from './saved-state.ts';
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
   const ahead = service.ahead === null ? {} : {ahead: service.ahead};
-  const holder = service.holder === null ? {} : {holder: service.holder};
+  const outlives = service.outlives === null ? {} : {outlives: service.outlives};
+  const holder = service.holder === null ? {} : {holder: service.holder, ...outlives};
   const unlooked = service.look.question === 0 ? {} : {unlooked: true as const};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.

@@ -3,6 +3,8 @@
 import type {GuardNews} from '../../guard/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {PeerRuntime} from './peer.ts';
+import type {Outliving} from './saved-state.ts';
+import type {ServiceRuntime} from './service.ts';
 
 export interface GuardRuntime {
   /** `off`: no service needs a guard. `failed`: none can be started, and `detail` says why. */
@@ -71,10 +73,34 @@ export function createGuard(): GuardRuntime {
  * all that it runs. A peer that says nothing of a guard, such as release 0.2, is taken at its
  * lease.
  */
-export function unguardedOn(peer: PeerRuntime, name: ServiceName): 'service' | 'frozen' | null {
+export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
   if (peer.guard === null) return null;
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
   const state = peer.claims.get(name)?.state;
   const rests = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
   return peer.frozen && !rests ? 'frozen' : null;
+}
+
+/**
+ * Remembers what the holder says of the service, because a later daemon may find only an older slot
+ * of it, or nothing. So only a recent heartbeat takes it back. Returns true if it must be saved.
+ */
+export function noteOutlives(
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+  isRecent: boolean,
+): boolean {
+  if (service.holder !== peer.name) return false;
+  const why = unguardedOn(peer, service.config.name);
+  if (why === service.outlives || (why === null && !isRecent)) return false;
+  service.outlives = why;
+  return true;
+}
+
+/** Like `unguardedOn`, but also with what an earlier daemon has heard. */
+export function outlivesOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
+  return (
+    unguardedOn(peer, service.config.name) ??
+    (service.holder === peer.name ? service.outlives : null)
+  );
 }

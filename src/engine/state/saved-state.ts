@@ -58,6 +58,8 @@ export interface ServiceFacts {
    * there is none.
    */
   readonly holder?: NodeName;
+  /** Why the holder has said that the service may outlive its lease. Absent if it has not. */
+  readonly outlives?: Outliving;
   /**
    * When a freeze ends, this node asks its peers to probe the service again. True while an answer
    * is missing, so that a restarted daemon repeats the request. Absent otherwise.
@@ -160,3 +162,6 @@ export interface Confirmation {
   /** The boot id of this machine when it received the statement. */
   readonly bootId: string;
 }
+
+/** `service`: the guard of its node can not end it. `frozen`: its node is frozen. */
+export type Outliving = 'service' | 'frozen';

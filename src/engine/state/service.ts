@@ -10,7 +10,7 @@ import type {ResourceId, NodeName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState, Cause} from '../../kernel/words.ts';
 import type {LeftoverKind} from './ports.ts';
-import type {FreezeInfo, PeerLatch} from './saved-state.ts';
+import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 
 export interface ServiceRuntime {
   /** When the outage began, if the service should run but no node runs it. Otherwise null. */
@@ -92,6 +92,8 @@ export interface ServiceRuntime {
    * date from before this daemon started.
    */
   holder: NodeName | null;
+  /** Why the holder has said that the service may outlive its lease. */
+  outlives: Outliving | null;
   /**
    * Resources that an operator stopped while the service ran. They stay down until an operator
    * starts them.

@@ -21,6 +21,7 @@ import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {noteOutlives} from '../state/guard.ts';
 import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeState} from '../state/view.ts';
@@ -219,6 +220,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
     peer.leaving === leaving &&
     peer.configDigest === frame.configDigest;
   if (!same) markAllDirty(engine);
+  const isFreezeNews = peer.frozen !== flags.frozen;
   peer.frozen = flags.frozen;
   peer.drained = flags.drained;
   peer.unfit = flags.unfit;
@@ -233,6 +235,10 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
   if (peer.guard !== 'partial') peer.guarded.clear();
+  // The heartbeat may not have room for all services.
+  for (const service of isFreezeNews ? engine.services : []) {
+    if (noteOutlives(service, peer, isNow(word))) persistChanged(engine, service);
+  }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
   if (flags.leaving && !peer.left && isNow(word) && isLastWord(engine, peer)) {
@@ -267,11 +273,12 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     if (service.peerLatch !== null || isLatching(claim.state)) {
       noteLatch(engine, service, {...said, state: claim.state});
     }
-    const isMoved = noteHolder(service, {...said, state: claim.state});
+    const isNewHolder = noteHolder(service, {...said, state: claim.state});
     hearLooks(engine, service, {peer, claim, heard});
     hearReach(engine, service, {peer, word: claim.reach});
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
+    const isMoved = noteOutlives(service, peer, said.isCurrent) || isNewHolder;
     const known = peer.claims.get(service.config.name);
     if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
       if (isMoved) persistChanged(engine, service);

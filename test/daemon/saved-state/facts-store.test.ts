@@ -86,7 +86,14 @@ const facts: StoredFacts = {
 describe('the facts of a node', () => {
   test('read back as written, the end of a freeze on the clock of this life', async () => {
     const store = openStore(directory, facts);
-    const db: ServiceFacts = {...web, freeze: null, frozen: null, ahead: node2, holder: node2};
+    const db: ServiceFacts = {
+      ...web,
+      freeze: null,
+      frozen: null,
+      ahead: node2,
+      holder: node2,
+      outlives: 'frozen',
+    };
     store.setService(serviceName('db'), db);
     const fences = [{node: node2, lied: true, spent: false, saidOn: 'b5f0'}];
     store.setNode({...noNodeFacts, fences, drained: {...freeze, until: null}});
