@@ -162,6 +162,9 @@ export class Grants implements Observer {
     const {reason} = verdict.cause;
     // A node can not read the slot of an original whose clone it knows. P0 and P1 do not need that.
     const isConfused = proofRank(proof) < proofRank('P2') && this.#ledger.isCloneRemembered();
+    // The last slot of a fenced node may be read only long after it was written.
+    const isLastWord = reason === 'fenced' && !world.machine(other).powered;
+    if (isLastWord) return;
     if (heard && !isConfused && reason !== 'clean-leave' && reason !== 'operator-confirmed-dead') {
       this.#fail(
         'S2',
