@@ -4,6 +4,7 @@ import {clients} from './clients.ts';
 import type {Defect} from './defect.ts';
 import {endings} from './endings.ts';
 import {fencing} from './fencing.ts';
+import {guard} from './guard.ts';
 import {memory} from './memory.ts';
 import {rights} from './rights.ts';
 import {rollback} from './rollback.ts';
@@ -26,6 +27,7 @@ export const catalogue: readonly Defect[] = [
   ...clients,
   ...memory,
   ...rights,
+  ...guard,
   ...words,
   ...fencing,
   ...rollback,

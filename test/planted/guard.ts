@@ -1,0 +1,77 @@
+/** Slips in the guard, and in what the engine tells it and the other nodes. */
+
+import type {Defect} from './defect.ts';
+
+export const guard: readonly Defect[] = [
+  {
+    name: 'a presumed right moves the deadline',
+    file: 'ownership/deadline.ts',
+    find: 'const provenMs = proven.endsMs(service);',
+    replace: 'const provenMs = presumed.endsMs(service);',
+    by: {scenario: 'guard-crash-loop'},
+    fast: true,
+  },
+  {
+    name: 'the guard never resets',
+    file: 'guard/guard.ts',
+    find: 'this.#mayReset = mayReset;',
+    replace: 'this.#mayReset = false;',
+    by: {scenario: 'guard-resets'},
+  },
+  {
+    name: 'the guard lets go before the freeze is known',
+    file: 'engine/proof/guard.ts',
+    find: 'return wasHeld && !isKnown(engine, service, said);',
+    replace: 'return false;',
+    by: {scenario: 'guard-unheard-freeze'},
+  },
+  {
+    name: 'the guard holds on although the freeze is known',
+    file: 'engine/proof/guard.ts',
+    find: 'return wasHeld && !isKnown(engine, service, said);',
+    replace: 'return wasHeld;',
+    by: {scenario: 'guard-spares'},
+  },
+  {
+    name: 'the guard lets go of a frozen node beside release 0.2',
+    file: 'engine/proof/guard.ts',
+    find: 'peer.guard !== null || peer.incarnation === 0',
+    replace: 'true',
+    by: {scenario: 'guard-beside-0.2'},
+  },
+  {
+    name: 'a lease that nothing enforces passes for proof',
+    file: 'ownership/judge.ts',
+    find: 'if (unguarded === undefined || lease?.decision',
+    replace: 'if (unguarded !== null || lease?.decision',
+    by: {scenario: 'guard-no-reset'},
+  },
+  {
+    name: 'a new daemon forgets that the lease of a peer is not enforced',
+    file: 'engine/create.ts',
+    find: 'outlives: facts.outlives ?? null,',
+    replace: 'outlives: null,',
+    by: {scenario: 'guard-unguarded-remembered'},
+  },
+  {
+    name: 'a deadline that has lapsed is moved again',
+    file: 'guard/guard.ts',
+    find: "if (hasLapsed || hold.phase === 'ending'",
+    replace: "if (hold.phase === 'ending'",
+    by: {test: 'test/guard/guard.test.ts'},
+  },
+  {
+    name: 'a right that has passed makes the guard hold a stopped service again',
+    file: 'engine/proof/guard.ts',
+    find: '(term.endMs <= spentMs || term.stopMs <= nowMs)',
+    replace: 'term.endMs <= spentMs',
+    by: {scenario: 'guard-write-during-hang'},
+  },
+  {
+    name: 'the guard resets although nothing is left',
+    file: 'guard/guard.ts',
+    find: 'if (remains.length === 0) this.#ports.tell(',
+    replace: 'if (remains.length === 0 && !isService) this.#ports.tell(',
+    by: {scenario: 'guard-slow-stop'},
+  },
+];
