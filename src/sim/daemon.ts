@@ -240,6 +240,12 @@ export class Daemon implements ShellProcess {
       life: this,
       guards,
       service: (name) => this.engine.byName.get(name),
+      watch: () => {
+        const {node, peers, incarnation: life, nonce} = this.engine;
+        const gone = [...peers.values()].filter(({left}) => left);
+        const left = new Map(gone.map((peer) => [peer.name, peer.incarnation]));
+        return {node, config: this.engine.config, left, entry: {life, nonce}};
+      },
       report: (report) => {
         if (this.#firstReports === null) this.give({type: 'guard', report});
         else this.#firstReports.push(report);

@@ -110,6 +110,7 @@ export class SimNode {
     this.guards = new Guards({
       clock,
       machine: this.machine,
+      media: {disks: ports.disks, etcd: ports.etcd},
       dateMs: () => wallOffsetMs + clock.nowMs() + this.machine.dateOffMs,
       acted: (news) => ports.observer().onGuard(name, news, clock.nowMs()),
       reset: () => this.#reset(),

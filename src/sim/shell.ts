@@ -223,7 +223,10 @@ export class SimShell {
       isPowered: () => machine.powered && machine.bootId === bootId,
       chance: disk.chance,
       nowMs: () => machine.localMs(),
-      give: (input) => this.#process.give(input),
+      give: (input) => {
+        if (input.type === 'slot') this.#keeper?.read(input.disk, input.node, input.bytes);
+        this.#process.give(input);
+      },
       onHeard: (news) => this.#ports.onSlotHeard(disk.config.id, news),
     });
   }

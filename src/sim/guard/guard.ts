@@ -6,12 +6,14 @@ import {noteMs} from '../../kernel/ending.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Machine} from '../machine.ts';
 import {strike, ticker} from './last-steps.ts';
+import {beginLookout, type LookoutPorts, type Watch} from './lookout.ts';
 import type {SimProcess} from './process.ts';
 import {SimStopper, type StopOrder} from './stopper.ts';
 
 /** What a guard needs from its machine. */
 export interface GuardHost {
   readonly machine: Machine;
+  readonly media: Pick<LookoutPorts, 'disks' | 'etcd'>;
   spawn(): SimProcess;
   /** Called for all that a guard does. */
   acted(news: GuardNews): void;
@@ -23,6 +25,7 @@ export interface GuardHost {
 /** The daemon's end of the connection. */
 export interface Line {
   news(news: GuardNews): void;
+  kept(untilMs: number): void;
   closed(): void;
 }
 
@@ -34,6 +37,7 @@ export class SimGuard {
   readonly #wake: (byMs: number) => void;
   readonly #orders = new Map<ServiceName, StopOrder>();
   #stopper: SimStopper | null = null;
+  #lookout: SimProcess | null = null;
   #line: Line | null = null;
   #isResetting = false;
 
@@ -76,6 +80,7 @@ export class SimGuard {
   order(order: GuardOrder): void {
     this.process.event(() => {
       this.#guard.order(order);
+      if (this.#guard.keptMs > this.process.nowMs()) this.#line?.kept(this.#guard.keptMs);
       for (const {stopMs} of order.terms) this.#wake(stopMs);
     });
   }
@@ -87,10 +92,28 @@ export class SimGuard {
     });
   }
 
+  /** Replaces the lookout by one with this order, or by none. */
+  watch(watch: Watch | null): void {
+    const keep = (untilMs: number): void => {
+      if (untilMs <= this.process.nowMs()) return;
+      this.#hear(() => {
+        this.#guard.keep(untilMs);
+        if (!this.#guard.isDaemonAbsent(this.process.nowMs())) this.#line?.kept(untilMs);
+      });
+    };
+    this.process.event(() => {
+      this.#lookout?.kill();
+      if (watch === null) return;
+      this.#lookout = this.#host.spawn();
+      beginLookout(watch, {...this.#host.media, life: this.#lookout, keep});
+    });
+  }
+
   /** The stops that have begun still run to their end. */
   kill(): void {
     if (!this.process.isAlive) return;
     this.process.kill();
+    this.#lookout?.kill();
     this.#line?.closed();
   }
 

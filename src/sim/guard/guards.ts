@@ -13,7 +13,7 @@ import {SimProcess} from './process.ts';
 export const guardFaults = ['kill', 'pause', 'resume', 'broken', 'ok'] as const;
 export type GuardFault = (typeof guardFaults)[number];
 
-export interface GuardsPorts extends Pick<GuardHost, 'machine' | 'acted' | 'reset'> {
+export interface GuardsPorts extends Pick<GuardHost, 'machine' | 'media' | 'acted' | 'reset'> {
   readonly clock: VirtualClock;
   /** The date on the machine, in ms since 1970. */
   dateMs(): number;
@@ -21,6 +21,7 @@ export interface GuardsPorts extends Pick<GuardHost, 'machine' | 'acted' | 'rese
 
 export class Guards implements GuardHost {
   readonly machine: Machine;
+  readonly media: GuardHost['media'];
   readonly acted: GuardHost['acted'];
   readonly reset: GuardHost['reset'];
   readonly #ports: GuardsPorts;
@@ -33,6 +34,7 @@ export class Guards implements GuardHost {
   constructor(ports: GuardsPorts) {
     this.#ports = ports;
     this.machine = ports.machine;
+    this.media = ports.media;
     this.acted = ports.acted;
     this.reset = ports.reset;
   }

@@ -10,17 +10,19 @@ import type {PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import type {Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
 import {backupMs, noteMs} from '../../kernel/ending.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {DiskId, NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Life} from '../life.ts';
 import type {SimGuard} from './guard.ts';
 import type {Guards} from './guards.ts';
 import {gripOf, strike, ticker} from './last-steps.ts';
+import type {Watch} from './lookout.ts';
 import type {StopOrder} from './stopper.ts';
 
 export interface KeeperPorts {
   readonly life: Life;
   readonly guards: Guards;
   service(name: ServiceName): StopOrder | undefined;
+  watch(): Omit<Watch, 'slots'>;
   report(report: GuardReport): void;
 }
 
@@ -37,6 +39,9 @@ export class SimKeeper {
   readonly #backup: Guard;
   readonly #wakeBackup: (byMs: number) => void;
   #guard: SimGuard | null = null;
+  readonly #slots = new Map<string, Uint8Array>();
+  /** What the guard has for its lookout. Undefined if that is not known. */
+  #watch: Watch | null | undefined;
   #isWanted = false;
   #hasFailed = false;
 
@@ -87,6 +92,7 @@ export class SimKeeper {
     const guard = this.#guard;
     this.#book.follow(order);
     guard?.order(order);
+    this.#tellWatch(order);
     this.#backup.order(order);
     for (const {endMs} of order.terms) this.#wakeBackup(endMs + backupMs);
     if (guard?.process.isPaused !== true) return;
@@ -99,9 +105,21 @@ export class SimKeeper {
     this.#book.step(progress);
   }
 
+  /** Call this for each slot that the daemon reads. */
+  read(disk: DiskId, node: NodeName, bytes: Uint8Array): void {
+    this.#slots.set(`${disk} ${node}`, bytes);
+  }
+
   /** Call this when the daemon has ended. */
   close(): void {
     this.#guard?.disconnect();
+  }
+
+  #tellWatch({isAlone}: GuardOrder): void {
+    const watch = isAlone === true ? {...this.#ports.watch(), slots: new Map(this.#slots)} : null;
+    if (watch === this.#watch || (watch && this.#watch && isSame(watch, this.#watch))) return;
+    this.#watch = watch;
+    this.#guard?.watch(watch);
   }
 
   #want(): void {
@@ -125,6 +143,7 @@ export class SimKeeper {
     const {life} = this.#ports;
     const found = guard.connect({
       news: (news) => life.event(() => this.#hear(news)),
+      kept: (untilMs) => life.event(() => this.#backup.keep(untilMs)),
       closed: () =>
         life.event(() => {
           this.#guard = null;
@@ -133,6 +152,7 @@ export class SimKeeper {
     });
     this.#guard = guard;
     this.#hasFailed = false;
+    this.#watch = undefined;
     for (const {service} of found) this.#book.inherit(service);
     this.#book.repeat();
     this.#ports.report({kind: 'holding', pid: guard.pid, resetFault: null, found});
@@ -151,4 +171,15 @@ export class SimKeeper {
     const loose = Object.keys(grips).filter((rid) => !grips[rid]!.isWhole);
     if (isMeasured) this.#ports.report({kind: 'grips', service, loose});
   }
+}
+
+function isSame(one: Watch, other: Watch): boolean {
+  return (
+    one.config === other.config &&
+    String([...one.left]) === String([...other.left]) &&
+    [...one.slots].every(([key, bytes]) => {
+      const known = other.slots.get(key);
+      return bytes === known || bytes.every((byte, at) => byte === known?.[at]);
+    })
+  );
 }
