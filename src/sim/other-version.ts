@@ -4,6 +4,7 @@
  * fields are added.
  */
 
+import type {step as engineStep} from '../engine/index.ts';
 import type {Engine} from '../engine/state/state.ts';
 import {decodeFrame} from '../heartbeat/decode-frame.ts';
 import {encodeFrame} from '../heartbeat/encode-frame.ts';
@@ -16,7 +17,6 @@ import {
 } from '../heartbeat/layout.ts';
 import type {Authenticator, Frame} from '../heartbeat/types.ts';
 import {frameBytesMax} from '../kernel/limits.ts';
-import type {StepFunction} from './daemon-ports.ts';
 
 /** `unreadable`: a format that this version can not read, as after a skipped release. */
 export const versions = ['older', 'same', 'newer', 'unreadable'] as const;
@@ -61,7 +61,7 @@ export function asRead(
 }
 
 /** The engine of release 0.2 does not understand what the heartbeats say about a guard. */
-export function withoutGuard(step: StepFunction): StepFunction {
+export function withoutGuard(step: typeof engineStep): typeof engineStep {
   return (engine, input, nowMs) => {
     for (const peer of engine.peers.values()) Object.defineProperty(peer, 'guard', deaf);
     return step(engine, input, nowMs);

@@ -28,7 +28,7 @@ export const rights: readonly Defect[] = [
   {
     name: 'nobody fences itself',
     file: 'engine/proof/watchdog.ts',
-    find: 'if (nowMs >= endMs && isBusy(service.state)) return fence(engine, service, endMs);',
+    find: 'if (nowMs >= endMs && mayOverrun) return fence(engine, service, endMs);',
     replace: 'if (nowMs >= endMs && endMs === null) return fence(engine, service, endMs);',
     by: {scenario: 'watchdog-stop-hangs'},
   },

@@ -61,8 +61,9 @@ describe('a known finding', () => {
   });
 
   it('does not hide what is broken later', () => {
-    const frozen = `ha node1 freeze --node; ${isolate}; run 9s; repair-all; ha node1 unfreeze --node`;
-    const text = `cluster; service web; ${up}; ${frozen}; run 60s; pause node1; pause node2; run 30s`;
+    const text =
+      `cluster; service web; ${up}; ha node1 freeze --node; ${isolate}; run 9s; repair-all; ` +
+      'ha node1 unfreeze --node; run 60s';
     const hasty: StepFunction = (engine, input, nowMs) =>
       engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < 70_000);
     expect(play(text)).toEqual({known: ['frozen-node-stops'], broken: null});
@@ -77,7 +78,8 @@ describe('an excuse', () => {
     ['a dead daemon of release 0.2', `cluster old=1; service web; ${up}; kill-daemon node1`],
     [
       'a process that survives SIGKILL',
-      `cluster reset=no; service web unkillable=1; ${up}; script node1 web stop fail; kill-daemon node1`,
+      `cluster reset=no; service web unkillable=1; ${up}; ` +
+        'script node1 web stop fail; kill-daemon node1',
     ],
     ['a paused machine', `cluster; service web; ${up}; suspend node1`],
     [

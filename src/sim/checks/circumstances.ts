@@ -225,6 +225,9 @@ export class Circumstances implements Observer {
       world.daemon(other.node)?.paused === false &&
       nowMs - known.leasedMs < (mine.config.arbiter?.renewMs ?? 0);
     const {atMs: toldMs, turn: heardTurn} = ledger.heardMade(own.node, other.node);
+    // An absent daemon has left its services, and its guard, with the files before.
+    const absence = ledger.blind(other.node);
+    const isUnloaded = absence.untilMs === Infinity && absence.sinceMs <= theirs.sinceMs;
     return {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       heardTurn,
@@ -234,7 +237,7 @@ export class Circumstances implements Observer {
       contradicts: heardMs > known.confirmedMs || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
       hasUnheardFiles:
-        mine.config.digest !== theirs.config.digest &&
+        (mine.config.digest !== theirs.config.digest || isUnloaded) &&
         toldMs <= Math.max(mine.sinceMs, theirs.sinceMs),
       hasUnseenCopy: this.#hasCopy(own.node, other.node) && !known.isCopyEvident,
     };

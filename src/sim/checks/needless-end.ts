@@ -1,7 +1,7 @@
 /**
  * Checks that the guard does no needless harm.
  * - S17: it ends no service that may run. That is so if the node could renew its lease all along,
- *   apart from one short absence of its daemon, or if all others have heard of a freeze or `--keep`.
+ *   apart from one short absence of its daemon, or if all others know of a freeze or `--keep`.
  * - S18: it resets a node only if something of the service is left, or was not seen to end.
  */
 
@@ -92,7 +92,11 @@ export class NeedlessEnd implements Observer {
   #checkReset(node: NodeName, service: ServiceName, atMs: number): void {
     const resources = this.#ledger.world.machine(node).resourcesOf(service);
     const isGone = resources.every(
-      (one) => !one.active && !one.survivesKill && one.stoppedMs < atMs - learnMs,
+      (one) =>
+        !one.active &&
+        !one.survivesKill &&
+        one.stoppedMs < atMs - learnMs &&
+        one.unaskableUntilMs < one.stoppedMs,
     );
     if (!isGone) return;
     this.#report({rule: 'S18', node, service, text: 'the guard resets the node for nothing'});
