@@ -308,9 +308,7 @@ export function addService(
     leftover: null,
     side: null,
     ...nothingAdrift,
-    ahead: facts.ahead ?? null,
-    holder: facts.holder ?? null,
-    outlives: facts.outlives ?? null,
+    ...heardBefore(facts),
     held: new Set(facts.held),
     startPart: null,
     startForced: false,
@@ -404,4 +402,13 @@ function recordStart(engine: Engine): void {
       services: config.services.length,
     },
   });
+}
+
+/** What earlier daemons have heard about the service on other nodes. */
+function heardBefore(facts: ServiceFacts): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives'> {
+  return {
+    ahead: facts.ahead ?? null,
+    holder: facts.holder ?? null,
+    outlives: facts.outlives ?? null,
+  };
 }
