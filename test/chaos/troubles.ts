@@ -12,8 +12,8 @@ export interface Trouble {
   readonly name: string;
   readonly lastsMs: number;
   /**
-   * The node whose daemon or guard it befalls. A node has one such trouble at a time: nothing ends a
-   * service while both are gone.
+   * The node whose daemon or guard it befalls. A node has one such trouble at a time: nothing ends
+   * a service while both are gone.
    */
   readonly disables?: string;
   readonly begin: () => Promise<unknown>;
@@ -95,7 +95,7 @@ const standstill: Kind = ({hands, pair, node, lastsMs}) => ({
   end: async () => pair.node(node).thaw(),
 });
 
-/** A process that is paused does not run at all. One that is starved runs for a moment now and then. */
+/** A paused process does not run at all. A starved one runs for a moment now and then. */
 const slowed =
   (role: Role, how: 'paused' | 'starved'): Kind =>
   ({hands, chance, node, lastsMs}) => {

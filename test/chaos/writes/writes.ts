@@ -25,8 +25,8 @@ export const writtenResources = (shared: string): readonly string[] => [
 ];
 
 /**
- * Its processes end with a stop alone, as those of a database do. The server holds a lock, which the
- * kernel gives back only when the process has ended.
+ * Its processes end with a stop alone, as those of a database do. The server holds a lock, which
+ * the kernel gives back only when the process has ended.
  */
 function scriptText(shared: string): string {
   const server = fileURLToPath(new URL('./log-server.ts', import.meta.url));
