@@ -60,6 +60,10 @@ function expectNothingLeft({directory}: Played): void {
   expect(directory).not.toBe('');
   expect(existsSync(directory)).toBe(false);
   expect(left(directory)).toEqual([]);
+  // A guard names the folder only in the path of its socket.
+  if (process.platform === 'linux') {
+    expect(readFileSync('/proc/net/unix', 'utf8')).not.toContain(directory);
+  }
 }
 
 test('the demo plays its takeover and sees each step from outside', {timeout: demoMs}, async () => {

@@ -30,6 +30,8 @@ export interface VerbResult {
 export class DemoNode {
   readonly name: DemoNodeName;
   readonly paths: NodePaths;
+  /** The guard's process, as the daemon last named it. */
+  guardPid: number | null = null;
   readonly #program: readonly string[];
   #pid: number | null = null;
   #ended: {readonly how: string; readonly atMs: number} | null = null;
@@ -96,7 +98,10 @@ export class DemoNode {
    */
   async view(): Promise<DaemonView | null> {
     const end = await this.#ask({op: 'view'});
-    return end === null ? null : (end.data as DaemonView);
+    if (end === null) return null;
+    const view = end.data as DaemonView;
+    this.guardPid = view.guard?.pid ?? null;
+    return view;
   }
 
   /** Journal records of the service since the last call, oldest first. */

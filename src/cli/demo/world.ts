@@ -123,9 +123,9 @@ export class World {
     throw new Error(`"${command}" failed on ${name} with exit code ${exit}: ${text}`);
   }
 
-  /** Kills the daemon, its children and the service, as a power failure would. */
+  /** Kills the daemon, its children, its guard and the service, as a power failure would. */
   async killNode(name: DemoNodeName): Promise<void> {
-    this.#nodes[name].kill();
+    await this.#killDaemon(name);
     const webPid = await readPid(this.#nodes[name].paths.webPid);
     if (webPid !== null) kill(webPid);
   }
@@ -140,7 +140,7 @@ export class World {
   async close(): Promise<void> {
     this.#closed = true;
     this.#http.close();
-    for (const name of demoNodes) this.#nodes[name].kill();
+    await Promise.all(demoNodes.map((name) => this.#killDaemon(name)));
     const deadlineMs = performance.now() + endMs;
     // Keep killing the demo's processes until two scans in a row find none. One scan is not enough,
     // because a script that is still running may start another server.
@@ -152,6 +152,13 @@ export class World {
     }
     // Retry the removal, because a process that was being killed may have created one more file.
     await rm(this.#paths.directory, {recursive: true, force: true, maxRetries: 5});
+  }
+
+  /** The guard outlives its daemon, and its command line does not name our folder. */
+  async #killDaemon(name: DemoNodeName): Promise<void> {
+    const node = this.#nodes[name];
+    node.kill();
+    for (const {pid} of await processesNaming('ha-guard')) if (pid === node.guardPid) kill(pid);
   }
 
   async #ask(name: DemoNodeName): Promise<(table: readonly ProcessLine[]) => NodeSight> {
