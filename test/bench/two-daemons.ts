@@ -6,6 +6,7 @@ import {chmodSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync} from
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
+import {endGuards} from '../end-guards.ts';
 import {freePorts} from '../free-port.ts';
 
 export const ha = fileURLToPath(new URL('../../bin/ha', import.meta.url));
@@ -35,6 +36,7 @@ export async function startTwoDaemons(options: TwoDaemonsOptions = {}): Promise<
   const children: ChildProcess[] = [];
   const close = (): void => {
     for (const child of children) child.kill('SIGKILL');
+    for (const name of names) endGuards(join(directory, name, 'run'));
     rmSync(directory, {recursive: true, force: true, maxRetries: 5});
   };
   try {

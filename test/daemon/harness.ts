@@ -17,6 +17,7 @@ import {controlSocketPath} from '../../src/control/paths.ts';
 import type {Request} from '../../src/control/types.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
+import {endGuards} from '../end-guards.ts';
 import {eventually} from '../eventually.ts';
 import {freePorts} from '../free-port.ts';
 
@@ -123,6 +124,7 @@ export class Site {
 
   async remove(): Promise<void> {
     for (const daemon of this.daemons) await daemon.kill();
+    for (const {place} of this.daemons) endGuards(place.run);
     // Scripts outlive a daemon that was killed, and may write for a moment yet.
     rmSync(this.path, {recursive: true, force: true, maxRetries: 10, retryDelay: 100});
   }
