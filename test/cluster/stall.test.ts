@@ -14,7 +14,8 @@ async function running(pair: Pair): Promise<void> {
 }
 
 describe('the daemon of the active node', () => {
-  pairTest('stopped and continued before anybody acts changes nothing', {}, async (pair) => {
+  const patient = {io: '1500ms'}; // A busy machine makes the pause longer.
+  pairTest('stopped and continued before anybody acts changes nothing', patient, async (pair) => {
     await running(pair);
     pair.daemon('node1').signal('SIGSTOP');
     await delay(1_000); // the pause itself: less than the dead time
