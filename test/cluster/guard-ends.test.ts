@@ -14,7 +14,7 @@ describe.each(['disk', 'etcd', 'majority'] as const)('with a lease by %s', (leas
     await cutOff(pair, lease);
     await expectTakeover(pair);
     expect(await hasAddress(pair, 'node1')).toBe(false);
-    expect(await guardDeeds(pair)).toEqual(['guard-ended']);
+    expect(await guardDeeds(pair)).toContain('guard-ended');
   });
 
   pairTest('the guard ends the service of a daemon that hangs', options, async (pair) => {

@@ -1,0 +1,87 @@
+/** What the tests of the guard share: a pair for each kind of lease, and looks at the guard. */
+
+import {expect} from 'vitest';
+import type {HoldView} from '../../../src/engine/state/view.ts';
+import {waitFor} from '../harness/wait-for.ts';
+import {arbitratorSection, EtcdMembers} from './etcd.ts';
+import type {Pair, PairOptions} from './pair.ts';
+import {askView} from './status.ts';
+
+export const leases = {
+  disk: {disk: 'faulty'},
+  etcd: {disk: 'none', sections: arbitratorSection('5s')},
+  majority: {
+    nodes: ['node1', 'node2', 'node3'],
+    links: 1,
+    disk: 'none',
+    settings: ['no_quorum = stop'],
+  },
+} as const satisfies Readonly<Record<string, PairOptions>>;
+
+export type Lease = keyof typeof leases;
+
+const address = '10.50.0.100';
+export const addressResource = ['[ip#2]', `ipname = ${address}`, 'ipdev = eth0', 'netmask = 24'];
+
+export async function hasAddress(pair: Pair, name: string): Promise<boolean> {
+  return (await pair.node(name).must(['ip', '-o', 'address'])).includes(` ${address}/`);
+}
+
+/** How the guard of node1 holds the service, or null if it does not. */
+export async function holdOf(pair: Pair): Promise<HoldView | null> {
+  const {services} = await askView(pair.node('node1'));
+  return services[0]?.instances.find(({node}) => node === 'node1')?.local?.hold ?? null;
+}
+
+/**
+ * Starts the daemons, and waits until node1 runs the service and its guard can end all of it but
+ * the resources `loose`.
+ */
+export async function runGuarded(
+  pair: Pair,
+  {lease = 'disk', loose = []}: {readonly lease?: Lease; readonly loose?: readonly string[]} = {},
+): Promise<void> {
+  const etcd = lease === 'etcd' ? await EtcdMembers.start(pair.cluster) : null;
+  const names = pair.cluster.nodes.map(({name}) => name);
+  await pair.start();
+  await pair.untilRuns('node1', ...names.slice(1));
+  for (const name of etcd === null ? [] : names) {
+    await waitFor(`${name} has its lease`, () => etcd?.hasLease(name));
+  }
+  await expect.poll(async () => (await holdOf(pair))?.loose).toEqual(loose);
+}
+
+/** node1 keeps its daemon, and loses every way to renew its lease. */
+export async function cutOff(pair: Pair, lease: Lease = 'disk'): Promise<void> {
+  if (lease === 'disk') pair.cluster.disk.fail('node1');
+  await pair.cluster.network.isolate('node1');
+}
+
+/** node2 starts the service, and finds that it has ended on node1. */
+export async function expectTakeover(pair: Pair): Promise<void> {
+  await pair.untilState('node2', 'STARTED');
+  expect(pair.conflicts()).toEqual([]);
+  expect(pair.starts()).toEqual(['node1', 'node2']);
+}
+
+/** The reasons of the records about the guard in the journal of node1. */
+export async function guardDeeds(pair: Pair): Promise<readonly string[]> {
+  return (await pair.journal('node1'))
+    .filter(({kind, cause}) => kind === 'daemon' && cause.reason.startsWith('guard-'))
+    .map(({cause}) => cause.reason);
+}
+
+export async function killDaemon(pair: Pair): Promise<void> {
+  pair.daemon('node1').signal('SIGKILL');
+  await pair.daemon('node1').ended;
+}
+
+/** The pids of the guards of node1, as the host numbers them. */
+export const guardsOf = (pair: Pair): readonly number[] => pair.node('node1').pidsOf('ha-guard');
+
+/** A guard without a daemon ends when it holds no deadline, and leaves no stopper and no socket. */
+export async function untilGuardEnds(pair: Pair): Promise<void> {
+  const node = pair.node('node1');
+  await expect.poll(() => [...guardsOf(pair), ...node.pidsOf('ha-stopper')]).toEqual([]);
+  expect(await node.must(['find', '/run/ha', '-name', 'guard.*'])).toBe('');
+}
