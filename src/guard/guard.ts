@@ -2,7 +2,7 @@
  * The guard holds a deadline for each leased service, and ends the service if the daemon does not
  * move that deadline (docs/safety.md). For one service:
  * 1. At `stopMs` it runs the ordinary stop, unless the daemon is doing that.
- * 2. At `endMs` it removes the addresses and kills the processes.
+ * 2. At `endMs` it kills the processes and removes the addresses.
  * 3. If anything is left `checkMs` later, it resets the node.
  *
  * While all other nodes are off, a lookout moves the deadlines too, so they need no daemon.
@@ -60,6 +60,7 @@ export class Guard {
   #isAlone = false;
   #keptMs = -Infinity;
   #dueMs = Infinity;
+  #resettableMs = Infinity;
   #stallCount = 0;
 
   constructor(ports: GuardPorts) {
@@ -75,6 +76,11 @@ export class Guard {
   /** True if no deadline is pending. */
   get isIdle(): boolean {
     return [...this.#holds.values()].every(({phase}) => phase === 'over');
+  }
+
+  /** The first deadline that may lead to a reset, as of the tick that runs. Infinity if none. */
+  get resettableMs(): number {
+    return this.#resettableMs;
   }
 
   /** The last time that was given to `keep`. */
@@ -167,6 +173,11 @@ export class Guard {
   tick(nowMs: number): number {
     const lateMs = nowMs - this.#dueMs;
     if (this.#isAlone && lateMs > stalledMs) this.#awaitLook(nowMs, lateMs);
+    this.#resettableMs = Infinity;
+    for (const {term, phase} of this.#mayReset ? this.#holds.values() : []) {
+      if (term.scope !== 'service' || phase === 'over') continue;
+      this.#resettableMs = Math.min(this.#resettableMs, term.endMs);
+    }
     let dueMs = Infinity;
     for (const [name, hold] of this.#holds) dueMs = Math.min(dueMs, this.#tend(name, hold, nowMs));
     // A check takes longer than a kill, so none comes before the last kill.
@@ -229,15 +240,16 @@ export class Guard {
   #strike(service: ServiceName, hold: Hold, nowMs: number): number {
     hold.phase = 'ending';
     hold.struckMs = nowMs;
-    const grips = [...(this.#grips.get(service) ?? [])];
-    for (const [rid, {addresses = []}] of grips) {
-      hold.checks.set(rid, this.#ports.strike({addresses, isWhole: true}));
-    }
-    for (const [rid, grip] of hold.term.scope === 'service' ? grips : []) {
-      const address = hold.checks.get(rid)!;
-      const rest = this.#ports.strike({...grip, addresses: []});
-      const unheld = grip.isWhole ? null : 'only its own stop ends it';
-      hold.checks.set(rid, () => rest() ?? address() ?? unheld);
+    for (const [rid, grip] of this.#grips.get(service) ?? []) {
+      const isAll = hold.term.scope === 'service';
+      const rest = isAll ? this.#ports.strike({...grip, addresses: []}) : () => null;
+      const unheld = isAll && !grip.isWhole ? 'only its own stop ends it' : null;
+      // The addresses go after the last kill, because a network driver that hangs can block that.
+      let address: (() => string | null) | undefined;
+      hold.checks.set(rid, () => {
+        address ??= this.#ports.strike({addresses: grip.addresses ?? [], isWhole: true});
+        return rest() ?? address() ?? unheld;
+      });
     }
     return Infinity;
   }

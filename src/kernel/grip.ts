@@ -4,7 +4,6 @@
  */
 
 export interface Grip {
-  /** Removed first, so that no client reaches a program that is being killed. */
   readonly addresses?: readonly HeldAddress[];
   /**
    * Orders to another manager, such as systemd. Each has an absolute path or a name in our fixed

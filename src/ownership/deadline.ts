@@ -44,7 +44,10 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
     return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
   });
   if (!isThere || engine.config.takeover === 'manual' || config.orchestrate !== 'ha') return null;
-  return engine.nowMs + addressHoldMs(engine.config);
+  // The others count the silence from our last heartbeat. One that is due is sent in this turn.
+  const {nowMs, nextBeatMs} = engine;
+  const beatMs = nextBeatMs > nowMs ? nextBeatMs - engine.config.timing.beatMs : nowMs;
+  return beatMs + addressHoldMs(engine.config);
 }
 
 /**

@@ -76,13 +76,13 @@ describe('the guard', () => {
     expect(done).toEqual(['4000 stopping', '8000 kill', '8000 ended']);
   });
 
-  it('removes the addresses and then kills, if the stop fails', () => {
+  it('kills and then removes the addresses, if the stop fails', () => {
     const {guard, done, order, runTo} = rig();
     order({});
     runTo(5_000);
     guard.stopEnded(web, false);
     runTo(20_000);
-    expect(done).toEqual(['4000 stopping', '8000 remove', '8000 kill', '8000 ended']);
+    expect(done).toEqual(['4000 stopping', '8000 kill', '8000 remove', '8000 ended']);
   });
 
   it('leaves the stop to a daemon that does it, until that daemon falls silent', () => {
@@ -147,7 +147,7 @@ describe('the guard', () => {
     order({});
     world.nowMs = 30_000;
     order({});
-    expect(done).toEqual(['30000 remove', '30000 kill', '30000 ended']);
+    expect(done).toEqual(['30000 kill', '30000 remove', '30000 ended']);
   });
 
   it('ends nothing after its own pause if the daemon has renewed in time', () => {
@@ -209,7 +209,7 @@ describe('the guard of a node that is alone', () => {
     // A daemon that wakes still has its old times.
     order({stopMs: 4_000, endMs: 8_000});
     runTo(80_000);
-    expect(done).toEqual(['64000 stopping', '68000 remove', '68000 kill', '68000 ended']);
+    expect(done).toEqual(['64000 stopping', '68000 kill', '68000 kill', '68000 ended']);
   });
 
   it('moves neither a deadline whose stop has begun, nor that of an address', () => {
@@ -220,14 +220,14 @@ describe('the guard of a node that is alone', () => {
       guard.keep(13_000);
       tick();
       runTo(9_000);
-      expect(done).toContain('8000 remove');
+      expect(done).toContain('8000 kill');
     }
   });
 
   it.each([
     {wokeMs: 30_000, keptMs: 38_000, first: '34000 stopping'},
-    {wokeMs: 30_000, keptMs: null, first: '31000 remove'},
-    {wokeMs: 7_500, keptMs: null, first: '8000 remove'},
+    {wokeMs: 30_000, keptMs: null, first: '31000 kill'},
+    {wokeMs: 7_500, keptMs: null, first: '8000 kill'},
   ])('waits for one look after a stall: $first', ({wokeMs, keptMs, first}) => {
     const {guard, world, done, order, runTo, tick} = rig();
     order({}, {isAlone});
@@ -245,6 +245,6 @@ describe('the guard of a node that is alone', () => {
     const {world, done, order, tick} = rig();
     order({}, {isAlone});
     for (world.nowMs = 10_000; world.nowMs < 90_000; world.nowMs += 10_000) tick();
-    expect(done[0]).toBe('40000 remove');
+    expect(done[0]).toBe('40000 kill');
   });
 });

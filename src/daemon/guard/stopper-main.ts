@@ -3,6 +3,7 @@
  * neither the configuration files nor the state directory: either may be why the daemon is absent.
  */
 
+import {hurryDaemon} from '../../drivers/host/urgency.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {buildPlan} from '../../failover/plan.ts';
@@ -36,6 +37,8 @@ function hear(message: ToStopper): void {
   runner.run(plan.value, config);
 }
 
+// The stop commands do not inherit the priority with which this process has loaded.
+await hurryDaemon(async () => undefined);
 process.title = 'ha-stopper';
 process.umask(0o022);
 // If the guard is replaced or killed, the stops that have begun still run to their end.

@@ -12,7 +12,7 @@ const firstNamespace = 'pid:[4026531836]';
 /** The bit of CAP_SYS_BOOT (linux/capability.h). */
 const bootCapability = 22n;
 /** RB_AUTOBOOT of reboot(2). */
-const autoboot = 0x01234567;
+export const autoboot = 0x01234567;
 /** A command is killed after this time, and a reset that has not happened by then has failed. */
 const commandMsMax = 3_000;
 

@@ -31,6 +31,7 @@ export class Lookout {
       script: new URL(this.#url),
       flags,
       argument: '',
+      isUrgent: true,
       onText: readLines((message) => this.#keep((message as FromLookout).keptMs)),
       onEnd: () => (this.#timer = setTimeout(() => this.watch(order), pauseMs)),
     });

@@ -5,8 +5,10 @@
 
 import {unlinkSync} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
+import {openDeadMan} from '../../drivers/host/dead-man.ts';
 import {prepareRemoval} from '../../drivers/host/remove-address.ts';
 import {hardenGuard} from '../../drivers/host/urgency.ts';
+import {checkMs, noteMs} from '../../kernel/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {drive, note, reset, strike} from './last-steps.ts';
@@ -28,9 +30,12 @@ let daemon: Socket | null = null;
 let pendingCount = 0;
 
 const guard: Guard = new Guard({
-  stop: (service) => stopper.stop(service),
+  stop: (service) => inTime(() => stopper.stop(service)),
   release: (service) => stopper.release(service),
-  strike,
+  strike(grip) {
+    const check = inTime(() => strike(grip));
+    return () => inTime(check);
+  },
   reset: (news) => stayFor(reset(setup.state, news).then(tell), pendingMsMax),
   tell,
 });
@@ -45,6 +50,11 @@ const lookout = new Lookout(setup.lookout, (keptMs) => {
   if (!guard.isDaemonAbsent(machineMs())) say({keptMs});
   wake();
 });
+
+/** A call into a kernel that hangs must not put off the reset that is due after a deadline. */
+function inTime<Value>(call: () => Value): Value {
+  return deadMan(Math.max(0, guard.resettableMs - machineMs()) + checkMs + noteMs, call);
+}
 
 function say(message: FromGuard): void {
   if (daemon !== null && daemon.writableLength < unreadBytesMax) daemon.write(lineOf(message));
@@ -107,6 +117,7 @@ function endIfIdle(): void {
 }
 
 await prepareRemoval();
+const deadMan = await openDeadMan();
 await hardenGuard();
 process.title = 'ha-guard';
 // Whatever goes wrong with one service, and whoever says "terminate": the deadlines must hold.

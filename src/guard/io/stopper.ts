@@ -60,6 +60,7 @@ export class Stopper {
     return startServant({
       script: new URL(this.#program.url),
       flags: ['--disable-sigusr1'],
+      isUrgent: true,
       argument: this.#program.argument,
       onText: readLines((message) => this.#hear(message as FromStopper)),
       onEnd: () => this.#fail(),

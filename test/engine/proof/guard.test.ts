@@ -139,6 +139,13 @@ describe('a frozen node', () => {
 });
 
 describe('a service of class address', () => {
+  it('loses its addresses before the dead time after the last heartbeat is over', () => {
+    const [one] = pair(clusterConfig({serviceClass: 'address'}));
+    one.runUntil(3_900);
+    one.give({type: 'guard', report: holding()[0]!});
+    expect(termOf(one)!.endMs).toBeLessThan(3_000 + 5_000);
+  });
+
   it('has its addresses held only while another node is there', () => {
     const [one] = pair(clusterConfig({serviceClass: 'address'}));
     expect(termOf(one)?.scope).toBe('addresses');
