@@ -12,7 +12,7 @@ import type {Violation} from './checks/index.ts';
 import {guarded} from './explore.ts';
 import {formatAction} from './actions.ts';
 import type {TimedAction} from './schedule.ts';
-import {defaultShape} from './shape.ts';
+import {defaultService, defaultShape, type ServiceShape} from './shape.ts';
 import {Tally, type Tallied} from './tally.ts';
 import {Transcript} from './transcript.ts';
 import {World} from './world.ts';
@@ -47,6 +47,8 @@ export interface Standing {
   readonly owners: ReadonlyMap<ServiceName, NodeName>;
   /** These commands are given once every service is on its node. */
   readonly orders: readonly StandingOrder[];
+  /** The services whose resources the guard was found unable to end. */
+  readonly unguarded?: readonly ServiceName[];
 }
 
 /**
@@ -94,7 +96,7 @@ export function rehearse(options: {
   };
   let checks: ReturnType<typeof createChecks> | null = null;
   const world: World = new World({
-    shape: {...defaultShape, nodes: config.nodes.length},
+    shape: {...defaultShape, nodes: config.nodes.length, services: looseShapes(config, standing)},
     config,
     seed: 0,
     noise: false,
@@ -123,6 +125,16 @@ export function rehearse(options: {
         : [],
     broken: thrown === null ? violations : [...violations, thrown],
   };
+}
+
+function looseShapes({services}: ClusterConfig, {unguarded = []}: Standing): ServiceShape[] {
+  return services
+    .filter(({name}) => unguarded.includes(name))
+    .map(({name, resources}) => ({
+      ...defaultService,
+      name,
+      loose: resources.map((_, at) => at + 1),
+    }));
 }
 
 function activeOn(world: World, service: ServiceName): readonly NodeName[] {

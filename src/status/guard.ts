@@ -1,7 +1,13 @@
 /** Describes the guard of a node, and how it holds a service. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {GuardView, InstanceView, NodeView, ServiceView} from '../engine/state/view.ts';
+import type {
+  GuardView,
+  HoldView,
+  InstanceView,
+  NodeView,
+  ServiceView,
+} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import {plural} from '../kernel/plural.ts';
 import {reasons} from '../kernel/reasons.ts';
@@ -10,10 +16,14 @@ import {formatWait, isPresent} from './model.ts';
 /** The state of this node's guard and its last action. Null if no service needs a guard. */
 export function guardText({guard, services}: DaemonView): string | null {
   if (guard === undefined) return null;
-  const {state, detail, replacedCount, noReset, last} = guard;
   const held = services.filter(({instances}) => instances.some(({local}) => local?.hold));
+  return stateText(guard, held.length);
+}
+
+export function stateText(guard: GuardView, heldCount: number): string {
+  const {state, detail, replacedCount, noReset, last} = guard;
   return [
-    state === 'failed' ? `absent: ${detail}` : `holding ${plural(held.length, 'service')}`,
+    state === 'failed' ? `absent: ${detail}` : `holding ${plural(heldCount, 'service')}`,
     ...(replacedCount === 0 ? [] : [`replaced ${plural(replacedCount, 'time')}`]),
     ...(noReset === null ? [] : [`does not reset the node, because ${noReset}`]),
     ...(last === null ? [] : [`${last.service}, ${lastText(last)}`]),
@@ -36,11 +46,7 @@ export function holdSentences({guard}: DaemonView, service: ServiceView): readon
   ];
 }
 
-interface Held extends Pick<GuardView, 'noReset'> {
-  readonly state: string;
-  readonly leftMs: number;
-  readonly loose: readonly string[];
-}
+type Held = Pick<GuardView, 'state' | 'noReset'> & HoldView;
 
 export function holdText({state, noReset, leftMs, loose}: Held, serviceClass: string): string {
   if (state === 'failed') return 'No guard runs, so nothing ends the service if the daemon fails.';

@@ -110,6 +110,24 @@ test('a service that could not be stopped has no forecast, and forbids a drill',
   expect(refused.stderr).toContain('refused: web is STOP_FAILED on node2.');
 });
 
+test.each([
+  ['whole', 'node2 -> node1'],
+  ['partial', 'node2 -> nowhere'],
+] as const)(
+  'a drill knows of a %s guard whether a lease moves the service',
+  async (guard, fate) => {
+    const operator = new Place();
+    await operator.ha(['init', '--nodes', 'node1,node2']);
+    writeFileSync(join(operator.env['HA_CONF']!, 'cluster.conf'), withDisk);
+    writeFileSync(join(operator.env['HA_CONF']!, 'web.conf'), webService);
+    const there = other('STARTED', guard === 'partial' ? {unguarded: true} : {});
+    const services = [service('web', {instances: [own('STOPPED'), there]})];
+    await serve(operator, healthy({services, nodes: [node(), peerNode({guard})]}));
+    const {stderr} = await operator.ha(['drill', '--power-off', 'node2', '--dry-run']);
+    expect(stderr).toContain(`web: ${fate},`);
+  },
+);
+
 test('a drill says that a killed daemon may start too late', async () => {
   const operator = new Place();
   await operator.ha(['init', '--nodes', 'node1,node2']);

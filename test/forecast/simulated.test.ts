@@ -11,6 +11,7 @@ import type {ClusterConfig} from '../../src/config/types.ts';
 import {forecastService} from '../../src/forecast/play.ts';
 import type {FaultForecast} from '../../src/forecast/types.ts';
 import {Chance} from '../../src/kernel/chance.ts';
+import {lastStepsMs} from '../../src/kernel/ending.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import type {Action} from '../../src/sim/actions.ts';
 import {configOf, defaultService, defaultShape} from '../../src/sim/shape.ts';
@@ -37,7 +38,7 @@ const actionsOf: Readonly<Record<string, readonly Action[]>> = {
 interface Played {
   /** From the fault to the first start script on node2; null: none. */
   readonly startMs: number | null;
-  /** From the fault to the first stop script on node1; null: none. */
+  /** From the fault to the first stop on node1, by its daemon or its guard; null: none. */
   readonly stopMs: number | null;
   /** node1 was reset, and may have come back before anybody took over. */
   readonly wasReset: boolean;
@@ -64,6 +65,11 @@ function play(shape: ClusterShape, fault: string, seed: number): Played {
           if (atMs < seen.faultMs) return;
           if (node === node2 && action === 'start') seen.startMs ??= atMs - seen.faultMs;
           if (node !== node2 && action === 'stop') seen.stopMs ??= atMs - seen.faultMs;
+        },
+        onGuard: (node, {kind}, atMs) => {
+          // With a very short reserve the deadline comes before the stop has been loaded.
+          const isStop = kind === 'stopping' || kind === 'ended';
+          if (node !== node2 && isStop) seen.stopMs ??= atMs - seen.faultMs;
         },
         onDaemon: (_, event, atMs) => {
           if (event === 'power-on' && atMs > seen.faultMs) wasReset = true;
@@ -136,8 +142,11 @@ const tracked: readonly Cluster[] = (['default', 'fast'] as const).map((profile)
 /** What the run did that the forecast does not allow; null: nothing. */
 function complaint({start, outcome, moments}: FaultForecast, played: Played): string | null {
   const {startMs, stopMs, wasReset} = played;
-  const stop = moments.find(({node, text}) => node === node1 && text.startsWith('stops '));
-  if (stop !== undefined) {
+  const stop = moments.find(
+    ({node, text}) => node === node1 && /^(?:its guard )?stops /.test(text),
+  );
+  const isResetFirst = wasReset && stopMs === null && stop?.text.startsWith('its guard') === true;
+  if (stop !== undefined && !isResetFirst) {
     const isWithin = stopMs !== null && stopMs >= stop.fromMs && stopMs <= stop.untilMs! + 1_000;
     if (!isWithin) return `stop at ${stopMs}, not in ${stop.fromMs} to ${stop.untilMs}`;
   }
@@ -184,5 +193,33 @@ describe('the forecast of a fault holds in simulated clusters', () => {
       if (loose !== null) wrong.push(`${forecast.fault}: ${loose}`);
     }
     expect(wrong).toEqual([]);
+  });
+});
+
+describe('the forecast of the deadline holds if the stop hangs', () => {
+  const media = [{disks: 1}, {disks: 0, etcd: true as const}, {disks: 1, etcd: true as const}];
+  const cases = media.flatMap((one) =>
+    ['daemon-crash', 'isolation'].map((fault) => ({one, fault})),
+  );
+  it.each(cases)('$fault with $one', ({one, fault}) => {
+    const shape = {...defaultShape, ...one, services: [{...defaultService, stopLimitMs: 60_000}]};
+    const config = configOf(shape);
+    const {name} = config.services[0]!;
+    const {faults} = forecastService(config, config.services[0]!, new Set());
+    const {moments} = faults.find((forecast) => forecast.fault === fault)!;
+    const {fromMs, untilMs} = moments.findLast(({node}) => node === node1)!;
+    for (let seed = 1; seed <= seedsMax; seed += 1) {
+      const world = new World({shape, seed, noise: true, observers: () => []});
+      for (const node of world.nodes) world.apply({verb: 'boot', node});
+      const faultMs = settledMs + new Chance(seed).between(0, 10_000);
+      world.runUntil(faultMs);
+      world.apply({verb: 'script', node: node1, service: name, action: 'stop', mode: 'hang'});
+      for (const action of actionsOf[fault]!) world.apply(action);
+      const isActiveAt = (ms: number): boolean => {
+        world.runUntil(faultMs + ms);
+        return world.machine(nodeName(node1)).isActive(name);
+      };
+      expect([isActiveAt(fromMs - 1), isActiveAt(untilMs! + lastStepsMs)]).toEqual([true, false]);
+    }
   });
 });

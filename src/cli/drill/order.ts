@@ -20,8 +20,9 @@ export interface DrillPlan {
   readonly forMs: number;
 }
 
-/** The longest time that systemd needs to restart a daemon, in ms. */
-const restartMs = 5_000;
+/** The usual and the longest time that systemd needs to restart a daemon, in ms. */
+const restartMs = 1_000;
+const restartMsMax = 5_000;
 
 /** Plans a drill with exactly one fault. Returns an error message for bad input. */
 export function planDrill(
@@ -42,7 +43,7 @@ export function planDrill(
   }
   if (option === 'kill') {
     const orders = [{fault: option, medium: null, forMs: 0, node: id as NodeName}];
-    return ok({fault: {...fault, forMs: restartMs}, orders, dark: null, forMs: restartMs});
+    return ok({fault: {...fault, forMs: restartMs}, orders, dark: null, forMs: restartMsMax});
   }
   if (option !== 'cut' && option !== 'deafen' && option !== 'disk-fail' && option !== 'pause') {
     return err(

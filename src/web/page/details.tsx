@@ -3,7 +3,7 @@
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {reasons} from '../../kernel/reasons.ts';
-import {holdText} from '../../status/guard.ts';
+import {holdText, stateText} from '../../status/guard.ts';
 import type {Moment} from '../../status/history/moments.ts';
 import {ask, errorOf} from './ask.ts';
 import {State} from './marks.tsx';
@@ -81,11 +81,14 @@ export function NodeText({
   const owned = Object.entries(status.services).filter(([, {owner}]) => owner === name);
   const named = owned.slice(0, namesMax).map(([service]) => service);
   const rest = owned.length > namesMax ? ` and ${owned.length - namesMax} more` : '';
+  const guard = name === status.node ? status.guard : null;
+  const held = Object.values(status.services).filter(({instances}) => instances[name]?.hold);
   return (
     <section>
       <State word={state} />
       {since !== null && <p>Since {new Date(since).toLocaleString()}</p>}
       <p>{named.length === 0 ? 'Runs no service.' : `Runs ${named.join(', ')}${rest}.`}</p>
+      {guard && <p>Guard: {stateText(guard, held.length)}.</p>}
       {Object.entries(addresses).map(([link, address]) => (
         <p key={link}>
           {link}: {address}

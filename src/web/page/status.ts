@@ -1,5 +1,7 @@
 /** The part of `/v1/status` that the page uses. docs/status.md describes the keys. */
 
+import type {GuardView, HoldView} from '../../engine/state/view.ts';
+
 export interface Status {
   readonly cluster: string;
   readonly node: string;
@@ -7,7 +9,7 @@ export interface Status {
   readonly level: string;
   readonly summary: string;
   readonly joining: boolean;
-  readonly guard?: {readonly state: string; readonly noReset: string | null} | null;
+  readonly guard?: GuardView | null;
   readonly nodes: Readonly<Record<string, NodeStatus>>;
   readonly links: readonly LinkStatus[];
   readonly services: Readonly<Record<string, ServiceStatus>>;
@@ -51,7 +53,7 @@ export interface ServiceStatus {
 }
 
 export interface InstanceStatus {
-  readonly hold?: {readonly leftMs: number; readonly loose: readonly string[]} | null;
+  readonly hold?: HoldView | null;
   readonly state: string;
   readonly since?: string | null;
   readonly reason?: string;

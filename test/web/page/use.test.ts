@@ -4,7 +4,7 @@ import type {Browser, Page} from 'playwright-core';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {json} from '../../../src/web/answers.ts';
 import type {Order} from '../../../src/web/orders.ts';
-import {frozen, healthy, service} from '../../status/views.ts';
+import {frozen, healthy, holding, local, other, own, service} from '../../status/views.ts';
 import {findChromium, pageTest, PageStage, startChromium} from './browser.ts';
 import {afterCrash, crashJournal, scenes} from './scenes.ts';
 
@@ -131,6 +131,25 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     expect(await freeze.textContent()).toContain(', until ');
     stage.view = {...frozen(null), at: '2026-11-20T22:11:21.120Z'};
     await dialog.getByText('Frozen by root@pts/1: kernel update of node2', {exact: true}).waitFor();
+    await page.close();
+  });
+
+  test('the dialogs show the guard and its deadline', pageTest, async () => {
+    const held = own('STARTED', {local: local({hold: {leftMs: 6_500, loose: ['fs#7']}})});
+    const services = [service('web', {instances: [held, other('STOPPED')]})];
+    const stage = await PageStage.open(browser, healthy({guard: holding, services}));
+    const page = await stage.visit();
+    await pressOn(page, 'web');
+    await page
+      .getByRole('dialog')
+      .getByText(/6\.5 s.*fs#7/)
+      .waitFor();
+    await page.keyboard.press('Escape');
+    await page
+      .getByRole('button', {name: /^node1/})
+      .first()
+      .click();
+    await page.getByRole('dialog').getByText('holding 1').waitFor();
     await page.close();
   });
 
