@@ -13,6 +13,9 @@ import {plural} from '../kernel/plural.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {formatWait, isPresent} from './model.ts';
 
+// For the page, which may not import the engine.
+export type {GuardView, HoldView};
+
 /** The state of this node's guard and its last action. Null if no service needs a guard. */
 export function guardText({guard, services}: DaemonView): string | null {
   if (guard === undefined) return null;

@@ -26,8 +26,8 @@ test('the picture of a takeover shows what ha prints', async () => {
   const screen = async (): Promise<string> => {
     const {stdout} = await desk.ha(['status'], {terminal: true});
     // What is out of the ordinary has pages of its own; the picture needs its first paragraph.
-    const [head = '', services = '', links = '', first = ''] = stdout.split('\n\n');
-    return [head, services, links, first].join('\n\n');
+    const [head = '', services = '', links = '', guard = '', first = ''] = stdout.split('\n\n');
+    return [head, services, links, guard, first].join('\n\n');
   };
   const waiting = await screen();
   stage.run(5_000);

@@ -1,6 +1,6 @@
 /** The part of `/v1/status` that the page uses. docs/status.md describes the keys. */
 
-import type {GuardView, HoldView} from '../../engine/state/view.ts';
+import type {GuardView, HoldView} from '../../status/guard.ts';
 
 export interface Status {
   readonly cluster: string;

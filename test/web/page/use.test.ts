@@ -37,12 +37,12 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
       const page = await stage.visit();
       stage.isDead = true;
       await page.getByText(/^This status is .* old\.$/).waitFor();
-      const other = page.getByRole('link', {name: 'node2 (192.168.100.12)'});
-      expect(await other.getAttribute('href')).toBe(
+      const link = page.getByRole('link', {name: 'node2 (192.168.100.12)'});
+      expect(await link.getAttribute('href')).toBe(
         stage.url.replace('127.0.0.1', '192.168.100.12'),
       );
       stage.isDead = false;
-      await other.waitFor({state: 'detached'});
+      await link.waitFor({state: 'detached'});
       await page.close();
     },
   );
