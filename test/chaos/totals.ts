@@ -11,7 +11,7 @@ const reasonIs =
 /** What is counted in the journals. One that was full has missed some. */
 const counted: Readonly<Record<string, (record: JournalRecord) => boolean>> = {
   'takeovers': ({kind, data}) =>
-    kind === 'verdict' && data['decision'] === 'take' && /^P[23]$/.test(String(data['proof'])),
+    kind === 'verdict' && data['decision'] === 'take' && /^P[2-4]$/.test(String(data['proof'])),
   'stops begun by the guard': reasonIs('guard-stopping'),
   'stops completed by the guard': reasonIs('guard-stopped'),
   'kills at the deadline': reasonIs('guard-ended'),
