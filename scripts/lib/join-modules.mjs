@@ -61,7 +61,7 @@ async function joinInto(file, plugin) {
 
 export async function joinModules(dist) {
   await joinInto(join(dist, 'cli/main.js'), keepOthers(dist));
-  for (const program of ['daemon/boot.js', 'guard/io/main.js']) {
+  for (const program of ['daemon/boot.js', 'guard/io/main.js', 'daemon/guard/stopper-main.js']) {
     const file = join(dist, program);
     await joinInto(file, keepPlaces(dirname(file)));
   }

@@ -209,7 +209,7 @@ describe('the guard of a node that is alone', () => {
     // A daemon that wakes still has its old times.
     order({stopMs: 4_000, endMs: 8_000});
     runTo(80_000);
-    expect(done).toEqual(['64000 stopping', '68000 kill', '68000 kill', '68000 ended']);
+    expect(done).toEqual(['64000 stopping', '68000 kill', '68000 remove', '68000 ended']);
   });
 
   it('moves neither a deadline whose stop has begun, nor that of an address', () => {
@@ -220,7 +220,7 @@ describe('the guard of a node that is alone', () => {
       guard.keep(13_000);
       tick();
       runTo(9_000);
-      expect(done).toContain('8000 kill');
+      expect(done).toContain('8000 remove');
     }
   });
 
