@@ -15,7 +15,8 @@ export async function askProcesses(
   {view, stale}: SeenView,
   {name, owner}: ServiceView,
 ): Promise<ServiceProcesses | null> {
-  if (stale !== null) return null;
+  // `ha report` shows every service, and must not ask the daemon once for each.
+  if (stale !== null || invocation.world.heard !== undefined) return null;
   const state = view.nodes.find((one) => one.name === owner)?.state;
   const isThere = owner !== view.node && (state === 'alive' || state === 'degraded');
   const node = nodeFlag(invocation) ?? (isThere ? owner : null);
