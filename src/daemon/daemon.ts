@@ -288,6 +288,7 @@ export class Daemon {
       arbiter: this.#arbiter,
       selfFence: (method) => this.#fence(method),
       service: (name) => this.#services.known.get(name),
+      adopt: (effect) => this.#services.adopt(effect),
       give: (input) => this.#loop.give(input),
       drain: () => this.#loop.drain(this.#release),
       exit: (code) => void this.#shutdown.end(code),

@@ -31,7 +31,7 @@ import {createContainerAddressDriver} from './ip/container-address.ts';
 import {createIpDriver} from './ip/ip.ts';
 import {createOcfDriver} from './ocf.ts';
 import {createRcDriver} from './rc.ts';
-import {ResourceGroups} from './resource-groups.ts';
+import {ResourceGroups, type Subject} from './resource-groups.ts';
 import {createScriptDriver} from './script.ts';
 import {createScsiReservationDriver} from './scsi-reservation.ts';
 import {createIscsiShareDriver} from './share/iscsi.ts';
@@ -88,6 +88,8 @@ export interface DriverRegistry {
     context: DriverContext,
   ) => Promise<boolean>;
   readonly processesOf: (service: ServiceConfig) => Promise<ServiceProcesses>;
+  /** Gives the processes of a resource to the one that has adopted it. */
+  readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** The connections to storage arrays. They are closed when the daemon ends. */
   readonly arrays: ArrayPool;
   /** Runs the configured commands before and after the start or stop of a whole service. */
@@ -109,9 +111,11 @@ const createCopiers = (host: DriverHost) => ({
 export function createRegistry(host: DriverHost): DriverRegistry {
   const groups = ResourceGroups.of(host);
   const own = groups === null ? host : {...host, groups};
-  const registry = registryOf(own, groups === null ? null : new TrackedDrivers(host, groups));
+  const tracked = groups === null ? null : new TrackedDrivers(host, groups);
+  const registry = registryOf(own, tracked);
   return {
     ...registry,
+    pass: async (from, to) => tracked?.pass(from, to),
     processesOf: (service) => serviceProcesses(own, registry.driverFor, service),
   };
 }
@@ -119,7 +123,7 @@ export function createRegistry(host: DriverHost): DriverRegistry {
 function registryOf(
   host: DriverHost,
   tracked: TrackedDrivers | null,
-): Omit<DriverRegistry, 'processesOf'> {
+): Omit<DriverRegistry, 'processesOf' | 'pass'> {
   const task = createTaskDriver(host);
   const arrays = createArrayPool({find: host.findArray ?? (() => null)});
   const groups = createHp3parDriver({pool: arrays});

@@ -100,6 +100,14 @@ export class ResourceGroups {
     return this.#hadGroup.get(keyOf(subject)) ?? this.pidsOf(subject).length > 0;
   }
 
+  /** Moves the processes of a start to the groups of another resource. */
+  async move(from: Subject, to: Subject): Promise<void> {
+    for (const role of ['main', 'trigger'] as const) {
+      const [source, target] = [this.#pathOf(from, role), this.#pathOf(to, role)];
+      if (source !== null && target !== null) await this.#cgroups.move(source, target);
+    }
+  }
+
   /** Removes the empty groups of a resource that has stopped. */
   async release(subject: Subject): Promise<void> {
     this.#hadGroup.delete(keyOf(subject));

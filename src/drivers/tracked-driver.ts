@@ -3,15 +3,20 @@
  * gives the guard a grip on the resource's processes.
  */
 
+import {setTimeout as sleep} from 'node:timers/promises';
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
 import type {Grip, ProcessSet} from '../kernel/grip.ts';
 import type {DriverHost} from './call.ts';
 import {endProcesses, processesText} from './end-processes.ts';
+import {BootFolder} from './host/boot-folder.ts';
 import {findProcesses} from './host/find-processes.ts';
 import {timed} from './outcome.ts';
-import {isTracked, keyOf, marksOf, type ResourceGroups} from './resource-groups.ts';
+import {ProcessTrees} from './process-trees.ts';
+import {isTracked, keyOf, marksOf, type ResourceGroups, type Subject} from './resource-groups.ts';
 import {answer} from './verdict.ts';
+
+const countMsMax = 50;
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -21,6 +26,9 @@ interface Order {
 export class TrackedDrivers {
   readonly #host: DriverHost;
   readonly #groups: ResourceGroups;
+  readonly #trees: ProcessTrees;
+  /** The resources that were started, and not yet seen up. */
+  readonly #uncounted = new Set<string>();
   readonly #starting = new Set<string>();
   /** The resources whose group had processes when their stop began, and were not up since. */
   readonly #stoppedWhole = new Set<string>();
@@ -30,29 +38,39 @@ export class TrackedDrivers {
   constructor(host: DriverHost, groups: ResourceGroups) {
     this.#host = host;
     this.#groups = groups;
+    this.#trees = new ProcessTrees(new BootFolder(host.environment?.['HA_STATE'], 'trees'));
+  }
+
+  /** Gives the processes of a resource to the one that has adopted it, as after a rename. */
+  async pass(from: Subject, to: Subject): Promise<void> {
+    await this.#trees.pass(keyOf(from), keyOf(to));
+    await this.#groups.move(from, to);
   }
 
   track(driver: Driver, config: ResourceConfig): Driver {
     const isLeftAlone = config.leftovers === 'keep' || config.tags.includes('noaction');
     if (!isTracked(config) || isLeftAlone) return driver;
     return {
-      grip: async (resource, context) => this.#grip({resource, context}),
+      grip: (resource, context) => this.#grip({resource, context}),
       ...driver,
       clear: (resource, context, graceMs) => this.#clear({resource, context}, graceMs),
       start: async (resource, context) => {
         const key = keyOf({resource, context});
         this.#starting.add(key);
+        this.#uncounted.add(key);
         this.#stoppedWhole.delete(key);
         return driver.start(resource, context).finally(() => this.#starting.delete(key));
       },
       stop: async (resource, context) => {
         const order = {resource, context};
-        if (this.#isHeld(order)) this.#stoppedWhole.add(keyOf(order));
+        // The stop must not wait for the state directory, in which the count may have to be read.
+        const isHeld = Promise.race([this.#isHeld(order), sleep(countMsMax, false, {ref: false})]);
+        if (await isHeld) this.#stoppedWhole.add(keyOf(order));
         return driver.stop(resource, context);
       },
       probe: async (resource, context) => {
         const seen = await driver.probe(resource, context);
-        if (seen.state === 'up') this.#stoppedWhole.delete(keyOf({resource, context}));
+        if (seen.state === 'up') this.#seenUp({resource, context});
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
       },
@@ -64,22 +82,33 @@ export class TrackedDrivers {
    * start runs, its own process says nothing about that. A group that the stop has emptied does not
    * either.
    */
-  #grip(order: Order): Grip {
+  async #grip(order: Order): Promise<Grip> {
     const groups = this.#groups.setsOf(order);
     // A run may begin at any time.
     if (order.resource.type === 'task') {
       return {processes: [...groups, ...this.#outside(order)], isWhole: true};
     }
-    const isHeld = this.#isHeld(order) || this.#stoppedWhole.has(keyOf(order));
+    const isHeld = (await this.#isHeld(order)) || this.#stoppedWhole.has(keyOf(order));
     const isWhole = isHeld && !this.#starting.has(keyOf(order));
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
   }
 
-  #isHeld(order: Order): boolean {
+  #seenUp(order: Order): void {
+    const key = keyOf(order);
+    this.#stoppedWhole.delete(key);
+    if (this.#starting.has(key) || !this.#uncounted.delete(key)) return;
+    void this.#trees.note(key, this.#pidsOf(order));
+  }
+
+  #isHeld(order: Order): Promise<boolean> {
+    return this.#trees.hasAll(keyOf(order), () => this.#pidsOf(order));
+  }
+
+  #pidsOf(order: Order): readonly number[] {
     try {
-      return this.#groups.pidsOf(order).length > 0;
+      return this.#groups.pidsOf(order);
     } catch {
-      return false; // The group can not be read, which must not prevent the stop command.
+      return []; // The group can not be read, which must not prevent the stop command.
     }
   }
 

@@ -71,5 +71,10 @@ export type GuardReport =
   | {readonly kind: 'failed'; readonly detail: string}
   /** The resources of a running service that the guard could not end. */
   | {readonly kind: 'grips'; readonly service: ServiceName; readonly loose: readonly string[]}
-  /** `date` is set if it happened while no daemon listened. */
-  | {readonly kind: 'news'; readonly news: GuardNews; readonly date?: string};
+  /** `date` is set if it happened before this daemon, `ageMs` if while this daemon hung. */
+  | {
+      readonly kind: 'news';
+      readonly news: GuardNews;
+      readonly date?: string;
+      readonly ageMs?: number;
+    };

@@ -117,6 +117,7 @@ export class SimShell {
       case 'guard':
         this.#keeper?.order(effect.order);
         return;
+      case 'adopt':
       case 'learn-address':
       case 'notice':
       case 'progress':
@@ -198,6 +199,7 @@ export class SimShell {
       case 'probe':
       case 'look-for-obstacle':
       case 'drain':
+      case 'adopt':
       case 'learn-address':
       case 'notice':
       case 'progress':

@@ -14,7 +14,7 @@ import {createRegistry} from '../../src/drivers/registry.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
 import type {Grip} from '../../src/kernel/grip.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {naming} from '../naming.ts';
 import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
 import type {Folder} from './scripts.ts';
@@ -207,6 +207,27 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     await until('the daemon runs', async () => (await living()) === 1);
     expect((await driver.clear!(one, contextFor(one), 0)).kind).toBe('done');
     expect(await living()).toBe(1);
+  });
+
+  test('is not whole once it has fewer trees of processes than its start left', async () => {
+    const one = await app(`${plain}; ${plain}`);
+    await act(one, 'start');
+    expect((await gripOf(one))?.isWhole).toBe(true);
+    process.kill((await pids())[0]!, 'SIGKILL');
+    await until('the grip is not whole', async () => (await gripOf(one))?.isWhole === false);
+    expect(await living()).toBe(1);
+    await act(one, 'stop');
+  });
+
+  test('goes to the service that adopts it, whose stop then empties it', async () => {
+    const one = await app(hide);
+    await act(one, 'start');
+    const context = contextFor(one);
+    const heir = {...one, rid: resourceId('app#2')};
+    await registry().pass({resource: one, context}, {resource: heir, context});
+    expect([members(await gripOf(one)), members(await gripOf(heir))]).toEqual([[], await pids()]);
+    await act(heir, 'stop');
+    expect(await living()).toBe(0);
   });
 
   test('of a task is emptied when the service stops', async () => {

@@ -139,10 +139,10 @@ export class GuardKeeper {
   }
 
   readonly #listener = {
-    news: (news: GuardNews): void => {
+    news: (news: GuardNews, atMs: number): void => {
       dropNotes(this.#ports.setup.state);
       if (news.kind !== 'stopping') this.#backup.settle(news.service);
-      this.#hear(news);
+      this.#hear(news, machineMs() - atMs);
     },
     kept: (untilMs: number): void => {
       this.#backup.keep(untilMs - this.#offsetMs);
@@ -156,8 +156,8 @@ export class GuardKeeper {
     },
   };
 
-  #hear(news: GuardNews): void {
-    this.#ports.report({kind: 'news', news});
+  #hear(news: GuardNews, ageMs = 0): void {
+    this.#ports.report({kind: 'news', news, ...(ageMs > lookMs && {ageMs})});
   }
 
   #want(): void {

@@ -10,7 +10,7 @@ import type {FoundHold, GuardNews} from '../../guard/types.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 
 export interface LineListener {
-  news(news: GuardNews): void;
+  news(news: GuardNews, atMs: number): void;
   kept(untilMs: number): void;
   answered(line: GuardLine): void;
   closed(line: GuardLine): void;
@@ -140,7 +140,7 @@ export class GuardLine {
     if ('hello' in message) {
       this.hello = message.hello;
       this.#greeted.resolve();
-    } else if ('news' in message) listener.news(message.news);
+    } else if ('news' in message) listener.news(message.news, message.atMs);
     else if ('keptMs' in message) listener.kept(message.keptMs);
     else {
       this.unanswered -= 1;

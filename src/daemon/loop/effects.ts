@@ -53,6 +53,7 @@ export interface EffectPorts {
    * service, even after the service was removed from the configuration files.
    */
   service(name: ServiceName): ServiceConfig | undefined;
+  adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   give(input: Input): void;
   drain(): void;
   exit(code: number): void;
@@ -84,6 +85,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
   switch (effect.type) {
     case 'send':
       ports.media.send(effect.link, effect.bytes);
+      return;
+    case 'adopt':
+      ports.adopt(effect);
       return;
     case 'learn-address':
       ports.media.learn(effect.link, effect.node, effect.address);
@@ -182,6 +186,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'send':
     case 'write-slot':
       return; // The heartbeat is dropped. The next one has the current state of this node.
+    case 'adopt':
     case 'learn-address':
     case 'abort-plan':
     case 'arm-watchdog':
@@ -253,6 +258,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       return;
     case 'send':
     case 'write-slot':
+    case 'adopt':
     case 'learn-address':
     case 'feed-watchdog':
     case 'guard':

@@ -8,7 +8,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverHost} from '../../drivers/call.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
-import type {Input} from '../../engine/index.ts';
+import type {Effect, Input} from '../../engine/index.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
@@ -43,6 +43,7 @@ export interface LocalServices {
   readonly known: ReadonlyMap<ServiceName, ServiceConfig>;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
+  adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   /**
    * Probes the first resource of a start plan early, while the decision to start is still being
    * written to disk. The probe and the write overlap, which makes the start faster.
@@ -107,6 +108,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     },
     labels: () =>
       (labels ??= resourceLabels(config(), (one) => registry.driverFor(one).label(one))),
+    adopt: (effect) => apart('adopting processes', () => passOn(effect, {registry, known})),
     lookAhead(plan) {
       const service = known.get(plan.service);
       if (service === undefined) return;
@@ -118,4 +120,15 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },
   };
+}
+
+async function passOn(
+  {from, to}: Parameters<LocalServices['adopt']>[0],
+  {registry, known}: Pick<LocalServices, 'registry' | 'known'>,
+): Promise<void> {
+  const subjectOf = ({service, rid}: typeof from) => ({
+    resource: {rid},
+    context: {service: known.get(service)!, log: () => undefined},
+  });
+  await registry.pass(subjectOf(from), subjectOf(to));
 }

@@ -54,6 +54,23 @@ export class Cgroups {
     }
   }
 
+  /** Moves all processes, also those that are forked meanwhile. Rejects if some stay. */
+  async move(source: string, target: string): Promise<void> {
+    const roundsMax = 20;
+    if (pidsInGroup(source).length === 0) return;
+    await this.within(target, async (fault) => {
+      if (fault !== null) throw new Error(fault);
+      for (let round = 0; round < roundsMax; round += 1) {
+        // A write fails if the process has ended, and then the next round does not list it.
+        for (const pid of pidsInGroup(source).filter((one) => one > 0)) {
+          await writeFile(`${target}/cgroup.procs`, `${pid}`).catch(() => undefined);
+        }
+      }
+    });
+    if (pidsInGroup(source).length > 0) throw new Error(`processes stay in ${source}`);
+    await this.prune(source);
+  }
+
   /** Removes the group, that of its service and that of the node, as far as they are empty. */
   prune(group: string): Promise<void> {
     if (this.#users.has(group)) return Promise.resolve();

@@ -16,7 +16,7 @@ import {announceService, hasHeard, isDown} from '../state/claims.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
+import {dateOf, markDirty, type Engine} from '../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
@@ -241,7 +241,7 @@ export function guardKeepRisk(engine: Engine): string | null {
 
 export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
-  if (report.kind === 'news') return onNews(engine, report.news, report.date);
+  if (report.kind === 'news') return onNews(engine, report);
   if (report.kind === 'grips') {
     if (!guard.deadlines.has(report.service)) return;
     guard.loose.set(report.service, report.loose);
@@ -266,15 +266,17 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   tell(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
-function onNews(engine: Engine, news: GuardNews, date: string | undefined): void {
+function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
+  const {news, date, ageMs = 0} = report;
   const {guard} = engine;
   const {service: name, kind} = news;
   const service = engine.byName.get(name) ?? null;
   // The daemon takes the last steps too if the guard is late, so the same news can come twice.
   if (date === undefined && guard.spent.has(name)) return;
-  const when = date === undefined ? '' : ` (at ${date}, while no daemon answered)`;
+  const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
+  const isNow = date === undefined && ageMs === 0;
+  const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}, while no daemon answered)`;
   const why = cause(`guard-${kind}`, `${newsText(news)}${when}`);
-  const atMs = date === undefined ? engine.nowMs : Date.parse(date) - engine.wallOffsetMs;
   guard.last = {news, atMs};
   tell(engine, service, 'alarm', why);
   const endMs = guard.deadlines.get(name);

@@ -31,6 +31,13 @@ export function yieldAdopted(engine: Engine, before = engine.config): void {
     );
     const names = new Set(heirs.flatMap((heir) => heir?.config.name ?? []));
     if (names.size === 0) continue;
+    for (const [at, resource] of config.resources.entries()) {
+      const heir = heirs[at]?.config;
+      const rid = heir?.resources.find((one) => isSameThing(one, resource))?.rid;
+      if (heir === undefined || rid === undefined) continue;
+      const from = {service: config.name, rid: resource.rid};
+      engine.out.push({type: 'adopt', from, to: {service: heir.name, rid}});
+    }
     const resources = config.resources.filter((_resource, at) => heirs[at] === undefined);
     const gone = config.resources.filter((one) => !resources.includes(one)).map(({rid}) => rid);
     service.config = {...config, resources};

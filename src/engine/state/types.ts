@@ -277,6 +277,12 @@ export type Effect =
        */
       readonly isElsewhere: boolean;
     }
+  /** A resource of a removed service now belongs to another service, and so do its processes. */
+  | {
+      readonly type: 'adopt';
+      readonly from: {readonly service: ServiceName; readonly rid: ResourceId};
+      readonly to: {readonly service: ServiceName; readonly rid: ResourceId};
+    }
   | {readonly type: 'run-plan'; readonly plan: ActionPlan}
   /** Cancels the running action of the service. A cancelled start of the service is undone. */
   | {readonly type: 'abort-plan'; readonly plan: PlanId; readonly service: ServiceName}

@@ -61,7 +61,7 @@ function say(message: FromGuard): void {
 }
 
 function tell(news: GuardNews): void {
-  say({news});
+  say({news, atMs: machineMs()});
   if (guard.isDaemonAbsent(machineMs())) stayFor(note(setup.state, news), pendingMsMax);
 }
 

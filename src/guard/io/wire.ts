@@ -29,7 +29,7 @@ export type FromGuard =
    * The first line. It keeps this form in every version, so that any daemon can replace a guard.
    */
   | {readonly hello: {readonly version: string; readonly found: readonly FoundHold[]}}
-  | {readonly news: GuardNews}
+  | {readonly news: GuardNews; readonly atMs: number}
   | FromLookout
   /** The answer to an order. */
   | {readonly alive: true};

@@ -65,6 +65,7 @@ beforeEach(() => {
       feed: (untilMs) => void done.push(`feed ${untilMs}`),
       release: () => void done.push('release'),
     },
+    adopt: () => undefined,
     guard: {order: () => undefined},
     fencer: {
       begin: (target, attempt) => void done.push(`fence ${target} ${attempt}`),

@@ -185,6 +185,13 @@ describe('news of the guard', () => {
     expect(one.state()).toBe('STOPPING');
   });
 
+  it('keeps its own time if the daemon hung meanwhile', () => {
+    const [one] = pair();
+    const news = {service: web, kind: 'stopped', remains: [], lateMs: 0} as const;
+    one.give({type: 'guard', report: {kind: 'news', news, ageMs: 2_500}});
+    expect(view(one.engine, one.nowMs).guard?.last?.ageMs).toBe(2_500);
+  });
+
   it('spends the deadline, so that the next guard does not act on it again', () => {
     const [one] = pair();
     hear(one, 'ended');

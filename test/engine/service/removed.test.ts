@@ -109,6 +109,9 @@ describe('a service that is removed while it runs', () => {
     one.reload(service('shop', [a, {...b, stopMs: 1}]));
     one.see('shop', 'ab');
     expect(one.states()).toBe('shop STARTED');
+    expect(one.desk.effects.filter(({type}) => type === 'adopt')).toMatchObject(
+      [a, b].map(({rid}) => ({from: {service: 'web', rid}, to: {service: 'shop', rid}})),
+    );
     expect(one.plans()).toEqual([]);
   });
 
