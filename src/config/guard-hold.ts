@@ -14,8 +14,10 @@ import type {ClusterConfig, ServiceConfig} from './types.ts';
  * - `measured`: as `ends` while the daemon knows processes of each resource, else `unguarded`.
  * - `unguarded`: the service may outlive its lease, so an expired lease proves nothing.
  * - `trusted`: it may outlive its lease, but is taken over anyway: the nodes share one machine.
+ * - `absent`: it is also taken over anyway, although the node has no guard: it runs release 0.2.
  */
-export type Way = 'free' | 'addresses' | 'resets' | 'ends' | 'measured' | 'unguarded' | 'trusted';
+export type Way =
+  'free' | 'addresses' | 'resets' | 'ends' | 'measured' | 'unguarded' | 'trusted' | 'absent';
 
 export interface Hold {
   readonly way: Way;
@@ -44,7 +46,12 @@ export function holdOf(
     mayAttest: config.watchdogs.has(node) && !weak.has(node),
     byMajority: isLeasedByMajority(config),
   });
+  if (config.guardless?.includes(node) === true) return held(isLeased ? 'absent' : 'free');
   if (!isLeased) return held(losesAddresses(config, service) ? 'addresses' : 'free');
+  const known = config.outliving?.find((one) => one.service === service.name && one.node === node);
+  if (known !== undefined) {
+    return {way: 'unguarded', never: [...new Set([...never, ...known.loose])], measured: []};
+  }
   if (resetBarrier(config, node) === null) return held('resets');
   if (never.length + measured.length === 0) return held('ends');
   if (sharesMachine(config)) return held('trusted');
@@ -69,7 +76,7 @@ export function isUnguarded(
 ): boolean {
   return mainNodes(service).some(
     (node) =>
-      resetBarrier(config, node) !== null &&
+      (config.outliving !== undefined || resetBarrier(config, node) !== null) &&
       holdOf(config, service, node, weak).way === 'unguarded',
   );
 }

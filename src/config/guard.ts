@@ -37,6 +37,13 @@ const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
   'app.systemd': 'measured',
 };
 
+/** The `measured` types whose processes the daemon knows only from their cgroup. */
+const groupedTypes: ReadonlySet<string> = new Set(['script', 'app', 'app.ocf', 'app.rc']);
+
+export function needsCgroup({type}: ResourceConfig): boolean {
+  return groupedTypes.has(type);
+}
+
 export function reachOf({type, leftovers}: ResourceConfig): Reach {
   return leftovers === 'keep' ? 'never' : (reaches[type] ?? 'never');
 }

@@ -117,6 +117,10 @@ export const safetyCodes = {
     'The nodes share one machine, so the guard resets none of them, and a service may run twice.',
     'Outside of tests, give each node its own machine, and use no loopback for heartbeats.',
   ),
+  HA_CONF_GUARD_OLDER_NODE: warning(
+    'A node runs an older release, which has no guard. Its services may outlive their lease.',
+    'Upgrade that node.',
+  ),
   HA_CONF_CLASS_NONE: warning(
     'A service of class none runs on two nodes at once if the heartbeat links are cut.',
     'If you do not want this, remove "class = none". Then the resources determine the class.',

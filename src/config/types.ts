@@ -3,7 +3,7 @@
  * durations are in milliseconds.
  */
 
-import type {DiskId, LinkId, NodeName, ServiceName} from '../kernel/ids.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {FilesCopy} from './files-copy.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Place} from './place.ts';
@@ -402,6 +402,10 @@ export interface ClusterConfig {
   readonly quorum: QuorumConfig | null;
   /** The nodes with `guard_reset = no`. Absent if there are none. */
   readonly neverReset?: readonly NodeName[];
+  /** Only in forecasts: the services that are known to be unguarded on a node. */
+  readonly outliving?: readonly Outliving[];
+  /** Only in forecasts: the nodes of an older release, which has no guard. */
+  readonly guardless?: readonly NodeName[];
   /** The TCP port of each node for connections between the nodes. */
   readonly peerPort: ReadonlyMap<NodeName, number>;
   /**
@@ -418,4 +422,12 @@ export interface ClusterConfig {
    * Nodes compare it in their heartbeats.
    */
   readonly digest: string;
+}
+
+/** A service that the guard of a node can not end. */
+export interface Outliving {
+  readonly service: ServiceName;
+  readonly node: NodeName;
+  /** The resources that are the cause. Empty if they are not known. */
+  readonly loose: readonly ResourceId[];
 }

@@ -4,6 +4,7 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext} from '../failover/types.ts';
 import type {ProcessView, ServiceProcesses} from '../kernel/process-view.ts';
 import type {DriverHost} from './call.ts';
+import {findTracking} from './host/cgroup-place.ts';
 import {findProcesses, memoryOf} from './host/find-processes.ts';
 import type {ProcessFacts} from './host/process-facts.ts';
 
@@ -29,7 +30,9 @@ export async function serviceProcesses(
   const all = (await Promise.all(service.resources.filter((one) => !one.disabled).map(of))).flat();
   const list: ProcessView[] = [];
   for (const {rid, one} of all.slice(0, listedMax)) list.push(await viewOf(rid, one));
-  return {node, count: all.length, list, faults};
+  const tracking = groups === undefined ? findTracking() : null;
+  const lack = tracking?.way === 'marks' ? {noCgroups: tracking.detail} : {};
+  return {node, count: all.length, list, faults, ...lack};
 }
 
 async function viewOf(

@@ -1,7 +1,7 @@
 /** For `ha check`: how each service is guarded, and where that proves less than usual. */
 
 import {collectFindings, type Report} from '../config/findings.ts';
-import {holdOf, withoutReset, type Hold, type Way} from '../config/guard-hold.ts';
+import {holdOf, type Hold, type Way} from '../config/guard-hold.ts';
 import {resetBarrier, sharesMachine} from '../config/guard.ts';
 import {leasesOf, stopBudgetMs, stopReserveMs} from '../config/inequalities.ts';
 import type {Finding} from '../config/place.ts';
@@ -9,19 +9,11 @@ import {mainNodes} from '../config/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {formatDuration as time} from '../kernel/duration.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import {lastSteps} from './guard-words.ts';
+import {asKnown, guardlessText, type GuardFacts} from './guard-known.ts';
+import {lastSteps, unheldText} from './guard-words.ts';
 
-/** What this machine lacks. Each is a clause that says why, or null. */
-export interface Machine {
-  readonly noReset: string | null;
-  readonly noCgroups: string | null;
-}
-
-export interface GuardQuestion {
+export interface GuardQuestion extends GuardFacts {
   readonly config: ClusterConfig;
-  /** The node on which the check runs. */
-  readonly node: NodeName;
-  readonly machine: Machine;
   readonly weak: ReadonlySet<NodeName>;
   /** The longest recent stop of each service on this node, ms. */
   readonly stops: ReadonlyMap<string, number>;
@@ -41,20 +33,15 @@ export interface Guarded extends Hold {
 /** The strongest first. */
 const ways: readonly Way[] = [
   ...(['free', 'addresses', 'resets', 'ends'] as const),
-  ...(['measured', 'trusted', 'unguarded'] as const),
+  ...(['measured', 'trusted', 'absent', 'unguarded'] as const),
 ];
-
-/** The configuration as it works out on this machine. */
-export function onMachine(config: ClusterConfig, node: NodeName, machine: Machine): ClusterConfig {
-  return machine.noReset === null ? config : withoutReset(config, node);
-}
 
 export function checkGuard(question: GuardQuestion): {
   readonly guarded: readonly Guarded[];
   readonly findings: readonly Finding[];
 } {
   const {report, list} = collectFindings();
-  const config = onMachine(question.config, question.node, question.machine);
+  const config = asKnown(question.config, question);
   const guarded = config.services.flatMap((service) => {
     const one = guardedOf({...question, config}, service);
     if (one === null) return [];
@@ -62,6 +49,9 @@ export function checkGuard(question: GuardQuestion): {
     return [{one, service}];
   });
   const leased = guarded.filter(({one}) => one.reserveMs !== null);
+  for (const node of config.guardless ?? []) {
+    report('HA_CONF_GUARD_OLDER_NODE', clusterFile, guardlessText(node));
+  }
   checkMachine(question, leased, report);
   checkReach(question, leased, report);
   return {guarded: guarded.map(({one}) => one), findings: list()};
@@ -170,10 +160,14 @@ function checkReach(question: GuardQuestion, leased: readonly Leased[], report: 
     } else if (way === 'unguarded' || way === 'measured') {
       const lacks =
         way === 'unguarded'
-          ? `: the guard can not end ${never.join(', ')}`
+          ? `: the guard can not end ${unheldText(one)}`
           : ` while the daemon knows no process of ${measured.join(', ')}`;
       const message = `an expired lease of ${node} permits no takeover of ${name}${lacks}`;
-      report('HA_CONF_GUARD_UNGUARDED', place, `${message}, and ${why ?? ''}`);
+      report(
+        'HA_CONF_GUARD_UNGUARDED',
+        place,
+        `${message}, and ${why ?? `${node} says that it can not reset itself`}`,
+      );
     }
   }
 }

@@ -5,9 +5,14 @@ import type {ServiceConfig} from '../config/types.ts';
 
 const force = 'removes the addresses and kills the processes';
 
+/** Names what the guard can not end. */
+export function unheldText({never}: Pick<Hold, 'never'>): string {
+  return never.length === 0 ? 'the service' : never.join(', ');
+}
+
 /** Returns a clause whose subject is the guard. */
 export function lastSteps({way, never, measured}: Hold, service: ServiceConfig): string {
-  const [unheld, doubtful] = [never.join(', '), measured.join(', ')];
+  const [unheld, doubtful] = [unheldText({never}), measured.join(', ')];
   const instead =
     service.serviceClass === 'data'
       ? 'a takeover relies on the watchdog or on fencing'
@@ -28,6 +33,8 @@ export function lastSteps({way, never, measured}: Hold, service: ServiceConfig):
       return `${force}; while it knows no process of ${doubtful}, ${instead}`;
     case 'unguarded':
       return `can not end ${unheld}, so ${instead}`;
+    case 'absent':
+      return 'is missing on a node of an older release, and the other node takes over all the same';
     case 'trusted':
       return `${force} that it knows, and the other node takes over even if something is left`;
   }

@@ -5,6 +5,7 @@
  * within its time limit (`io`), and that the cluster was healthy before the fault.
  */
 
+import {holdOf} from '../config/guard-hold.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {hangTime} from '../config/hang-time.ts';
 import {mainNodes} from '../config/sites.ts';
@@ -27,7 +28,12 @@ export function forecastService(
   service: ServiceConfig,
   weak: ReadonlySet<NodeName>,
 ): ServiceForecast {
-  const [owner, contender = null] = mainNodes(service);
+  // The fault hits a node whose guard is known to fall short, if there is one.
+  const isWorse = (node: NodeName): boolean =>
+    ['unguarded', 'absent'].includes(holdOf(config, service, node, weak).way);
+  const nodes = mainNodes(service);
+  const owner = nodes.find(isWorse) ?? nodes[0];
+  const contender = nodes.find((node) => node !== owner) ?? null;
   const faults =
     contender === null ? [] : forecastFaults({config, service, owner: owner!, contender, weak});
   const byOrder = service.drpnodes.length === 0 ? {} : {byOrder: service.drpnodes};
@@ -206,7 +212,8 @@ function staysText({owner}: Ground, {spec}: Played): string {
 }
 
 /** Says how long both nodes run the service. */
-function splitText({owner, service}: Ground, played: Played): string {
+function splitText({config, owner, service}: Ground, played: Played): string {
+  const isGuarded = !isLax(service) && config.guardless?.includes(owner) !== true;
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
   // `condition` is set if the active node stops the service, but can not enforce that. The other
@@ -224,7 +231,7 @@ function splitText({owner, service}: Ground, played: Played): string {
     case 'asleep':
       return (
         `also runs on ${owner} once that node resumes, until its ` +
-        (isLax(service) ? 'daemon stops the service' : 'guard ends the service')
+        (isGuarded ? 'guard ends the service' : 'daemon stops the service')
       );
     default:
       return `also runs on ${owner}, until the nodes are in contact again and one of them stops it`;

@@ -76,13 +76,17 @@ function isSplit({kind}: Scenario): boolean {
  * behave alike in every fault. Only the first service of each group is simulated, which saves time
  * in a cluster with many services. Returns a map from that service to the names in its group.
  */
-function alikeIn({services}: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
+function alikeIn({
+  services,
+  outliving = [],
+}: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
   const groups = Map.groupBy(services, (service) =>
     [
       service.serviceClass,
       service.orchestrate,
       ...mainNodes(service),
       stopBudgetMs(service),
+      ...outliving.filter((one) => one.service === service.name).map(({node}) => node),
       ...new Set(leasedResources(service).map(({type}) => type)),
     ].join(' '),
   );

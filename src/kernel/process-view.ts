@@ -7,6 +7,8 @@ export interface ServiceProcesses {
   readonly list: readonly ProcessView[];
   /** For each resource whose processes could not be listed, why. */
   readonly faults: readonly string[];
+  /** Why the node has no cgroups, so that `list` may lack processes. Absent if it has them. */
+  readonly noCgroups?: string;
 }
 
 export interface ProcessView {

@@ -47,8 +47,6 @@ export interface Standing {
   readonly owners: ReadonlyMap<ServiceName, NodeName>;
   /** These commands are given once every service is on its node. */
   readonly orders: readonly StandingOrder[];
-  /** The services whose resources the guard was found unable to end. */
-  readonly unguarded?: readonly ServiceName[];
 }
 
 /**
@@ -96,7 +94,7 @@ export function rehearse(options: {
   };
   let checks: ReturnType<typeof createChecks> | null = null;
   const world: World = new World({
-    shape: {...defaultShape, nodes: config.nodes.length, services: looseShapes(config, standing)},
+    shape: {...defaultShape, nodes: config.nodes.length, services: looseShapes(config)},
     config,
     seed: 0,
     noise: false,
@@ -127,9 +125,9 @@ export function rehearse(options: {
   };
 }
 
-function looseShapes({services}: ClusterConfig, {unguarded = []}: Standing): ServiceShape[] {
+function looseShapes({services, outliving = []}: ClusterConfig): ServiceShape[] {
   return services
-    .filter(({name}) => unguarded.includes(name))
+    .filter(({name}) => outliving.some(({service}) => service === name))
     .map(({name, resources}) => ({
       ...defaultService,
       name,

@@ -8,7 +8,7 @@ import {guardlessNodes, unguardedInstance} from './guard.ts';
 import {isFenceUnsure, isProtected} from './headline.ts';
 import type {Item} from './item.ts';
 import {peerStateNotes} from './links.ts';
-import {isPresent, movesByItself} from './model.ts';
+import {isPresent, isRunning, movesByItself} from './model.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {unguarded} from './unguarded.ts';
 
@@ -105,14 +105,18 @@ function base(
 /**
  * Returns a sentence for the report about a peer that has sent no heartbeat since this daemon
  * started. It says that this daemon does not start services of class `exclusive` or `data` for now.
- * Returns an empty list if there are no such services, or if the peer is proven dead.
+ * Returns an empty list if no such service is left to start, or if the peer is proven dead.
  */
 function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
   const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));
-  if (state === 'dead' || waits.length === 0) return [];
+  const running = waits.filter(({instances}) =>
+    instances.some((one) => one.local !== null && isRunning(one)),
+  );
+  if (state === 'dead' || waits.length === running.length) return [];
+  const any = running.length === 0 ? 'any' : 'further';
   const which = waits.length === services.length ? '' : ' of class exclusive or data';
   return [
-    `This daemon does not start any services${which} until it receives a heartbeat from that ` +
+    `This daemon does not start ${any} services${which} until it receives a heartbeat from that ` +
       'node, or has proof that the node is off.',
   ];
 }

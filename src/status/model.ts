@@ -23,6 +23,8 @@ export interface Stale {
   readonly why: string;
   /** Suggested commands to start the daemon, connect to it, or find out why it exited. */
   readonly commands: readonly string[];
+  /** Sentences that say what the guard has done since, and what it will do. */
+  readonly guard?: readonly string[];
 }
 
 /** The states in which a service runs on a node. */

@@ -93,6 +93,7 @@ function watchdogLines(view: DaemonView): readonly Line[] {
 export function staleLines(stale: Stale): readonly Line[] {
   return [
     ...paragraph(`${stale.why} This status is ${formatAge(stale.ageMs)} old.`, 3, 'bad'),
+    ...(stale.guard ?? []).flatMap((sentence) => paragraph(sentence, 3, 'bad')),
     ...stale.commands.map((command): Line => ['   -> ', command]),
   ];
 }

@@ -25,7 +25,9 @@ export function servicePage(
   stale: Stale | null,
   processes: ServiceProcesses | null = null,
 ): readonly Line[] {
-  const held = holdSentences(view, service).flatMap((sentence) => paragraph(sentence, 0));
+  // The deadline in a saved status has long moved or passed.
+  const sentences = stale === null ? holdSentences(view, service) : [];
+  const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
   const below = [...processLines(processes), ...guard];
   const body = [...tree(view, service), blank, ...instances(service), ...below];

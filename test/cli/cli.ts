@@ -16,6 +16,7 @@ import type {Exchange} from '../../src/control/io/session.ts';
 import {controlSocketPath} from '../../src/control/paths.ts';
 import type {Request} from '../../src/control/types.ts';
 import {narrowView} from '../../src/control/view-parts.ts';
+import type {Machine} from '../../src/forecast/guard-known.ts';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
 
 export const nowMs = Date.parse('2026-11-20T22:15:29.120Z');
@@ -30,6 +31,8 @@ export interface Circumstances {
   readonly programName?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly platform?: string;
+  /** What the machine lacks; nothing where absent. */
+  readonly machine?: Machine;
   /** Both outputs are terminals, and a person sits there. */
   readonly terminal?: boolean;
   /** Width of the terminal; 100 where absent. */
@@ -114,6 +117,7 @@ export class Place {
         return () => void interrupts.delete(listener);
       },
       actor: () => Promise.resolve('root@pts/1'),
+      machine: () => Promise.resolve(circumstances.machine ?? {noReset: null, noCgroups: null}),
       wallMs: () => nowMs,
     };
     const exit = await run(world);

@@ -37,8 +37,10 @@ describe('a service', () => {
       const child = await said(pair, "pgrep -fx 'sleep 2000'");
       const server = await said(pair, 'cat /run/server');
       const asked = await pair.must('node2', 'status', serviceName, '--json');
-      const {list, ...rest} = (JSON.parse(asked) as {processes: ServiceProcesses}).processes;
+      const {list, noCgroups, ...rest} = (JSON.parse(asked) as {processes: ServiceProcesses})
+        .processes;
       expect(rest).toEqual({node: 'node1', count: 3, faults: []});
+      expect(noCgroups === undefined).toBe(groups > 0);
       expect(list.map(({rid, name}) => `${rid} ${name}`)).toEqual([
         'app#1 sleep',
         'app#2 sleep',

@@ -1,7 +1,8 @@
 import {describe, expect, test} from 'vitest';
 import {configCodes} from '../../src/config/codes.ts';
 import {timeline} from '../../src/config/timeline.ts';
-import {checkGuard, type Machine} from '../../src/forecast/guard-check.ts';
+import {checkGuard} from '../../src/forecast/guard-check.ts';
+import type {Machine} from '../../src/forecast/guard-known.ts';
 import {longestStops} from '../../src/forecast/measured-stops.ts';
 import {forecastService} from '../../src/forecast/play.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
@@ -19,14 +20,16 @@ const mount = `${head}class = exclusive\n[fs#1]\ntype = ext4\ndev = /dev/sdc\nmn
 
 interface Given extends Partial<Machine> {
   readonly stopMs?: number;
+  readonly older?: string;
 }
 
 function check(cluster: string, web: string, given: Given = {}): ReturnType<typeof checkGuard> {
-  const {stopMs, ...machine} = given;
+  const {stopMs, older, ...machine} = given;
   return checkGuard({
     config: accept({'cluster.conf': cluster, 'web.conf': web}),
     node: nodeName('node1'),
     machine: {noReset: null, noCgroups: null, ...machine},
+    reported: {running: [], unable: [], guardless: older === undefined ? [] : [nodeName(older)]},
     weak: new Set(),
     stops: new Map(stopMs === undefined ? [] : [['web', stopMs]]),
   });
@@ -52,6 +55,7 @@ const rows: readonly (readonly [string, string, string, Given, string | null, st
   ['a mount, no root', withDisk, mount, noRoot, 'unguarded', 'NO_RESET UNGUARDED'],
   ['no cgroups', withDisk, webService, noCgroups, 'resets', 'NO_CGROUPS'],
   ['one machine', oneMachine, webService, {}, 'trusted', 'ONE_MACHINE'],
+  ['an older node', withDisk, webService, {older: 'node2'}, 'absent', 'OLDER_NODE'],
   ['an address', twoLinks, `${head}class = address\n${address}`, noRoot, 'addresses', ''],
   ['no lease', twoLinks, webService, {...noRoot, ...noCgroups, stopMs: 9_000}, null, ''],
 ];

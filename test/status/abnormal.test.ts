@@ -9,7 +9,7 @@ import {healthy, node, other, own, peerNode, service} from './views.ts';
 
 describe('a node that was never heard', () => {
   const ofClass = (name: string, serviceClass: ServiceView['serviceClass']): ServiceView =>
-    service(name, {serviceClass});
+    service(name, {serviceClass, instances: [own('STOPPED'), other('UNKNOWN')]});
   const [web, mail] = [ofClass('web', 'exclusive'), ofClass('mail', 'address')];
   const restOfSentence =
     'until it receives a heartbeat from that node, or has proof that the node is off.';
@@ -21,6 +21,12 @@ describe('a node that was never heard', () => {
       [`This daemon does not start any services of class exclusive or data ${restOfSentence}`],
     ],
     ['silent', [mail], []],
+    ['silent', [service('db')], []],
+    [
+      'silent',
+      [service('db'), web],
+      [`This daemon does not start further services ${restOfSentence}`],
+    ],
     ['dead', [web], []],
   ] as const)('%s, %#: says only what waits for it', (state, services, sentences) => {
     const nodes = [node(), peerNode({state, heardAgeMs: null})];

@@ -117,7 +117,7 @@ describe('explain', () => {
       '  try     Run the next command only if node2 has no power. Check its power\n' +
       '          button, its console or its management port. If node2 still runs a\n' +
       '          service, that service will run twice. If node2 has power, run\n' +
-      '          "systemctl start ha" on it instead.\n' +
+      '          "systemctl restart ha" on it instead.\n' +
       '          ha confirm-dead node2 --i-have-checked\n';
     expect(text(view)).toContain(wanted);
   });

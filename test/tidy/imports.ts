@@ -125,6 +125,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'config/io',
     'journal',
     'journal/io',
+    // What the guard did is read without a daemon: ha status.
+    'guard/io',
     // An array is reached without a daemon: ha array check.
     'arrays',
     'arrays/io',

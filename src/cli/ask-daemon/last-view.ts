@@ -3,10 +3,12 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {open} from 'node:fs/promises';
 import {answerCharsMax} from '../../control/types.ts';
+import {readNotes} from '../../guard/io/notes.ts';
 import type {HaError} from '../../kernel/result.ts';
+import {unattendedSentences} from '../../status/unattended.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {unreachable} from './unreachable.ts';
+import {replaceHung, unreachable} from './unreachable.ts';
 
 const lastViewFile = 'last-view.json';
 
@@ -20,7 +22,9 @@ export async function readLastView(
   const ageMs = Math.max(0, world.wallMs() - Date.parse(view.at));
   const {text, commands} = unreachable({paths, world, error});
   const why = `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
-  return {view, stale: {ageMs, why, commands}};
+  const guard = unattendedSentences(view, (await readNotes(paths.state)) ?? [], world.wallMs());
+  const first = guard.length === 0 ? [] : replaceHung({paths, world, error});
+  return {view, stale: {ageMs, why, commands: [...first, ...commands], guard}};
 }
 
 async function readView(path: string): Promise<DaemonView | null> {

@@ -66,11 +66,30 @@ function isMissing(path: string): boolean {
 /** Commands to start or reach the daemon on this platform, or to see why it ended. */
 function wayBack({paths, world, error}: Unreachable): readonly string[] {
   const {platform} = world;
-  const own = paths.run === '/run/ha' || paths.run === '/var/run/ha';
+  const own = isInstalled(paths);
   if (error.code === 'HA_DAEMON_DENIED') return [asRoot(world, own ? null : paths.run)];
   if (error.code !== 'HA_DAEMON_UNREACHABLE') return ['ha events', ...journalOf(platform)];
   if (isFirstTime({paths, error})) return [firstStep(paths)];
-  if (!own) {
+  return startCommands({paths, world});
+}
+
+function isInstalled({run}: Paths): boolean {
+  return run === '/run/ha' || run === '/var/run/ha';
+}
+
+/** Commands that replace a daemon that listens but does not answer. They stop no service. */
+export function replaceHung({paths, world, error}: Unreachable): readonly string[] {
+  if (error.code !== 'HA_DAEMON_SILENT') return [];
+  return isInstalled(paths) && world.platform === 'linux'
+    ? ['systemctl kill --kill-who=main --signal=KILL ha']
+    : [
+        printable(`kill -KILL $(head -n 1 ${shellWord(`${paths.run}/daemon.pid`)})`),
+        ...startCommands({paths, world}),
+      ];
+}
+
+function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): readonly string[] {
+  if (!isInstalled(paths)) {
     const name = paths.nodeName === null ? '' : ` --nodename ${paths.nodeName}`;
     return [`ha daemon --run ${paths.run} --state ${paths.state} --conf ${paths.conf}${name}`];
   }

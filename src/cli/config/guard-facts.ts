@@ -1,10 +1,13 @@
-/** Collects what `ha check` and `ha timeline` must know about the guard of this machine. */
+/** Collects what `ha check` and the forecasts must know about the guards. */
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
-import type {Machine} from '../../forecast/guard-check.ts';
+import {caveatsOf, type GuardFacts, type Reported} from '../../forecast/guard-known.ts';
 import {longestStops, stopRecordKinds} from '../../forecast/measured-stops.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {guardlessNodes} from '../../status/guard.ts';
+import {printable} from '../../status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 
@@ -18,9 +21,41 @@ export async function daemonView(invocation: Invocation): Promise<DaemonView | n
 }
 
 /** A running daemon knows better than this process, which may belong to another user. */
-export async function machineOf({world}: Invocation, view: DaemonView | null): Promise<Machine> {
+export async function guardFacts(
+  {world}: Invocation,
+  node: NodeName,
+  view: DaemonView | null,
+): Promise<GuardFacts> {
   const own = (await world.machine?.()) ?? {noReset: null, noCgroups: null};
-  return view?.guard === undefined ? own : {...own, noReset: view.guard.resetFault};
+  if (view === null) return {node, machine: own};
+  const machine = view.guard === undefined ? own : {...own, noReset: view.guard.resetFault};
+  return {node, machine, reported: reportedIn(view)};
+}
+
+function reportedIn(view: DaemonView): Reported {
+  const running = view.services.flatMap(({name: service, instances}) =>
+    instances
+      .filter(({state}) => state === 'STARTED')
+      .map(({node, unguarded, local}) => ({
+        service,
+        node,
+        loose: unguarded === true ? (local?.hold?.loose ?? []) : null,
+      })),
+  );
+  const unable = view.nodes.filter(({local, guard}) => !local && guard === 'partial');
+  return {
+    running,
+    unable: unable.map(({name}) => name),
+    guardless: guardlessNodes(view).map(({name}) => name),
+  };
+}
+
+/** For a command that simulates. The simulated nodes are all of this release. */
+export function noteCaveats({world}: Invocation, config: ClusterConfig, facts: GuardFacts): void {
+  const older = config.guardless === undefined ? [] : ['The simulation gives every node a guard.'];
+  for (const text of [...caveatsOf(config, facts), ...older]) {
+    world.stderr.write(`note: ${printable(text)}\n`);
+  }
 }
 
 /** Empty if the journal can not be read. */

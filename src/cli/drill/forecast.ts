@@ -1,7 +1,6 @@
 /** Simulates what a drill would do to the services, from the current state of the cluster. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {withoutReset} from '../../config/guard-hold.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {rehearse, type Rehearsal} from '../../sim/rehearsal.ts';
 import {timedActions} from './fault-options.ts';
@@ -11,14 +10,6 @@ import {standingOf} from './standing.ts';
 interface Watched {
   readonly plan: DrillPlan;
   readonly afterMs: number;
-}
-
-/** Forbids the simulated reset of each node that is known to be unable to reset itself. */
-export function asGuarded(config: ClusterConfig, view: DaemonView): ClusterConfig {
-  const unable = view.nodes.filter(({local, guard}) =>
-    local ? view.guard?.resetFault != null : guard === 'partial',
-  );
-  return unable.reduce((known, {name}) => withoutReset(known, name), config);
 }
 
 /**

@@ -3,7 +3,6 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Standing, StandingOrder} from '../../sim/rehearsal.ts';
-import {unguardedInstance} from '../../status/guard.ts';
 import {isFrozenInstance} from '../../status/model.ts';
 
 /** Returns which node runs which service, and which freezes, drains and stops are in force. */
@@ -23,7 +22,6 @@ export function standingOf({services, nodes, clusterFrozen}: DaemonView): Standi
   const drained = nodes.filter((node) => node.drained);
   return {
     owners,
-    unguarded: services.filter(unguardedInstance).map(({name}) => name),
     orders: [
       ...ofServices,
       ...frozen.map(({name}) => name).map(orderOf('freeze --node')),

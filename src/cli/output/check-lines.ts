@@ -21,6 +21,8 @@ const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
+const trustingWords = 'an expired lease counts as proof, although not every node has a guard';
+
 /**
  * Formats the grade (A to D) that `ha check` gives the configuration. Below the grade come a
  * warning for each watchdog that is not certain to reset its node, and the worst failure scenarios.
@@ -28,10 +30,12 @@ const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
 export function gradeLines(
   {grade, scenarios}: Pick<Timeline, 'grade'> & {readonly scenarios: readonly Scenario[]},
   weak: readonly WeakWatchdog[],
+  isAllGuarded: boolean,
 ): readonly Line[] {
+  const words = grade === 'C' && !isAllGuarded ? trustingWords : gradeWords[grade];
   return [
     blank,
-    [strong(`grade ${grade}`), `: ${gradeWords[grade]}`],
+    [strong(`grade ${grade}`), `: ${words}`],
     ...weak.flatMap(({node, why}) =>
       labelled(
         'P3 is P2',
@@ -45,6 +49,11 @@ export function gradeLines(
       return labelled(kind, kind === 'split' ? 'bad' : 'warn', isSaid ? text : `${text} ${remedy}`);
     }),
   ];
+}
+
+/** What a forecast assumes or leaves out. */
+export function caveatLines(caveats: readonly string[]): readonly Line[] {
+  return [blank, ...caveats.flatMap((text) => labelled('guard', 'warn', text))];
 }
 
 const labelWidth = 8;

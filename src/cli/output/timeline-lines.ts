@@ -61,7 +61,8 @@ export function matrixLines(forecasts: readonly ServiceForecast[]): readonly Lin
   const header = ['service', ...columns.map(({fault}) => fault)].map(dim);
   const rows = forecasts.map(({service, faults}): readonly Piece[] => [
     strong(service),
-    ...faults.map(({outcome}) => wordOf(outcome)),
+    // A service with one node has no forecast.
+    ...columns.map((_, at) => wordOf(faults[at]?.outcome ?? 'absent')),
   ]);
   const example = forecasts[0]!.service;
   return [

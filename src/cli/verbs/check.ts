@@ -6,8 +6,9 @@
 import type {Inequality} from '../../config/inequalities.ts';
 import type {Finding} from '../../config/place.ts';
 import {timeline, type Timeline} from '../../config/timeline.ts';
-import {checkGuard, onMachine} from '../../forecast/guard-check.ts';
+import {checkGuard} from '../../forecast/guard-check.ts';
 import type {Guarded, GuardQuestion} from '../../forecast/guard-check.ts';
+import {asKnown} from '../../forecast/guard-known.ts';
 import {scenariosOf, type Scenario} from '../../forecast/scenarios.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -25,7 +26,7 @@ import {
 } from '../output/check-lines.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {daemonView, machineOf, measuredStops} from '../config/guard-facts.ts';
+import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {printJson, printLines} from '../terminal/print.ts';
@@ -47,6 +48,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
   const findings = [...loaded.findings, ...ofGuard];
+  const isAllGuarded = ofGuard.every(({code}) => code !== 'HA_CONF_GUARD_OLDER_NODE');
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
@@ -74,7 +76,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...differenceLines(differences),
       ...poolFaultLines(hostIds),
       ...arbiterLines(config?.arbiter?.id, view),
-      ...gradeLines(line, weak),
+      ...gradeLines(line, weak, isAllGuarded),
       ...serviceLines(line.services, {all}),
       ...guardLines(line.guarded, {all}),
       ...(all ? ruleLines : ruleSummaryLines)(line.inequalities, line.absent),
@@ -99,10 +101,10 @@ async function assess(
   view: DaemonView | null,
 ): Promise<Assessment> {
   const {node, weak} = question;
-  const machine = await machineOf(invocation, view);
+  const facts = await guardFacts(invocation, node, view);
   const stops = await measuredStops(invocation, question.config);
-  const {guarded, findings} = checkGuard({...question, machine, stops});
-  const config = onMachine(question.config, node, machine);
+  const {guarded, findings} = checkGuard({...question, ...facts, stops});
+  const config = asKnown(question.config, facts);
   const line = {...timeline(config, weak), scenarios: scenariosOf(config, weak), guarded};
   return {line, findings};
 }

@@ -5,14 +5,16 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
+import {asKnown} from '../../forecast/guard-known.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
 import {printable} from '../../status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
+import {guardFacts, noteCaveats} from '../config/guard-facts.ts';
 import {carryOut} from '../drill/carry-out.ts';
 import {conclude} from '../drill/conclude.ts';
-import {asGuarded, forecastDrill, forecastWithoutRestart} from '../drill/forecast.ts';
+import {forecastDrill, forecastWithoutRestart} from '../drill/forecast.ts';
 import {planDrill} from '../drill/order.ts';
 import {stuckIn} from '../drill/standing.ts';
 import {drillAll} from '../drill/series.ts';
@@ -36,9 +38,11 @@ export async function drill(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const view = needDaemon(invocation, await askView(invocation));
   if (typeof view === 'number') return view;
-  const config = asGuarded(loaded.config, view);
+  const facts = await guardFacts(invocation, view.node, view);
+  const config = asKnown(loaded.config, facts);
   const faults = readFaults(flags, config);
   if (!faults.ok) return misuse(world, command, faults.error);
+  noteCaveats(invocation, config, facts);
   if (flags['all'] === true) {
     if (faults.value.length > 0)
       return misuse(world, command, 'give either --all or a fault, not both');

@@ -3,11 +3,14 @@
  * what happens to the services.
  */
 
+import {asKnown} from '../../forecast/guard-known.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
 import {rehearse} from '../../sim/rehearsal.ts';
 import type {Rehearsal, ServiceOutcome} from '../../sim/rehearsal.ts';
 import {printable, printableLines} from '../../status/text.ts';
+import {daemonView, guardFacts, noteCaveats} from '../config/guard-facts.ts';
 import {fateOf, isWell} from '../drill/verdict.ts';
 import {readDuring, readFaults, timedActions} from '../drill/fault-options.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -30,7 +33,9 @@ export async function playFaults(invocation: Invocation): Promise<number> {
   }
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const {config} = loaded;
+  const node = loaded.files.facts.nodeName as NodeName;
+  const facts = await guardFacts(invocation, node, await daemonView(invocation));
+  const config = asKnown(loaded.config, facts);
   const faults = readFaults(flags, config);
   if (!faults.ok) return misuse(world, command, faults.error);
   const during = readDuring(flags, playMsMax);
@@ -42,6 +47,7 @@ export async function playFaults(invocation: Invocation): Promise<number> {
   const exit = isWell(played) ? exitCodes.done : exitCodes.failed;
   if (flags['json'] === true) printJson(world, {exit, runMs, ...played});
   else world.stdout.write(printableLines(textOf(played, runMs)));
+  noteCaveats(invocation, config, facts);
   return exit;
 }
 

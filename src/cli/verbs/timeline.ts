@@ -1,14 +1,15 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
 import {timeline as timelineOf} from '../../config/timeline.ts';
-import {onMachine} from '../../forecast/guard-check.ts';
+import {asKnown, caveatsOf} from '../../forecast/guard-known.ts';
 import {forecastService} from '../../forecast/play.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import {daemonView, machineOf} from '../config/guard-facts.ts';
+import {daemonView, guardFacts} from '../config/guard-facts.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
+import {caveatLines} from '../output/check-lines.ts';
 import {forecastLines, matrixLines, takeoverLines} from '../output/timeline-lines.ts';
 import {usableConfig} from '../config/usable-config.ts';
 
@@ -18,8 +19,8 @@ export async function timeline(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const {files} = loaded;
   const local = files.facts.nodeName as NodeName;
-  const machine = await machineOf(invocation, await daemonView(invocation));
-  const config = onMachine(loaded.config, local, machine);
+  const facts = await guardFacts(invocation, local, await daemonView(invocation));
+  const config = asKnown(loaded.config, facts);
   const weak = new Set(weakWatchdogs(config, files.facts).map(({node}) => node));
   const line = timelineOf(config, weak);
   const [name] = operands;
@@ -28,13 +29,13 @@ export async function timeline(invocation: Invocation): Promise<number> {
     world.stderr.write(`ha: no service is called "${name}" in ${paths.conf}\n`);
     return exitCodes.noSuch;
   }
-  const forecasts = config.services
-    .filter((service) => grade === undefined || service.name === grade.service)
-    .map((service) => forecastService(config, service, weak));
+  const services = config.services.filter((one) => name === undefined || one.name === name);
+  const forecasts = services.map((service) => forecastService(config, service, weak));
   const takeovers = grade === undefined ? line.takeovers : [grade];
   const all = flags['all'] === true;
+  const caveats = caveatsOf({...config, services}, facts);
   if (flags['json'] === true) {
-    printJson(world, {...line, takeovers, forecasts});
+    printJson(world, {...line, takeovers, forecasts, ...(caveats.length > 0 && {caveats})});
     return exitCodes.done;
   }
   if (grade === undefined) {
@@ -43,5 +44,6 @@ export async function timeline(invocation: Invocation): Promise<number> {
       : matrixLines(forecasts);
     printLines(world, [...takeoverLines(line.takeovers), ...each]);
   } else printLines(world, forecastLines(forecasts[0]!, grade, {all}));
+  if (caveats.length > 0) printLines(world, caveatLines(caveats));
   return exitCodes.done;
 }

@@ -1,0 +1,29 @@
+/** Reads what the guard has noted while no daemon listened. */
+
+import {open} from 'node:fs/promises';
+import {join} from 'node:path';
+import {newsKinds, type GuardNews} from '../types.ts';
+import {notesName, readLines} from './wire.ts';
+
+export interface GuardNote {
+  readonly date: string;
+  readonly news: GuardNews;
+}
+
+const bytesMax = 1_000_000;
+
+/** Returns null if there is no file. A line that a reset has torn is left out. */
+export async function readNotes(state: string): Promise<readonly GuardNote[] | null> {
+  const notes: GuardNote[] = [];
+  const take = ({date, news}: {readonly date?: unknown; readonly news?: GuardNews}): void => {
+    if (typeof date !== 'string' || Number.isNaN(Date.parse(date))) return;
+    if (typeof news?.service !== 'string' || !Array.isArray(news.remains)) return;
+    if (newsKinds.includes(news.kind)) notes.push({news, date});
+  };
+  const file = await open(join(state, notesName), 'r').catch(() => null);
+  if (file === null) return null;
+  const read = await file.read(Buffer.alloc(bytesMax)).catch(() => null);
+  await file.close();
+  if (read !== null) readLines(take)(read.buffer.toString('utf8', 0, read.bytesRead));
+  return notes;
+}
