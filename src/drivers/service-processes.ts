@@ -30,8 +30,8 @@ export async function serviceProcesses(
   const all = (await Promise.all(service.resources.filter((one) => !one.disabled).map(of))).flat();
   const list: ProcessView[] = [];
   for (const {rid, one} of all.slice(0, listedMax)) list.push(await viewOf(rid, one));
-  const tracking = groups === undefined ? findTracking() : null;
-  const lack = tracking?.way === 'marks' ? {noCgroups: tracking.detail} : {};
+  const tracking = findTracking();
+  const lack = tracking.way === 'marks' ? {noCgroups: tracking.detail} : {};
   return {node, count: all.length, list, faults, ...lack};
 }
 
