@@ -89,11 +89,14 @@ dst = ${site.path}/dst
 `;
 }
 
-/** Unlike a script it is always looked at before its start, and so ahead of it. */
+/**
+ * Unlike a script it is always looked at before its start, and so ahead of it. Its class gives the
+ * daemon a guard.
+ */
 const flagConf = `[DEFAULT]
 nodes = node1 node2
 orchestrate = no
-class = none
+class = address
 [fs#1]
 type = flag
 `;
