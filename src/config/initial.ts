@@ -33,6 +33,9 @@ ${nodeLines(choice)}
 takeover = proven
 # default: beat 1s, dead 5s. fast: beat 200ms, dead 1s, for quiet machines and networks.
 profile = default
+# If a service has not ended with its lease, and the guard can not end it, the guard resets the
+# node. no: it never does, and such a service is not taken over on an expired lease.
+# guard_reset = yes
 
 ${heartbeats(choice)}
 # An etcd of three members, for three or more nodes, or if no disk is shared.

@@ -53,7 +53,7 @@ export async function playRound(setting: Setting, say: (text: string) => void): 
 
 /**
  * What is left to a person by design is done as soon as it is seen: nodes are switched on, freezes
- * and drains lifted, failures cleared. All else the cluster has to find by itself. Returns the
+ * and drains lifted, failed stops repeated, failures cleared. All else the cluster has to find by itself. Returns the
  * node that runs the service.
  */
 export async function settle(hands: Hands): Promise<string> {
@@ -79,6 +79,8 @@ async function lookAfter(hands: Hands, name: string): Promise<void> {
   const state = status.stateOf(serviceName, name);
   if (status.nodes[name]?.drained === true) await hands.pair.ha(name, 'undrain');
   if (state.startsWith('FROZEN')) await hands.pair.ha(name, 'unfreeze', serviceName);
+  // As the status advises: a clear is refused while a probe finds a part of the service up.
+  if (state === 'STOP_FAILED') await hands.pair.ha(name, 'stop', serviceName, '--node', name);
   if (state.endsWith('FAILED')) await hands.pair.ha(name, 'clear', serviceName);
 }
 

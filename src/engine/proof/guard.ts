@@ -276,7 +276,8 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}, while no daemon answered)`;
-  const why = cause(`guard-${kind}`, `${newsText(news)}${when}`);
+  const {reason, detail} = causeOf(news);
+  const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};
   tell(engine, service, 'alarm', why);
   const endMs = guard.deadlines.get(name);
@@ -288,15 +289,27 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   service.nextProbeMs = service.dueMs = engine.serviceDueMs = engine.nowMs;
 }
 
-function newsText({kind, remains}: GuardNews): string {
+function causeOf({kind, remains}: GuardNews): Cause {
   const left = remains.join('; ');
   return {
-    stopping: 'the guard stops the service, because its lease ends and the daemon does not stop it',
-    stopped: 'the guard has stopped the service',
-    ended: 'the lease has ended, so the guard has removed the addresses and killed the processes',
-    unplugged: 'the guard has removed the addresses, because the daemon sent no heartbeats',
-    reset: `the guard has reset this node, because the service outlived its lease: ${left}`,
-    left: `the guard could not end the service, which may still run: ${left}`,
+    stopping: cause(
+      'guard-stopping',
+      'the guard stops the service, because its lease ends and the daemon does not stop it',
+    ),
+    stopped: cause('guard-stopped', 'the guard has stopped the service'),
+    ended: cause(
+      'guard-ended',
+      'the lease has ended, so the guard has removed the addresses and killed the processes',
+    ),
+    unplugged: cause(
+      'guard-unplugged',
+      'the guard has removed the addresses, because the daemon sent no heartbeats',
+    ),
+    reset: cause(
+      'guard-reset',
+      `the guard has reset this node, because the service outlived its lease: ${left}`,
+    ),
+    left: cause('guard-left', `the guard could not end the service, which may still run: ${left}`),
   }[kind];
 }
 
