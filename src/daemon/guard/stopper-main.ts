@@ -1,6 +1,7 @@
 /**
- * The process in which the guard runs ordinary stops. It uses the daemon's drivers and runner, but
- * neither the configuration files nor the state directory: either may be why the daemon is absent.
+ * The process in which the guard runs ordinary stops. It uses the daemon's drivers and runner. It
+ * needs neither the configuration files nor room in the state directory: either may be why the
+ * daemon is absent.
  */
 
 import {hurryDaemon} from '../../drivers/host/urgency.ts';
@@ -10,31 +11,42 @@ import {buildPlan} from '../../failover/plan.ts';
 import type {PlanId} from '../../failover/types.ts';
 import {lineOf, readLines, type FromStopper, type ToStopper} from '../../guard/io/wire.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
-import {unpackStop, type StopperSetup} from './stop-order.ts';
+import {endStarts} from './end-starts.ts';
+import {unpackStop, type StopOrder, type StopperSetup} from './stop-order.ts';
 
 const plans = new Map<ServiceName, PlanId>();
+/** The services of which a start may still run. Their stop confirms nothing. */
+const doubtful = new Set<ServiceName>();
 const say = (message: FromStopper): void => void process.stdout.write(lineOf(message));
-const registry = createRegistry(JSON.parse(process.argv[2]!) as StopperSetup);
+const setup = JSON.parse(process.argv[2]!) as StopperSetup;
+const registry = createRegistry(setup);
 const runner = createRunner({
   driverFor: registry.driverFor,
   runTriggers: registry.runTriggers,
   onProgress: ({service, rid, phase}) => {
-    if (phase === 'done') say({service, rid});
+    if (phase === 'done' && !doubtful.has(service)) say({service, rid});
   },
-  onResult: ({service}, {kind}) => say({service, isClean: kind === 'done'}),
+  onResult: ({service}, {kind}) =>
+    say({service, isClean: kind === 'done' && !doubtful.has(service)}),
   onLog: () => undefined,
 });
 
 function hear(message: ToStopper): void {
-  if ('cancel' in message) {
-    runner.abort(plans.get(message.cancel) ?? '');
-    return;
-  }
-  const {config, epoch} = unpackStop(message.stop);
+  if ('stop' in message) return void stop(unpackStop(message.stop));
+  runner.abort(plans.get(message.cancel) ?? '');
+  plans.delete(message.cancel);
+}
+
+async function stop({config, epoch}: StopOrder): Promise<void> {
+  const service = config.name;
   const plan = buildPlan(config, {kind: 'stop', epoch, ranHere: true, count: 0});
-  if (!plan.ok) return say({service: config.name, isClean: false});
-  plans.set(config.name, plan.value.id);
-  runner.run(plan.value, config);
+  if (!plan.ok) return say({service, isClean: false});
+  plans.set(service, plan.value.id);
+  const state = setup.environment?.['HA_STATE'];
+  if (state === undefined || (await endStarts(state, service))) doubtful.delete(service);
+  else doubtful.add(service);
+  if (plans.has(service)) runner.run(plan.value, config);
+  else say({service, isClean: false});
 }
 
 // The stop commands do not inherit the priority with which this process has loaded.

@@ -23,17 +23,23 @@ export interface StopperListener {
 
 /** How long the stopper takes to load the drivers, ms. */
 const loadMs = 300;
+/** How long it waits for a start that it has ended, ms. */
+const dyingMs = 50;
 
 export class SimStopper {
   readonly process: SimProcess;
   isReady = false;
   readonly #runner: PlanRunner;
   readonly #listener: StopperListener;
+  readonly #machine: Machine;
+  /** The services of which a start may still run. Their stop confirms nothing. */
+  readonly #doubtful = new Set<ServiceName>();
   readonly #plans = new Map<ServiceName, PlanId>();
 
   constructor(process: SimProcess, machine: Machine, listener: StopperListener) {
     this.process = process;
     this.#listener = listener;
+    this.#machine = machine;
     const scripts = new SimScripts({
       life: process,
       resource: (service, rid) => machine.resource(service, rid),
@@ -47,11 +53,11 @@ export class SimStopper {
       runTriggers: (call) => scripts.runTriggers(call),
       parallelMax: plansParallelMax,
       onProgress: ({service, rid, phase}) => {
-        if (phase === 'done') listener.stepDone(service, rid);
+        if (phase === 'done' && !this.#doubtful.has(service)) listener.stepDone(service, rid);
       },
       onResult: ({service}, {kind}) => {
         this.#plans.delete(service);
-        listener.stopEnded(service, kind === 'done');
+        listener.stopEnded(service, kind === 'done' && !this.#doubtful.has(service));
       },
       onLog: () => undefined,
     });
@@ -72,7 +78,15 @@ export class SimStopper {
       return;
     }
     this.#plans.set(config.name, plan.value.id);
-    this.process.later(0, () => this.#runner.run(plan.value, config));
+    const starting = this.#machine
+      .resourcesOf(config.name)
+      .filter((one) => one.running('start') > 0);
+    for (const resource of starting) resource.endLeft();
+    this.process.later(starting.length > 0 ? dyingMs : 0, () => {
+      if (starting.some((one) => one.running('start') > 0)) this.#doubtful.add(config.name);
+      else this.#doubtful.delete(config.name);
+      this.#runner.run(plan.value, config);
+    });
   }
 
   cancel(service: ServiceName): void {

@@ -56,11 +56,14 @@ function serviceOf({node, conf}: DriveOrder): ServiceConfig {
 export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
   const {node, steps, deadlines = {}, epoch = 1} = order;
   const service = serviceOf(order);
-  const host: DriverHost = {node: nodeName(node), ...order.host};
+  const record = {mark: 'test', spawned: () => undefined, ended: () => undefined};
+  const {unrecordedFrom} = order;
+  const actions = {begin: async () => (answers.length < unrecordedFrom! ? record : null)};
+  const recording = unrecordedFrom === undefined ? {} : {actions};
+  const host: DriverHost = {node: nodeName(node), ...order.host, ...recording};
   const {driverFor, copierOf} = createRegistry(host);
   const answers: Answer[] = [];
-  for (const [index, step] of steps.entries()) {
-    if (index === order.unrecordedFrom) Object.assign(host, {actions: {begin: async () => null}});
+  for (const step of steps) {
     const [action = '', rid, to] = step.split(' ');
     const resource = service.resources.find((one) => one.rid === rid);
     if (resource === undefined) throw new Error(`no resource ${rid} in the service`);

@@ -7,6 +7,8 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, it, onTestFinished} from 'vitest';
 import {GuardKeeper} from '../../../src/daemon/guard/keeper.ts';
+import {ActionRecords, markName} from '../../../src/drivers/host/action-records.ts';
+import {readBootId} from '../../../src/drivers/host/boot-id.ts';
 import {createRegistry} from '../../../src/drivers/registry.ts';
 import type {GuardReport, Term} from '../../../src/guard/types.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
@@ -38,7 +40,7 @@ function site() {
     const registry = createRegistry({node: node1});
     const keeper = new GuardKeeper({
       setup: {run: folder, state: folder, version},
-      stopper: {node: node1},
+      stopper: {node: node1, environment: {HA_STATE: folder}},
       service: () => ({config: config.services[0]!, epoch: 1}),
       driverFor: (resource) => ({...registry.driverFor(resource), grip: async () => grip}),
       watch: () => expect.unreachable('no order of these tests is that of a node alone'),
@@ -89,6 +91,25 @@ describe('the guard process', () => {
     await waitFor('its end', () => !isRunning(first.guards()[0]!.pid));
     expect([existsSync(up), program.signalCode]).toEqual([false, null]);
     expect((await daemon()).news()).toContain('stopped');
+  });
+
+  it('ends a start that the daemon has left running, before it runs the stop', async () => {
+    const {daemon, folder} = site();
+    const boot = await readBootId(process.platform);
+    const {records} = await ActionRecords.open(join(folder, 'actions'), boot.ok ? boot.value : '');
+    const words = ['sleep', '600'];
+    const facts = {service: web, rid: 'fs#1', action: 'start', deadlineMs: farMs, words} as const;
+    const record = (await records.begin(facts, farMs))!;
+    const env = {...process.env, [markName]: record.mark};
+    const start = spawn('sleep', ['600'], {env, detached: true});
+    onTestFinished(() => void start.kill('SIGKILL'));
+    record.spawned(start.pid!);
+    await records.close();
+    const {hold, holdLong, news} = await daemon();
+    await holdLong();
+    hold(0, farMs);
+    await waitFor('the stop', () => news().includes('stopped'));
+    expect(start.signalCode).toBe('SIGTERM');
   });
 
   it('kills at the deadline', async () => {
