@@ -5,6 +5,7 @@ import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
+import {mayBlockWrites} from '../../src/cli/hook/fence-peer.ts';
 import {healthy} from '../status/views.ts';
 import {naming} from '../naming.ts';
 import {Place, serve, type Outcome} from './cli.ts';
@@ -138,3 +139,15 @@ describe('ha hook install', () => {
     expect((await on(new Place(), 'sunos')('install')).exit).toBe(1);
   });
 });
+
+test.each([
+  ['exited', 'r0 role:Primary suspended:fencing', true],
+  ['timed-out', '', true],
+  ['exited', 'r0 role:Secondary', false],
+  ['spawn-failed', '', false],
+] as const)(
+  'the handler of DRBD goes on after a drbdsetup that has %s with "%s": %s',
+  (kind, stdout, goesOn) => {
+    expect(mayBlockWrites({kind, stdout})).toBe(goesOn);
+  },
+);

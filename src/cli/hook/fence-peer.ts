@@ -6,7 +6,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CallEnd} from '../../control/io/client.ts';
-import {run} from '../../drivers/host/run.ts';
+import {run, type RunResult} from '../../drivers/host/run.ts';
 import {copyFates, hostCharsMax, isCopyFate} from '../../kernel/copy-fate.ts';
 import type {Result} from '../../kernel/result.ts';
 import {printable} from '../../status/text.ts';
@@ -69,7 +69,9 @@ async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<
   const question: Question = {op: 'fence-copy', node: null, disk, peers};
   for (let isTold = false; ; isTold = true) {
     const answer = await ask(invocation, question, {silenceMs, signal});
-    if (answer.ok || signal.aborted || !(await isWritten(disk))) return answer;
+    if (answer.ok || signal.aborted) return answer;
+    const argv = ['drbdsetup', 'status', disk, '--verbose'];
+    if (!mayBlockWrites(await run({argv, deadlineMs: roleMs}))) return answer;
     if (!isTold) {
       const why = answer.error.message;
       await tellSyslog(
@@ -82,13 +84,12 @@ async function askOnAndOn(invocation: Invocation, disk: string): Promise<Result<
 }
 
 /**
- * True if DRBD is blocking writes while this handler runs, which is the case if this node is
- * Primary. (DRBD also calls the handler on a Secondary, before promoting it.)
+ * DRBD blocks writes while this handler runs if this node is Primary. (It also calls the handler on
+ * a Secondary, before promoting it.) On a busy machine `drbdsetup` may not answer in time, and that
+ * is no reason to give up.
  */
-async function isWritten(disk: string): Promise<boolean> {
-  const argv = ['drbdsetup', 'status', disk, '--verbose'];
-  const {stdout} = await run({argv, deadlineMs: roleMs});
-  return /^\S+ role:Primary\b/m.test(stdout);
+export function mayBlockWrites({kind, stdout}: Pick<RunResult, 'kind' | 'stdout'>): boolean {
+  return kind === 'timed-out' || /^\S+ role:Primary\b/m.test(stdout);
 }
 
 /**
