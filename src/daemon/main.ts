@@ -6,7 +6,13 @@
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined);
 
 const {hurryDaemon} = await import('../drivers/host/urgency.ts');
-const {boot} = await hurryDaemon(() => import('./boot.ts'));
+const {boot} = await hurryDaemon(async () => {
+  const {parseOptions} = await import('./process/options.ts');
+  const {knock} = await import('../guard/io/knock.ts');
+  const options = parseOptions(process.argv.slice(2), process);
+  if (options.ok) knock(options.value.run);
+  return import('./boot.ts');
+});
 // Node.js writes its cache of compiled code only at a normal exit. Write it now, so that the start
 // after a power loss can use it too.
 process.getBuiltinModule('node:module').flushCompileCache();

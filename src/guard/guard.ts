@@ -58,6 +58,7 @@ export class Guard {
   #absentMs = -Infinity;
   #mayReset = false;
   #isAlone = false;
+  #isExpecting = false;
   #keptMs = -Infinity;
   #dueMs = Infinity;
   #resettableMs = Infinity;
@@ -125,6 +126,7 @@ export class Guard {
 
   order({atMs, quietMs, mayReset, isAlone, terms, released}: GuardOrder): void {
     this.#absentMs = atMs + quietMs;
+    this.#isExpecting = false;
     this.#mayReset = mayReset;
     this.#isAlone = isAlone === true;
     for (const term of terms) for (const name of term.services) this.#move(name, term, atMs);
@@ -135,6 +137,11 @@ export class Guard {
     this.#holds.delete(service);
     this.#grips.delete(service);
     this.#ports.release(service);
+  }
+
+  /** A daemon is starting. Until its first order it gets half of the time for each stop. */
+  expectDaemon(): void {
+    this.#isExpecting = true;
   }
 
   daemonGone(): void {
@@ -229,7 +236,8 @@ export class Guard {
     }
     if (nowMs < hold.sparedMs) return hold.sparedMs;
     if (nowMs >= endMs) return this.#strike(service, hold, nowMs);
-    const beginMs = isStopping ? Math.max(stopMs, this.#absentMs) : stopMs;
+    const idleMs = this.#isExpecting ? (stopMs + endMs) / 2 : stopMs;
+    const beginMs = isStopping ? Math.max(stopMs, this.#absentMs) : idleMs;
     if (hold.phase === 'held' && nowMs >= beginMs && this.#ports.stop(service)) {
       hold.phase = 'stopping';
       this.#ports.tell({service, kind: 'stopping', remains: [], lateMs: nowMs - beginMs});

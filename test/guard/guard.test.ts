@@ -94,6 +94,18 @@ describe('the guard', () => {
     expect(done).toEqual(['5900 stopping']);
   });
 
+  it('gives daemons that are starting half of the time for the stop, and no more', () => {
+    const {guard, done, order, runTo, tick} = rig();
+    order({});
+    for (const ms of [3_000, 5_000, 5_900]) {
+      runTo(ms);
+      guard.expectDaemon();
+      tick();
+    }
+    runTo(7_000);
+    expect(done).toEqual(['6000 stopping']);
+  });
+
   it('does not begin a stop for which the daemon has come back in time', () => {
     const {world, done, order, runTo, tick} = rig();
     world.canStop = false;

@@ -11,6 +11,7 @@ import {hardenGuard} from '../../drivers/host/urgency.ts';
 import {checkMs, noteMs} from '../../kernel/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
+import {listenForKnocks} from './knock.ts';
 import {drive, note, reset, strike} from './last-steps.ts';
 import {Lookout} from './lookout.ts';
 import {Stopper} from './stopper.ts';
@@ -124,6 +125,10 @@ process.title = 'ha-guard';
 process.on('uncaughtException', () => setTimeout(wake, 100));
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, wake);
 process.umask(0o077);
+listenForKnocks(setup.run, () => {
+  guard.expectDaemon();
+  wake();
+});
 const server = createServer(accept);
 stayFor(new Promise((done) => server.once('connection', done)), firstMsMax);
 server.on('error', (error) => {
