@@ -51,6 +51,11 @@ test('a paused machine, a lying controller and a hang never make two owners', as
     await pair.untilState('node2', 'STOPPED');
     expect(starts()).toEqual(['node1']);
 
+    // No "off" counts of a node of which the fence device never said "on".
+    await pair.until('node2', 'the fence device says "on" of node1', ({nodes}) => {
+      return nodes['node1']?.fence?.seenOn === true;
+    });
+
     // Paused, it falls silent. Its controller says "done" to `off`, and that it is on.
     pair.bmc('node1').lie('on');
     await pair.machine('node1').pause();
