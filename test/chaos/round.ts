@@ -53,8 +53,8 @@ export async function playRound(setting: Setting, say: (text: string) => void): 
 
 /**
  * What is left to a person by design is done as soon as it is seen: nodes are switched on, freezes
- * and drains lifted, failed stops repeated, failures cleared. All else the cluster has to find by itself. Returns the
- * node that runs the service.
+ * and drains lifted, failed stops repeated, failures cleared. All else the cluster has to find by
+ * itself. Returns the node that runs the service.
  */
 export async function settle(hands: Hands): Promise<string> {
   const {names} = hands;

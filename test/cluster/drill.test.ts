@@ -54,7 +54,7 @@ pairTest('a drill makes the fault, and says whether it came as forecast', {}, as
 });
 
 /** The lease outlasts a daemon that hangs for three dead times, or restarts on a busy machine. */
-const patient = {io: '4s'};
+const long = {io: '4s'};
 
 pairTest(
   'a series of drills makes each fault that ends well, and reports it',
