@@ -57,7 +57,7 @@ pairTest('a drill makes the fault, and says whether it came as forecast', {}, as
 const long = {io: '4s'};
 
 pairTest(
-  'a series of drills makes each fault that ends well, and reports it',
+  'a series of drills makes and reports each fault that ends well',
   patient,
   async (pair) => {
     await pair.start();
