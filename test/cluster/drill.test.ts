@@ -67,7 +67,7 @@ pairTest(
 
     await untilWell(pair);
     const ended = await pair.node('node2').start(argv, 'ended');
-    // The fault outlives the drill. Only a cluster that has noticed it can be seen to be well again.
+    // The fault outlives the drill. Only a cluster that has noticed it can be seen to recover.
     await waitFor('the first fault is noticed', async () => {
       return (await pair.status('node2')).codes.includes('DEGRADED');
     });
