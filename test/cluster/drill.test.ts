@@ -56,49 +56,42 @@ pairTest('a drill makes the fault, and says whether it came as forecast', {}, as
 /** The lease outlasts a daemon that hangs for three dead times, or restarts on a busy machine. */
 const long = {io: '4s'};
 
-pairTest(
-  'a series of drills makes and reports each fault that ends well',
-  patient,
-  async (pair) => {
-    await pair.start();
-    await pair.untilRuns('node1', 'node2');
-    const base = join(pair.cluster.shared, 'all');
-    const argv = ['ha', 'drill', '--all', '--yes', '--save', `${base}.html`];
+pairTest('a series of drills makes and reports each fault that ends well', long, async (pair) => {
+  await pair.start();
+  await pair.untilRuns('node1', 'node2');
+  const base = join(pair.cluster.shared, 'all');
+  const argv = ['ha', 'drill', '--all', '--yes', '--save', `${base}.html`];
 
-    await untilWell(pair);
-    const ended = await pair.node('node2').start(argv, 'ended');
-    // The fault outlives the drill. Only a cluster that has noticed it can be seen to recover.
-    await waitFor('the first fault is noticed', async () => {
-      return (await pair.status('node2')).codes.includes('DEGRADED');
-    });
-    ended.signal('SIGINT');
-    expect([await ended.ended, ended.output()]).toEqual([
-      1,
-      expect.stringContaining('interrupted'),
-    ]);
-    expect(ended.output()).toMatch(/result +not complete/);
-    await pair.untilRuns('node1', 'node2');
-    expect(pair.starts()).toEqual(['node1']);
+  await untilWell(pair);
+  const ended = await pair.node('node2').start(argv, 'ended');
+  // The fault outlives the drill. Only a cluster that has noticed it can be seen to recover.
+  await waitFor('the first fault is noticed', async () => {
+    return (await pair.status('node2')).codes.includes('DEGRADED');
+  });
+  ended.signal('SIGINT');
+  expect([await ended.ended, ended.output()]).toEqual([1, expect.stringContaining('interrupted')]);
+  expect(ended.output()).toMatch(/result +not complete/);
+  await pair.untilRuns('node1', 'node2');
+  expect(pair.starts()).toEqual(['node1']);
 
-    await untilWell(pair);
-    const whole = await pair.node('node2').start(argv, 'whole');
-    // As systemd does.
-    await Promise.race([pair.daemon('node1').ended, whole.ended]);
-    await pair.start('node1');
-    expect([await whole.ended, whole.output()]).toEqual([0, expect.stringContaining('passed')]);
-    const html = readFileSync(`${base}.html`, 'utf8');
-    expect(html).toMatch(/<td>all links[^<]* 6s<td>web: stays on node1<td>web: stays on/);
-    expect(html).not.toMatch(/<script|:\/\//);
-    expect(readFileSync(`${base}.txt`, 'utf8')).toMatch(/node1 dies/);
-    // If the daemon started late, the guard would end its service.
-    expect(html).toMatch(/node1 dies<td>web: stays on node1<td>web: stays on/);
-    expect(pair.daemon('node1').hasEnded()).toBe(false);
-    // What keeps a process inside of a node has stopped with it.
-    pair.daemon('node1').signal('SIGCONT');
-    expect(pair.starts()).toEqual(['node1']);
-    expect(pair.doubleOwners()).toEqual([]);
-  },
-);
+  await untilWell(pair);
+  const whole = await pair.node('node2').start(argv, 'whole');
+  // As systemd does.
+  await Promise.race([pair.daemon('node1').ended, whole.ended]);
+  await pair.start('node1');
+  expect([await whole.ended, whole.output()]).toEqual([0, expect.stringContaining('passed')]);
+  const html = readFileSync(`${base}.html`, 'utf8');
+  expect(html).toMatch(/<td>all links[^<]* 6s<td>web: stays on node1<td>web: stays on/);
+  expect(html).not.toMatch(/<script|:\/\//);
+  expect(readFileSync(`${base}.txt`, 'utf8')).toMatch(/node1 dies/);
+  // If the daemon started late, the guard would end its service.
+  expect(html).toMatch(/node1 dies<td>web: stays on node1<td>web: stays on/);
+  expect(pair.daemon('node1').hasEnded()).toBe(false);
+  // What keeps a process inside of a node has stopped with it.
+  pair.daemon('node1').signal('SIGCONT');
+  expect(pair.starts()).toEqual(['node1']);
+  expect(pair.doubleOwners()).toEqual([]);
+});
 
 /** Before that a drill is refused. */
 async function untilWell(pair: Pair): Promise<void> {
