@@ -99,7 +99,7 @@ export class Guard {
     for (const hold of this.#holds.values()) {
       if (hold.phase !== 'held' || hold.term.endMs >= untilMs) continue;
       hold.term = this.#kept(hold.term);
-      if (hold.term.scope === 'service') hold.sparedMs = 0;
+      if (hold.term.scope === 'service') this.#endWait(hold);
     }
   }
 
@@ -223,7 +223,13 @@ export class Guard {
     if (hasLapsed || hold.phase === 'ending' || hold.phase === 'over') return;
     if (hold.phase === 'tried' && term.stopMs > atMs) hold.phase = 'held';
     hold.term = hold.phase === 'held' ? this.#kept(term) : term;
-    hold.sparedMs = 0;
+    this.#endWait(hold);
+  }
+
+  /** A term that was sent before a stall and arrives after it is no result of the awaited look. */
+  #endWait(hold: Hold): void {
+    const {scope, stopMs} = hold.term;
+    if (scope !== 'service' || !this.#isAlone || stopMs > hold.sparedMs) hold.sparedMs = 0;
   }
 
   #tend(service: ServiceName, hold: Hold, nowMs: number): number {

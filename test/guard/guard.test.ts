@@ -253,6 +253,18 @@ describe('the guard of a node that is alone', () => {
     expect(done[0]).toBe(first);
   });
 
+  it.each(['order', 'look'])('goes on waiting after one %s from before the stall', (late) => {
+    const {guard, world, done, order, runTo, tick} = rig();
+    order({}, {isAlone});
+    world.nowMs = 20_000;
+    tick();
+    if (late === 'order') order({stopMs: 4_100, endMs: 8_100}, {isAlone, atMs: 100});
+    else guard.keep(8_100);
+    tick();
+    runTo(40_000);
+    expect(done[0]).toBe('21000 kill');
+  });
+
   it('waits again after a further stall, but not for ever', () => {
     const {world, done, order, tick} = rig();
     order({}, {isAlone});
