@@ -132,7 +132,7 @@ export class Daemon {
       config: this.#config,
       identity: {cluster: this.#config.name, node: this.#node, keys: () => this.#keys},
       log,
-      view: () => view(this.#live(), performance.now()),
+      heard: (node) => this.#engine?.peers.get(node),
       handle: (peer, request, exchange) => this.#requests.fromPeer(peer, request, exchange),
       reached: (node) => this.#copies.reached(node),
     });
@@ -409,6 +409,7 @@ export class Daemon {
       wallMs: clocks().wallMs,
       loopLag: this.#loop.lag,
       drops: {'queue-full': this.#loop.refusedCount, 'peer-refused': this.#peers.refusedCount},
+      channelAlarms: this.#peers.alarms(shown),
       mediaPids: this.#media.pids(),
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],

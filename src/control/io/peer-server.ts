@@ -7,9 +7,11 @@
 import type {Socket} from 'node:net';
 import {createServer} from 'node:tls';
 import type {TLSSocket} from 'node:tls';
+import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {err, ok} from '../../kernel/result.ts';
 import type {Result} from '../../kernel/result.ts';
+import {isLargePing, padding} from './peer-path.ts';
 import {derivePeerKey, parseIdentity, tlsOptions} from './peer-tls.ts';
 import type {PeerIdentity} from './peer-tls.ts';
 import {Session} from './session.ts';
@@ -39,10 +41,10 @@ export interface PeerServer {
 }
 
 /**
- * Maximum number of authenticated connections. There are at most seven peers, but some of their old
- * connections may still be open.
+ * Maximum number of connections of one peer. Above it, the oldest is closed: a connection that the
+ * peer has given up stays open here if its link is broken.
  */
-const membersMax = 64;
+const perPeerMax = 16;
 /** Maximum number of connections that are not authenticated yet. Above it, the oldest is closed. */
 const strangersMax = 64;
 const handshakeMs = 5_000;
@@ -60,7 +62,7 @@ const limits: SessionLimits = {
 export function listenPeers(options: PeerServerOptions): Promise<Result<PeerServer>> {
   /** The identity that each client claims. It is trusted only after the handshake. */
   const identities = new WeakMap<TLSSocket, string>();
-  const sessions = new Map<TLSSocket, Session>();
+  const sessions = new Map<TLSSocket, NodeName>();
   const sockets = new Set<Socket>();
   const strangers = new Map<string, Socket>();
   const server = createServer(
@@ -75,16 +77,14 @@ export function listenPeers(options: PeerServerOptions): Promise<Result<PeerServ
     (socket) => {
       strangers.delete(endOf(socket));
       const peer = keyFor(identities.get(socket) ?? '', options)?.node;
-      if (peer === undefined || sessions.size >= membersMax) {
+      if (peer === undefined) {
         socket.destroy();
         return;
       }
-      socket.setNoDelay(true);
-      const handler = whatIsStillAsked((request, exchange) =>
-        options.handle(peer, request, exchange),
-      );
-      const session = new Session(socket, {handler, limits, crowded: () => false});
-      sessions.set(socket, session);
+      const own = [...sessions].filter(([, node]) => node === peer);
+      if (own.length >= perPeerMax) own[0]![0].destroy();
+      serve(socket, peer, options);
+      sessions.set(socket, peer);
       socket.on('close', () => sessions.delete(socket));
     },
   );
@@ -126,6 +126,16 @@ export function listenPeers(options: PeerServerOptions): Promise<Result<PeerServ
       );
     });
   });
+}
+
+function serve(socket: TLSSocket, peer: NodeName, options: PeerServerOptions): Session {
+  socket.setNoDelay(true);
+  const handler = whatIsStillAsked((request, exchange) => {
+    if (!isLargePing(request)) return options.handle(peer, request, exchange);
+    socket.write(padding);
+    return exchange.reply({kind: 'end', exit: exitCodes.done, text: '', data: null});
+  });
+  return new Session(socket, {handler, limits, crowded: () => false});
 }
 
 /**

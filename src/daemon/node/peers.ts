@@ -3,25 +3,30 @@
  * each.
  */
 
+import {performance} from 'node:perf_hooks';
 import {PeerClient} from '../../control/io/peer-client.ts';
-import type {PeerAddress} from '../../control/io/peer-client.ts';
+import type {PeerAddress} from '../../control/io/peer-path.ts';
 import {listenPeers} from '../../control/io/peer-server.ts';
 import type {PeerServer, PeerServerOptions} from '../../control/io/peer-server.ts';
 import type {PeerIdentity} from '../../control/io/peer-tls.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../drivers/host/faults.ts';
-import type {EngineView} from '../../engine/state/view.ts';
+import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
+import type {AlarmView, EngineView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Log} from '../log/log.ts';
 
 /** The pause before the next attempt to open the port, ms. */
 const retryMs = 10_000;
+/** A daemon opens its port a moment after its first heartbeat. This is the time allowed, ms. */
+const openingMs = 5_000;
 
 export interface PeersOptions {
   readonly config: ClusterConfig;
   readonly identity: PeerIdentity;
   readonly log: Log;
-  view(): EngineView;
+  /** What the heartbeats have told about a node. */
+  heard(node: NodeName): PeerRuntime | undefined;
   readonly handle: PeerServerOptions['handle'];
   /** Called when a node has become reachable. */
   readonly reached: (node: NodeName) => void;
@@ -48,7 +53,26 @@ export class Peers {
   }
 
   get(node: NodeName): PeerClient | null {
+    const isPeer = node !== this.#options.identity.node && this.#config.nodes.includes(node);
+    if (isPeer && !this.#closed && !this.#clients.has(node)) {
+      this.#clients.set(node, this.#open(node));
+    }
     return this.#clients.get(node) ?? null;
+  }
+
+  /** An alarm for each node that is heard, but to which TCP works over no link. */
+  alarms({nodes, media}: EngineView): readonly AlarmView[] {
+    return nodes.flatMap(({name, state, stateAgeMs}) => {
+      const trouble = this.#clients.get(name)?.trouble ?? null;
+      if (trouble === null || this.#portOf(name) === 0) return [];
+      const links = media.filter(({kind}) => kind !== 'disk').flatMap(({peers}) => peers);
+      const isOnLink = links.some((one) => one.node === name && one.state === 'up');
+      const isHeard = state === 'alive' || (state === 'degraded' && isOnLink);
+      const ageMs = Math.min(trouble.ageMs, stateAgeMs) - openingMs;
+      if (!isHeard || ageMs < 0) return [];
+      const text = `${name} is alive, but TCP to it works over no link: ${trouble.why}`;
+      return [{code: 'PEER_CHANNEL', severity: 'warning', text, remedies: [], ageMs}];
+    });
   }
 
   /** Applies a new configuration: new and removed nodes, and the port of this node. */
@@ -60,9 +84,7 @@ export class Peers {
       client.close();
       this.#clients.delete(name);
     }
-    for (const name of config.nodes) {
-      if (name !== node && !this.#clients.has(name)) this.#clients.set(name, this.#open(name));
-    }
+    for (const name of config.nodes) this.get(name);
     this.#server?.review();
     const port = config.peerPort.get(node) ?? 0;
     if (port === this.#port) return;
@@ -89,8 +111,22 @@ export class Peers {
       node,
       identity,
       addresses: () => this.#addresses(node),
+      presence: () => this.#presence(node),
       onConnected: () => reached(node),
     });
+  }
+
+  #presence(node: NodeName): 'starting' | 'heard' | 'absent' {
+    const peer = this.#options.heard(node);
+    if (peer === undefined || this.#portOf(node) === 0) return 'absent';
+    if (isAlive(peer)) {
+      return performance.now() - peer.stateSinceMs < openingMs ? 'starting' : 'heard';
+    }
+    return this.#addresses(node).length === 0 ? 'starting' : 'absent';
+  }
+
+  #portOf(node: NodeName): number {
+    return this.#options.heard(node)?.peerPort || (this.#config.peerPort.get(node) ?? 0);
   }
 
   /**
@@ -98,10 +134,9 @@ export class Peers {
    * configured ones.
    */
   #addresses(node: NodeName): readonly PeerAddress[] {
-    const seen = this.#options.view().nodes.find((one) => one.name === node);
-    const port = seen?.peerPort || (this.#config.peerPort.get(node) ?? 0);
+    const port = this.#portOf(node);
     if (port === 0) return [];
-    const hosts = new Set(Object.values(seen?.addresses ?? {}));
+    const hosts = new Set(this.#options.heard(node)?.addresses.values());
     for (const link of this.#config.links) {
       const address = link.ends.get(node)?.address;
       if (address) hosts.add(address);

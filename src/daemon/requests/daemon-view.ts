@@ -46,6 +46,8 @@ export function daemonView(
     readonly differences: Readonly<Record<string, readonly string[]>>;
     /** Alarms of other nodes about their services. Default: none. */
     readonly alarmsOfOthers?: readonly AlarmView[];
+    /** Alarms about the TCP connections to the other nodes. Default: none. */
+    readonly channelAlarms?: readonly AlarmView[];
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
     readonly hostIds?: KnownHostIds;
   },
@@ -67,6 +69,7 @@ export function daemonView(
     copies,
     alarms: [
       ...view.alarms,
+      ...(shell.channelAlarms ?? []),
       ...hostIdAlarms(config, view.node, hostIds),
       ...lateCopies(copies),
       ...alarmsOfOthers,

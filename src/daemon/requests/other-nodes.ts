@@ -17,8 +17,8 @@ export class OtherNodes {
     const peer = this.#ports.peer(node);
     if (peer === null) {
       const {nodes} = this.#ports.config();
-      // There is no connection object for the target node. Either its name is wrong, or this daemon
-      // has only just started and has not set up its peer connections yet.
+      // There is no connection object for the target node. Either its name is wrong, or a reload
+      // has only just added the node.
       const isKnown = nodes.includes(node) && node !== this.#ports.node;
       const text = isKnown
         ? `this node is not connected to ${node} yet: try again in a moment`

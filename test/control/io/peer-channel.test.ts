@@ -6,7 +6,7 @@ import {PeerClient} from '../../../src/control/io/peer-client.ts';
 import {listenPeers} from '../../../src/control/io/peer-server.ts';
 import {derivePeerKey, parseIdentity} from '../../../src/control/io/peer-tls.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
-import type {PeerLimits} from '../../../src/control/io/peer-client.ts';
+import type {PeerClientOptions, PeerLimits} from '../../../src/control/io/peer-client.ts';
 import type {PeerServer, PeerServerOptions} from '../../../src/control/io/peer-server.ts';
 import type {ClusterKey} from '../../../src/control/io/peer-tls.ts';
 import type {Reply} from '../../../src/control/io/session.ts';
@@ -57,6 +57,7 @@ function client(
     readonly cluster?: string;
     readonly limits?: Partial<PeerLimits>;
     readonly onConnected?: () => void;
+    readonly more?: Partial<PeerClientOptions>;
   } = {},
 ): PeerClient {
   const one = new PeerClient(
@@ -68,7 +69,9 @@ function client(
         keys: () => options.keys ?? [keyA],
       },
       addresses: () => [{host: '127.0.0.1', port}],
+      presence: () => 'absent',
       onConnected: options.onConnected ?? (() => undefined),
+      ...options.more,
     },
     {backOffMs: [20, 100], ...options.limits},
   );
@@ -279,7 +282,7 @@ describe('the peer channel', () => {
     const done: string[] = [];
     const {port} = await server({handle: (_peer, {op}) => done.push(op)});
     const cable = await plugCable(port);
-    const peer = client(cable.port, {limits: {pingMs: [20, 60]}});
+    const peer = client(cable.port, {limits: {pingMs: [20, 60], connectMs: 500}});
     await eventually(() => expect(peer.connected).toBe(true));
     cable.cut();
     expect(await ask(peer, {...view, op: 'reload'})).toMatchSnapshot();
@@ -293,8 +296,10 @@ describe('the peer channel', () => {
   });
 
   test('notices a peer that went silent without closing', async () => {
-    const one = await server({handle: () => undefined});
-    const peer = client(one.port, {limits: {pingMs: [20, 60]}});
+    const cable = await plugCable((await server()).port);
+    const peer = client(cable.port, {limits: {pingMs: [20, 60], connectMs: 500}});
+    await eventually(() => expect(peer.connected).toBe(true));
+    cable.cut();
     const [end] = await ask(peer);
     expect(end).toMatchObject({exit: 3});
   });
@@ -321,6 +326,122 @@ describe('the peer channel', () => {
     });
     expect(second).toMatchObject({ok: false, error: {code: 'HA_PEER_PORT'}});
   });
+});
+
+type Loses = (bytes: number, way: 'there' | 'back') => boolean;
+
+/** A link with an address of its own. As in TCP, nothing passes a piece that was lost. */
+async function link(host: string, to: number, loses: Loses = () => false) {
+  const made = {host, port: 0, loses};
+  const relay = createServer((near) => {
+    const far = connectTcp(to, '127.0.0.1');
+    closers.push(() => [near.destroy(), far.destroy()]);
+    for (const [from, onto, way] of [
+      [near, far, 'there'],
+      [far, near, 'back'],
+    ] as const) {
+      let isStuck = false;
+      from.on('error', () => undefined);
+      from.on('data', (bytes) => {
+        isStuck ||= made.loses(bytes.length, way);
+        if (!isStuck) onto.write(bytes);
+      });
+    }
+  }).listen(0, host);
+  await once(relay, 'listening');
+  closers.push(() => relay.close());
+  made.port = (relay.address() as AddressInfo).port;
+  return made;
+}
+
+describe('with two links', () => {
+  const order: Request = {...view, op: 'reload'};
+  const limits = {doubtMs: 50, connectMs: 600, pingMs: [60_000, 60_000]} as const;
+  const large: Loses = (bytes) => bytes > 1_000;
+  const faults: [string, Loses][] = [
+    ['everything', () => true],
+    ['large packets', large],
+    ['large packets on the way there', (bytes, way) => way === 'there' && bytes > 1_000],
+    ['large packets on the way back', (bytes, way) => way === 'back' && bytes > 1_000],
+  ];
+
+  async function pair(options: {readonly loses?: Loses; readonly onRun?: () => void} = {}) {
+    const done: string[] = [];
+    const {port} = await server({
+      handle: (_peer, {op}, exchange) => {
+        if (op !== 'hello') done.push(op);
+        options.onRun?.();
+        const text = op === 'view' ? 'x'.repeat(50_000) : '';
+        exchange.reply({kind: 'end', exit: 0, text, data: null});
+      },
+    });
+    const links = [
+      await link('127.0.0.1', port, options.loses),
+      await link('127.0.0.2', port),
+    ] as const;
+    const addresses = links.map(({host, port: near}) => ({host, port: near}));
+    return {done, links, addresses};
+  }
+
+  test.each(faults)('the one that loses %s is not used', async (_name, loses) => {
+    const {addresses} = await pair({loses});
+    const peer = client(0, {
+      limits: {...limits, doubtMs: 60_000},
+      more: {addresses: () => addresses},
+    });
+    expect(await ask(peer)).toMatchObject([{exit: 0}]);
+    expect(peer.trouble).toBeNull();
+  });
+
+  test.each(faults)('a request runs once if one begins to lose %s', async (_name, loses) => {
+    const {done, links, addresses} = await pair();
+    let known = addresses.slice(0, 1);
+    const peer = client(0, {limits, more: {addresses: () => known}});
+    await ask(peer);
+    known = addresses;
+    links[0].loses = loses;
+    const ends = await Promise.all([ask(peer, order), ask(peer)]);
+    expect(ends).toMatchObject([[{exit: 0}], [{exit: 0}]]);
+    expect(done.filter((op) => op === 'reload')).toHaveLength(1);
+  });
+
+  test('a command whose answer is lost is not sent again', async () => {
+    const {done, links, addresses} = await pair({
+      onRun: () => {
+        links[0].loses = () => true;
+        known = addresses;
+      },
+    });
+    let known = addresses.slice(0, 1);
+    const peer = client(0, {
+      limits: {...limits, pingMs: [50, 800]},
+      more: {addresses: () => known},
+    });
+    expect(await ask(peer, order)).toMatchObject([{exit: 1}]);
+    expect(await ask(peer)).toMatchObject([{exit: 0}]);
+    expect(done).toEqual(['reload', 'view']);
+  });
+
+  test('if both lose large packets, orders pass and the trouble is known', async () => {
+    const {links, addresses} = await pair({loses: large});
+    links[1].loses = large;
+    const peer = client(0, {limits, more: {addresses: () => addresses}});
+    expect(await ask(peer, order)).toMatchObject([{exit: 0}]);
+    expect(peer.trouble).not.toBeNull();
+    links[1].loses = () => false;
+    await eventually(() => expect(peer.trouble).toBeNull());
+    expect(await ask(peer)).toMatchObject([{exit: 0}]);
+  });
+});
+
+test('a request waits for the first heartbeat, but not for ever', async () => {
+  const {port} = await server();
+  let asked = 0;
+  const addresses = () => ((asked += 1) > 3 ? [{host: '127.0.0.1', port}] : []);
+  const late = client(0, {more: {addresses, presence: () => 'starting'}});
+  expect((await ask(late)).at(-1)).toMatchObject({exit: 0});
+  const more = {addresses: () => [], presence: () => 'starting' as const};
+  expect(await ask(client(0, {limits: {startMs: 150}, more}))).toMatchObject([{exit: 3}]);
 });
 
 test('each pair of names and each direction has its own key', () => {

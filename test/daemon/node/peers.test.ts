@@ -4,7 +4,10 @@ import type {AddressInfo} from 'node:net';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {createLog} from '../../../src/daemon/log/log.ts';
 import {Peers} from '../../../src/daemon/node/peers.ts';
-import {clusterConfig, node1} from '../../engine/rig.ts';
+import type {PeerRuntime} from '../../../src/engine/state/peer.ts';
+import type {EngineView} from '../../../src/engine/state/view.ts';
+import {clusterConfig, node1, node2} from '../../engine/rig.ts';
+import {eventually} from '../../eventually.ts';
 
 beforeEach(() => void vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout']}));
 afterEach(() => void vi.useRealTimers());
@@ -21,7 +24,7 @@ test('a port that could not be had is given up once there is another one', async
     config: withPort(taken),
     identity: {cluster: 'desk', node: node1, keys: () => []},
     log,
-    view: () => expect.unreachable(),
+    heard: () => expect.unreachable(),
     handle: () => undefined,
     reached: () => undefined,
   });
@@ -37,4 +40,43 @@ test('a port that could not be had is given up once there is another one', async
   await peers.apply(withPort(free));
   expect(vi.getTimerCount()).toBe(0);
   await peers.close();
+});
+
+test('a node that is heard but accepts no connection is an alarm, until it does', async () => {
+  vi.useRealTimers();
+  const spare = createServer().listen(0);
+  await once(spare, 'listening');
+  const {port} = spare.address() as AddressInfo;
+  await once(spare.close(), 'close');
+  const keys = () => [{id: 1, secret: new Uint8Array(32)}];
+  const heard = {
+    state: 'alive',
+    stateSinceMs: -60_000,
+    addresses: new Map([['hb#1', '127.0.0.1']]),
+  };
+  const [one, two] = [node1, node2].map(
+    (node) =>
+      new Peers({
+        config: clusterConfig({change: {links: [], peerPort: new Map([[node2, port]])}}),
+        identity: {cluster: 'desk', node, keys},
+        log: createLog({level: 'error', node, out: process.stdout, pretty: false}),
+        heard: () => heard as unknown as PeerRuntime,
+        handle: () => undefined,
+        reached: () => undefined,
+      }),
+  ) as [Peers, Peers];
+  const codes = (state: string): readonly string[] => {
+    const seen = {nodes: [{name: node2, state, stateAgeMs: 60_000}], media: []};
+    return one.alarms(seen as unknown as EngineView).map(({code}) => code);
+  };
+  await eventually(() => expect(one.get(node2)?.trouble).not.toBeNull());
+  expect(codes('alive')).toEqual([]);
+  const later = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 6_000);
+  expect([codes('alive'), codes('silent')]).toEqual([['PEER_CHANNEL'], []]);
+  await two.apply(
+    clusterConfig({change: {nodes: [node1, node2], peerPort: new Map([[node2, port]])}}),
+  );
+  await eventually(() => expect(codes('alive')).toEqual([]));
+  later.mockRestore();
+  await Promise.all([one.close(), two.close()]);
 });
