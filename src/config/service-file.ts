@@ -13,7 +13,7 @@ import {
   restartsDefault,
   settleMsDefault,
 } from './deadlines.ts';
-import {serviceDigest} from './digest.ts';
+import {serviceDigest, type ServiceVariant} from './digest.ts';
 import {readFilesCopy} from './files-copy.ts';
 import type {Report} from './findings.ts';
 import {readIni} from './ini.ts';
@@ -38,6 +38,7 @@ import {triggersOf} from './resources/base.ts';
 import {valuesOn} from './resources/values.ts';
 import {plainPlacement} from './placement.ts';
 import {relationKeys, type RelationKey, type WrittenPlacement} from './relations.ts';
+import {isSameSettings} from './renames.ts';
 import {readSection, type Section} from './section.ts';
 import {readServiceText, type ServiceText} from './service-language.ts';
 import {readRetries} from './start-retries.ts';
@@ -141,7 +142,27 @@ export function readServiceFile(
     resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
   }));
   options.onPlacement?.(service.name, writtenPlacement(defaults));
-  return {...service, digest: serviceDigest(service, variants)};
+  return {
+    ...service,
+    ...forRenames(source, own, variants),
+    digest: serviceDigest(service, variants),
+  };
+}
+
+const nameReference = /^[^#;\n].*\{(?:name|svcname|svcpath|path|fqdn|private_var|short_name)\}/m;
+
+/** What `renamesBetween` must know besides the resources of this node. */
+function forRenames(
+  {text}: ServiceSource,
+  own: readonly ResourceConfig[],
+  variants: readonly ServiceVariant[],
+): Pick<ServiceConfig, 'usesName' | 'variants'> {
+  const differs =
+    /@|nodename/.test(text) && variants.some(({resources}) => !isSameSettings(resources, own));
+  return {
+    ...(nameReference.test(text) && {usesName: true}),
+    ...(differs && {variants: new Map(variants.map(({node, resources}) => [node, resources]))}),
+  };
 }
 
 function nothingToStart(source: ServiceSource, resources: readonly ResourceConfig[]): string {

@@ -286,6 +286,10 @@ export interface ServiceConfig {
   readonly removed?: true;
   /** The resources, in the order in which they start. */
   readonly resources: readonly ResourceConfig[];
+  /** The resources as each node sees them. Absent if they are `resources` on all nodes. */
+  readonly variants?: ReadonlyMap<NodeName, readonly ResourceConfig[]>;
+  /** Set if the file refers to the name of the service, as with `{name}`. */
+  readonly usesName?: true;
   /** The time between two probes of a running service. 0 disables these probes. */
   readonly monitorMs: number;
   /**

@@ -160,7 +160,9 @@ script = /opt/three
 start = 10
 stop = 20
 `;
-    expect(written(service({'web.conf': text}))).toMatchInlineSnapshot(`
+    const {variants, ...own} = service({'web.conf': text});
+    expect([...variants!.keys()]).toEqual(own.nodes);
+    expect(written(own)).toMatchInlineSnapshot(`
       {
         "digest": "778851f179c99622",
         "drpnodes": [],

@@ -1,0 +1,69 @@
+import {describe, expect, it} from 'vitest';
+import {asText, fromText} from '../../src/config/as-text.ts';
+import {renamesBetween} from '../../src/config/renames.ts';
+import {accept, withDisk, type Texts} from './support.ts';
+
+const app = (words: string, more = ''): string =>
+  `[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = ${words} up\nstop = ${words} down\n${more}`;
+const plain = app('/opt/app');
+
+function between(before: Texts, after: Texts, nodeName = 'node1') {
+  const [one, other] = [before, after].map((texts) =>
+    accept({'cluster.conf': withDisk, ...texts}, {nodeName}),
+  );
+  return renamesBetween(one!, other!);
+}
+
+/** The number of obstacles, or null if it is no rename. */
+function obstacles(web: string, shop = web, nodeName = 'node1'): number | null {
+  const [found] = between({'web.conf': web}, {'shop.conf': shop}, nodeName);
+  return found?.obstacles.length ?? null;
+}
+
+describe('web.conf goes and shop.conf comes', () => {
+  it('is a rename, with a warning for programs that are told the name', () => {
+    expect(between({'web.conf': plain}, {'shop.conf': plain})).toEqual([
+      {from: 'web', to: 'shop', obstacles: [], warnings: [expect.stringContaining('=shop')]},
+    ]);
+  });
+
+  it.each([
+    ['the name in a path that stays', app('/usr/sbin/web'), undefined, 0],
+    ['its own folder', app('{initd}/run'), undefined, 0],
+    ['its own folder, spelled out', app('/etc/ha/web.d/run'), app('/etc/ha/shop.d/run'), 0],
+    ['another timeout', plain, `${plain}stop_timeout = 99\n`, 0],
+    ['the nodes in another order', plain, plain.replace('node1 node2', 'node2 node1'), 0],
+    ['a container', `${plain}[container#1]\ntype = podman\nimage = x\n`, undefined, 0],
+    ['{name} in a command', app('/opt/app /srv/{name}'), undefined, 1],
+    ['{name} replaced by its value', app('/opt/app {name}'), app('/opt/app web'), 0],
+    ['a volume', `${plain}[volume#1]\n`, undefined, 1],
+    ['a volume with a name', `${plain}[volume#1]\nname = v\n`, undefined, 0],
+    ['the name spelled out', app('/opt/app /srv/web'), app('/opt/app /srv/shop'), null],
+    ['another command', plain, app('/opt/other'), null],
+    ['other nodes', plain, plain.replace('node1 node2', 'node1'), null],
+  ])('with %s', (_name, web, shop, expected) => {
+    expect(obstacles(web, shop)).toBe(expected);
+  });
+
+  it.each(['node1', 'node2'])('is judged on %s by the resources of all nodes', (node) => {
+    const there = (path: string): string => app('/opt/app', `check@node2 = ${path}\n`);
+    expect(obstacles(there('/opt/a'), there('/opt/a'), node)).toBe(0);
+    expect(obstacles(there('/opt/a'), there('/opt/b'), node)).toBeNull();
+  });
+});
+
+it('finds several renames at once, but none that is ambiguous', () => {
+  const other = app('/opt/other');
+  const names = (before: Texts, after: Texts) =>
+    between(before, after).map(({from, to}) => `${from} ${to}`);
+  const before = {'a.conf': plain, 'b.conf': other};
+  expect(names(before, {'c.conf': other, 'd.conf': plain})).toEqual(['a d', 'b c']);
+  expect(names(before, {'c.conf': other, 'd.conf': plain, 'e.conf': plain})).toEqual(['b c']);
+  expect(names({'a.conf': plain, 'b.conf': plain}, {'c.conf': plain})).toEqual([]);
+  expect(names({'a.conf': plain}, {'a.conf': plain, 'c.conf': plain})).toEqual([]);
+});
+
+it('settings survive their text', () => {
+  const settings = {codes: new Map([[1, 'up']]), days: new Set([2]), ms: Infinity, none: null};
+  expect(fromText(asText(settings))).toEqual(settings);
+});
