@@ -12,6 +12,7 @@ import {err, ok} from '../kernel/result.ts';
 import type {HaError, Result} from '../kernel/result.ts';
 import type {JobRun} from '../kernel/schedule/types.ts';
 import {FieldReader, show} from './field-reader.ts';
+import {applyOps, isApplyOp, readApply} from './parse-apply.ts';
 import {readSync} from './parse-sync.ts';
 import {readCommand} from './parse-command.ts';
 import {aboutCharsMax, noteCharsMax, protocolVersion, runDetailCharsMax} from './types.ts';
@@ -41,6 +42,7 @@ const operations = [
   'hint',
   'drill',
   'alert-notes',
+  ...applyOps,
   'reload',
   'processes',
   'still-asked',
@@ -77,6 +79,7 @@ function readRequest(fields: FieldReader): Request {
     actor: fields.text('actor', 200),
   } as const;
   const op = fields.choice('op', operations);
+  if (isApplyOp(op)) return {...base, ...readApply(op, fields)};
   switch (op) {
     case 'view':
       return {...base, op, ...readAbout(fields)};

@@ -7,6 +7,7 @@
  * something, it asks the peer to confirm that the request is still wanted (`still-asked`).
  */
 
+import type {ApplyRequest} from './apply-types.ts';
 import type {Command} from '../engine/state/types.ts';
 import type {DrillOrder} from '../kernel/drill.ts';
 import type {Hint} from '../kernel/hint.ts';
@@ -250,6 +251,7 @@ export type Request =
    * is given, it replaces the stored notes. The response contains the stored notes.
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
+  | (RequestBase & ApplyRequest)
   | (RequestBase & {readonly op: 'reload'})
   /**
    * Confirms that the earlier request with the id `request` is still wanted. A daemon sends this

@@ -18,6 +18,8 @@ import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {Hint} from '../kernel/hint.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import {ok, type Result} from '../kernel/result.ts';
+import type {Applier} from './apply/applier.ts';
+import {createApplier} from './apply/create.ts';
 import {Arbiter} from './node/arbiter.ts';
 import type {Boundary} from './process/boundary.ts';
 import {daemonView, type LifeFacts} from './requests/daemon-view.ts';
@@ -84,6 +86,7 @@ export class Daemon {
   readonly #peers: Peers;
   readonly #tasks: Tasks;
   readonly #copies: Copies;
+  readonly #applier: Applier;
   readonly #auth: HmacAuthenticator;
   readonly #turns = new ReaderTurns();
   readonly #events: EventFeed;
@@ -134,10 +137,14 @@ export class Daemon {
       log,
       heard: (node) => this.#engine?.peers.get(node),
       handle: (peer, request, exchange) => this.#requests.fromPeer(peer, request, exchange),
-      reached: (node) => this.#copies.reached(node),
+      reached: (node) => {
+        this.#copies.reached(node);
+        this.#applier.look();
+      },
     });
     this.#tasks = this.#createTasks();
     this.#copies = this.#createCopies();
+    this.#applier = this.#createApplier();
     this.#events = new EventFeed(prepared.journal, this.#services.news, this.#turns);
     this.#requests = this.#createRequests();
     this.#files = this.#createFiles();
@@ -170,6 +177,7 @@ export class Daemon {
     apart('checking the watchdog', () => this.#watchdog.lookForLeft(watchdog));
     atOnce({
       'watching the configuration files': () => this.#files.begin(),
+      'reading the generations': () => this.#applier.begin(prepared.former === null),
       'configuring the ping targets and the load report': () => this.#senses.apply(this.#config),
       'opening the status file': () => {
         this.#viewFile = new ViewFile(options.state, () => this.#view());
@@ -192,7 +200,7 @@ export class Daemon {
 
   /** Handles SIGHUP and `ha daemon reload`. */
   reload(actor: string): ReturnType<ConfFiles['reload']> {
-    return this.#files.reload(actor);
+    return this.#applier.around(actor, () => this.#files.reload(actor));
   }
 
   /** Applies a new configuration. The components that the engine depends on get it first. */
@@ -220,6 +228,7 @@ export class Daemon {
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
       'scheduling the tasks': () => this.#tasks.apply(this.#config),
       'configuring the sync resources': () => this.#copies.apply(),
+      'comparing the files with the other nodes': () => this.#applier.look(),
       'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
       "setting the service manager's watchdog": () => this.#setup.manager.follow(this.#config),
     });
@@ -334,6 +343,22 @@ export class Daemon {
     });
   }
 
+  #createApplier(): Applier {
+    const {options, clocks, log} = this.#setup;
+    return createApplier({
+      node: this.#node,
+      place: options,
+      log,
+      wallMs: () => clocks().wallMs,
+      config: () => this.#config,
+      engine: () => this.#live(),
+      peer: (node) => this.#peers.get(node),
+      reload: (actor) => this.reload(actor),
+      note: (cause, data) => this.#note(cause, data),
+      changed: () => this.#viewFile?.changed(),
+    });
+  }
+
   #createFiles(): ConfFiles {
     const {options, log, prepared} = this.#setup;
     return new ConfFiles({
@@ -366,6 +391,7 @@ export class Daemon {
       peer: (node) => this.#peers.get(node),
       tasks: this.#tasks,
       copies: this.#copies,
+      applier: this.#applier,
       rehearse: (order) => rehearse(this.#live(), order),
       reload: (actor) => this.reload(actor),
       drill: (order, actor) => {
@@ -403,7 +429,7 @@ export class Daemon {
   #view(about?: ServiceName): DaemonView {
     const {life, clocks} = this.#setup;
     const shown = view(this.#live(), performance.now(), about);
-    return daemonView(this.#files.withAlarm(shown), {
+    return daemonView(this.#applier.withAlarms(this.#files.withAlarm(shown)), {
       life,
       config: this.#config,
       wallMs: clocks().wallMs,
@@ -436,6 +462,7 @@ export class Daemon {
     await closeInTurn([
       this.#sideProcesses,
       this.#files,
+      this.#applier,
       this.#tasks,
       this.#copies,
       this.#services.registry.arrays,

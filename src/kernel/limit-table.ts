@@ -97,6 +97,33 @@ const files = table({
     of: 'nested folders that `[sync#i0]` copies',
     beyond: 'HA_SYNC_UNREADABLE',
   },
+  appliedBytes: {
+    most: 16 * mib,
+    unit: 'bytes',
+    of: 'total size of the files that `ha apply` carries',
+    beyond: 'The command fails, and nothing is changed.',
+  },
+  appliedFiles: {
+    most: 16_384,
+    of: 'files and folders below the configuration directory, for `ha apply`',
+    beyond: 'The command fails, and nothing is changed.',
+  },
+  appliedDepth: {
+    most: 8,
+    of: 'nested folders that `ha apply` carries',
+    beyond: 'The command fails, and nothing is changed.',
+  },
+  generations: {
+    most: 50,
+    of: 'generations in `ha config history`',
+    beyond: 'The oldest is forgotten.',
+  },
+  historyBytes: {
+    most: 32 * mib,
+    unit: 'bytes',
+    of: 'total size of the different files in all generations',
+    beyond: 'The oldest generations are forgotten.',
+  },
 });
 
 const service = table({

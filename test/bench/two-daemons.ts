@@ -80,12 +80,11 @@ function writeNode(options: {
     for (const [service, text] of services) conf(`${service}.conf`, text);
     return;
   }
-  const flag = join(directory, `${name}.flag`);
+  const flag = join(directory, '$HA_NODE.flag');
   const cases = `start) : >${flag} ;; stop) rm -f ${flag} ;; *) [ -e ${flag} ] || exit 3 ;;`;
   conf('flag', `#!/bin/sh\ncase $1 in ${cases} esac\n`);
   chmodSync(join(directory, name, 'conf', 'flag'), 0o700);
-  const script = join(directory, name, 'conf', 'flag');
-  const app = `[app#0]\nscript = ${script}\nstart = yes\nstop = yes\ncheck = yes\n`;
+  const app = `[app#0]\nscript = {etc}/flag\nstart = yes\nstop = yes\ncheck = yes\n`;
   conf('web.conf', `[DEFAULT]\nnodes = ${names.join(' ')}\n${app}`);
 }
 

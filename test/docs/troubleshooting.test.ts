@@ -30,7 +30,13 @@ describe('the page of troubleshooting', () => {
   });
 
   test('has a section for every alarm', () => {
-    const given = sourceOf('alarms.ts', 'files-alarm.ts', 'late-copies.ts', 'host-ids.ts');
+    const given = sourceOf(
+      'alarms.ts',
+      'files-alarm.ts',
+      'node-state.ts',
+      'late-copies.ts',
+      'host-ids.ts',
+    );
     const alarms = [...given.matchAll(/(?:critical|warning)\('([A-Z_]+)'/g)];
     const tables = sourceOf('health-alarms.ts', 'reach-alarm.ts', 'node/peers.ts');
     const ofServices = [...tables.matchAll(/code: '([A-Z_]+)'/g)];

@@ -19,7 +19,18 @@ const actions: Readonly<Record<string, readonly string[]>> = {
   web: ['token', 'certificate', 'openapi'],
   proxy: ['check', 'import'],
   import: ['heartbeat', 'keepalived', 'opensvc', 'pacemaker'],
-  config: ['create', 'print', 'get', 'set', 'unset', 'edit', 'validate'],
+  config: [
+    'create',
+    'print',
+    'get',
+    'set',
+    'unset',
+    'edit',
+    'validate',
+    'history',
+    'diff',
+    'rollback',
+  ],
 };
 const shells = ['bash', 'zsh', 'fish'];
 

@@ -8,7 +8,7 @@ import type {Written} from '../../import/io/write-files.ts';
 import type {Imported, ImportNote} from '../../import/types.ts';
 import {blank, dim, paragraph, strong, type Line} from '../../status/lines.ts';
 import {findingLines} from '../config/config-lines.ts';
-import {withoutSecrets} from './without-secrets.ts';
+import {withoutSecrets} from '../../status/without-secrets.ts';
 
 interface Report {
   readonly imported: Imported;

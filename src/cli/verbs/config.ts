@@ -1,6 +1,6 @@
 /**
  * `ha config ACTION [SVC]` shows and checks the whole configuration or one service file. It can
- * also create and change a service file.
+ * also create and change a service file, and show and restore generations.
  */
 
 import {nearest} from '../../config/nearest.ts';
@@ -9,7 +9,9 @@ import {misuse} from '../command-line/usage.ts';
 
 /** Actions that need a service. */
 const ofService = ['create', 'get', 'set', 'unset', 'edit'];
-const actions = ['print', 'validate', ...ofService];
+/** Actions whose operands are numbers of generations. */
+const ofGenerations = ['history', 'diff', 'rollback'];
+const actions = ['print', 'validate', ...ofService, ...ofGenerations];
 
 export async function config(line: Invocation): Promise<number> {
   const {world, operands, command} = line;
@@ -22,6 +24,9 @@ export async function config(line: Invocation): Promise<number> {
       command,
       `expected one of ${actions.join(', ')}, found "${action}"${hint}`,
     );
+  }
+  if (ofGenerations.includes(action)) {
+    return (await import('../apply/generations.ts')).generations(line);
   }
   if (service === undefined && ofService.includes(action)) {
     return misuse(world, command, `${action} needs the name of a service`);

@@ -44,7 +44,27 @@ export interface ReadOptions {
   readonly deadlineMs?: number;
   /** True if the check may run programs to query agents, DRBD and systemd. */
   readonly asksAgents?: boolean;
+  /** Reads the directory as it will be after a change that is not installed yet. */
+  readonly coming?: Coming;
 }
+
+/** All paths are absolute. */
+export interface Coming {
+  /** Returns the place where the future content of a path is now. */
+  locate(path: string): string;
+  /** True if the path, or something below it, changes. */
+  isTouched(path: string): boolean;
+  /** Returns the future names in a folder. `list` returns the present ones, or why it can not. */
+  namesIn(path: string, list: (path: string) => Promise<Names>): Promise<Names>;
+}
+
+type Names = readonly string[] | string;
+
+const asItIs: Coming = {
+  locate: (path) => path,
+  isTouched: () => false,
+  namesIn: (path, list) => list(path),
+};
 
 export interface ConfigReading {
   readonly files: ConfigFiles;
@@ -81,18 +101,18 @@ export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
 }
 
 export async function readConfigDirectory(options: ReadOptions): Promise<ConfigReading> {
-  const {directory, nodeName} = options;
+  const {directory, nodeName, coming = asItIs} = options;
   const deadlineMs = options.deadlineMs ?? deadlineMsDefault;
   const {report, list} = collectFindings();
-  const names = await entriesOf(directory, deadlineMs, report);
-  const reader = {directory, deadlineMs, names, report};
+  const names = await entriesOf({directory, deadlineMs, report, coming});
+  const reader = {directory, deadlineMs, names, report, coming};
   const texts = await readTexts(reader);
   const folders = await readFolders(reader, texts);
   for (const [name, text] of folders.texts) texts.set(name, text);
   const early = {texts, directory, facts: unknownHost(nodeName)};
   await inSlices(readAhead(early));
   const asksAgents = options.asksAgents ?? false;
-  const facts = await readFacts(early, folders.lost, {deadlineMs, asksAgents});
+  const facts = await readFacts(early, folders.lost, {deadlineMs, asksAgents, coming});
   return {files: {texts, directory, facts}, findings: list()};
 }
 
@@ -176,13 +196,14 @@ interface Reader {
   /** The names of all files and folders in the directory. */
   readonly names: readonly string[];
   readonly report: Report;
+  readonly coming: Coming;
 }
 
 function unreadable(failure: string): string {
   return `can not be read: ${failure}`;
 }
 
-function isConfigFile(name: string): boolean {
+export function isConfigFile(name: string): boolean {
   return name === clusterFile || openhaFiles.includes(name) || serviceOfFile(name) !== null;
 }
 
@@ -190,12 +211,13 @@ function isConfigFile(name: string): boolean {
  * Returns the names of the files and folders in the directory. If the directory does not exist,
  * returns an empty list. The parser then reports that the configuration is missing.
  */
-async function entriesOf(
-  directory: string,
-  deadlineMs: number,
-  report: Report,
-): Promise<readonly string[]> {
-  const names = await listNames(directory, deadlineMs);
+async function entriesOf({
+  directory,
+  deadlineMs,
+  report,
+  coming,
+}: Omit<Reader, 'names'>): Promise<readonly string[]> {
+  const names = await coming.namesIn(directory, (path) => listNames(path, deadlineMs));
   const place = {file: directory, line: 0};
   if (typeof names === 'string') {
     if (names !== 'missing') report('HA_CONF_FILE_UNREADABLE', place, unreadable(names));
@@ -215,7 +237,7 @@ async function readTexts(reader: Reader): Promise<Map<string, string>> {
   const texts = new Map<string, string>();
   const wanted = reader.names.filter(isConfigFile).sort();
   const reads = await mapBounded(wanted, parallelMax, (name) =>
-    within(deadlineMs, readBounded(`${directory}/${name}`, fileBytesMax)),
+    within(deadlineMs, readBounded(reader.coming.locate(`${directory}/${name}`), fileBytesMax)),
   );
   for (const [index, name] of wanted.entries()) {
     const read = reads[index] ?? {failure: `no answer within ${deadlineMs} ms`};
@@ -262,7 +284,9 @@ async function readFolders(reader: Reader, files: ReadonlyMap<string, string>): 
   const wanted = [...new Set(services)].map((name) => `${name}.d`);
   const folders = wanted.filter((name) => present.has(name));
   const lists = await mapBounded(folders, parallelMax, (folder) =>
-    listNames(`${reader.directory}/${folder}`, reader.deadlineMs),
+    reader.coming.namesIn(`${reader.directory}/${folder}`, (at) =>
+      listNames(at, reader.deadlineMs),
+    ),
   );
   for (const [index, folder] of folders.entries()) {
     const names = lists[index]!;
@@ -283,13 +307,20 @@ function launchersOf(names: readonly string[]): readonly string[] {
   return launchers.sort().slice(0, launchersMax + 1);
 }
 
+interface FactOptions {
+  readonly deadlineMs: number;
+  readonly asksAgents: boolean;
+  readonly coming?: Coming;
+}
+
 async function readFacts(
   files: ConfigFiles,
   lost: readonly string[],
-  {deadlineMs, ...wanted}: {readonly deadlineMs: number; readonly asksAgents: boolean},
+  {deadlineMs, coming = asItIs, ...wanted}: FactOptions,
 ): Promise<HostFacts> {
   const paths = await inSlices(namedPathSteps(files));
-  const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax});
+  const locate = (path: string): string => coming.locate(path);
+  const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax, locate});
   // Do not query the agents if another user can change the configuration: that user could make us
   // run any program.
   const asksAgents = wanted.asksAgents && writers.size === 0;
@@ -302,7 +333,7 @@ async function readFacts(
   await mapBounded(paths.scripts, parallelMax, async (path) => {
     const relative = path.startsWith(files.directory) ? path.slice(files.directory.length + 1) : '';
     const kind = files.texts.has(`${relative}/`) ? 'folder' : 'file';
-    const problem = await within(deadlineMs, scriptFact(path, kind));
+    const problem = await within(deadlineMs, scriptFact(locate(path), kind));
     if (problem !== undefined) scripts.set(path, problem);
   });
   const programs = new Map<string, string>();
@@ -312,18 +343,20 @@ async function readFacts(
   });
   const credentials = new Map<string, {mode: number} | null>();
   await mapBounded(paths.credentials, parallelMax, async (path) => {
-    const fact = await within(deadlineMs, credentialFact(path));
+    const fact = await within(deadlineMs, credentialFact(locate(path)));
     if (fact !== undefined) credentials.set(path, fact);
   });
   const texts = new Map<string, string | {failure: string}>();
   await mapBounded(paths.texts, parallelMax, async (path) => {
-    const read = await within(deadlineMs, readBounded(path, fileBytesMax));
+    const read = await within(deadlineMs, readBounded(locate(path), fileBytesMax));
     if (read !== undefined) texts.set(path, 'bytes' in read ? read.bytes.toString('utf8') : read);
   });
   for (const folder of lost) scripts.set(folder, 'missing');
-  const secret = await within(deadlineMs, secretFact(`${files.directory}/secret.key`));
+  const secret = await within(deadlineMs, secretFact(locate(`${files.directory}/secret.key`)));
   const watchdog =
     paths.watchdog === null ? undefined : await within(deadlineMs, watchdogFact(paths.watchdog));
+  // These facts cause only warnings. For files that change, the reload will give them.
+  const stored = paths.stored.filter(({folder}) => !coming.isTouched(folder));
   return {
     nodeName: files.facts.nodeName,
     hostName: hostname(),
@@ -337,9 +370,9 @@ async function readFacts(
     scripts,
     programs,
     texts,
-    stored: await storedFacts(paths.stored, {deadlineMs, parallelMax}),
+    stored: await storedFacts(stored, {deadlineMs, parallelMax}),
     ...(await readAgentFacts(paths, {deadlineMs, asksAgents})),
-    ...(await readFenceFacts(files, paths, {deadlineMs, asksAgents})),
+    ...(await readFenceFacts(files, paths, {deadlineMs, asksAgents, coming})),
   };
 }
 
@@ -368,22 +401,22 @@ async function readAgentFacts(
 async function readFenceFacts(
   files: ConfigFiles,
   paths: NamedPaths,
-  {deadlineMs, asksAgents: ask}: {readonly deadlineMs: number; readonly asksAgents: boolean},
+  {deadlineMs, asksAgents: ask, coming}: Required<FactOptions>,
 ): Promise<Pick<HostFacts, 'fencePrograms' | 'passwordFiles' | 'clusterFileMode'>> {
   if (paths.fencePrograms.length === 0) return {};
   const fencePrograms = new Map<string, {fault: string; parameters: readonly string[] | null}>();
   await mapBounded(paths.fencePrograms, parallelMax, async (program) => {
     const isAgent = !program.includes('/') || /\/fence_\w+$/.test(program);
     const options = {ask: ask && isAgent, deadlineMs};
-    const fact = await within(2 * deadlineMs, fenceProgramFact(program, options));
+    const fact = await within(2 * deadlineMs, fenceProgramFact(coming.locate(program), options));
     if (fact !== undefined) fencePrograms.set(program, fact);
   });
   const passwordFiles = new Map<string, number | null>();
   await mapBounded(paths.passwordFiles, parallelMax, async (path) => {
-    const mode = await within(deadlineMs, modeOf(path));
+    const mode = await within(deadlineMs, modeOf(coming.locate(path)));
     if (mode !== undefined) passwordFiles.set(path, mode);
   });
-  const mode = await within(deadlineMs, modeOf(`${files.directory}/${clusterFile}`));
+  const mode = await within(deadlineMs, modeOf(coming.locate(`${files.directory}/${clusterFile}`)));
   const own = mode === undefined || mode === null ? {} : {clusterFileMode: mode};
   return {fencePrograms, passwordFiles, ...own};
 }

@@ -12,7 +12,16 @@ import {mapBounded, within} from './bounded.ts';
  */
 export async function writerFacts(
   paths: readonly string[],
-  {deadlineMs, parallelMax}: {readonly deadlineMs: number; readonly parallelMax: number},
+  {
+    deadlineMs,
+    parallelMax,
+    locate,
+  }: {
+    readonly deadlineMs: number;
+    readonly parallelMax: number;
+    /** Returns the place where the file is examined. */
+    readonly locate: (path: string) => string;
+  },
 ): Promise<ReadonlyMap<string, ForeignWriter>> {
   // The folders above each file are checked, too. Many files have the same folders, so each folder
   // is read only once.
@@ -24,7 +33,7 @@ export async function writerFacts(
   };
   const writers = new Map<string, ForeignWriter>();
   await mapBounded(paths, parallelMax, async (path) => {
-    const writer = await within(deadlineMs, foreignWriter(path, {look}));
+    const writer = await within(deadlineMs, foreignWriter(locate(path), {look}));
     if (writer !== undefined && writer !== null) writers.set(path, writer);
   });
   return writers;

@@ -26,6 +26,11 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'config-sums',
   'config-files',
   'config-entries',
+  'config-history',
+  'config-diff',
+  'files-state',
+  'files-history',
+  'files-contents',
 ]);
 
 /**

@@ -8,6 +8,7 @@ import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {DrillOrder} from '../../kernel/drill.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {Applier} from '../apply/applier.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import type {EventFeed} from './follow-events.ts';
@@ -46,6 +47,7 @@ export interface RequestPorts {
   peer(node: NodeName): PeerClient | null;
   readonly tasks: Tasks;
   readonly copies: Pick<Copies, 'serve'>;
+  readonly applier: Pick<Applier, 'answer'>;
   rehearse(order: RehearsedOrder): Rehearsal;
   reload(actor: string): Promise<{readonly exit: number; readonly text: string}>;
   drill(order: DrillOrder, actor: string): {readonly exit: number; readonly text: string};

@@ -4,6 +4,8 @@
  * loop.
  */
 
+import type {ApplyRequest} from '../../control/apply-types.ts';
+import {isApplyOp} from '../../control/parse-apply.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {answering} from '../../control/io/session.ts';
 import type {Exchange} from '../../control/io/session.ts';
@@ -37,6 +39,10 @@ const peerOnly: readonly Request['op'][] = [
   'config-entries',
   'log-part',
   'outdate-copy',
+  'files-state',
+  'files-history',
+  'files-contents',
+  'files-step',
 ];
 
 /** Requests that change nothing, and whose work grows with the cluster. */
@@ -112,12 +118,16 @@ export class Requests {
 
   /** Commands are handled at once. Readers wait for their turn. */
   #serve(request: Request, exchange: Exchange, origin: Origin): Answering {
+    if (isAboutApply(request)) {
+      const answer = this.#ports.applier.answer(request, origin);
+      return answer.then((end) => exchange.reply({kind: 'end', ...end}));
+    }
     const lane = laneOf(request);
     if (lane === null) return this.#handle(request, exchange, origin);
     return this.#ports.turns.serve(lane, exchange, () => this.#handle(request, exchange, origin));
   }
 
-  #handle(request: Request, exchange: Exchange, origin: Origin): Answering {
+  #handle(request: Exclude<Request, ApplyRequest>, exchange: Exchange, origin: Origin): Answering {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
@@ -308,6 +318,10 @@ export class Requests {
     const isOlder = end.exit === exitCodes.usage;
     return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
   }
+}
+
+function isAboutApply(request: Request): request is Extract<Request, ApplyRequest> {
+  return isApplyOp(request.op);
 }
 
 /** Null for a request that needs no turn. The event feed takes its own turns. */

@@ -23,6 +23,7 @@ import {err, ok} from '../../kernel/result.ts';
 import type {HaError, Result} from '../../kernel/result.ts';
 import {readBootId} from '../../drivers/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
+import {finishStage} from '../apply/stage.ts';
 import {claimDirectory} from './directories.ts';
 import {noNodeFacts} from '../saved-state/facts-format.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
@@ -102,18 +103,19 @@ async function confOfStart(
   options: DaemonOptions,
   wallMs: number,
 ): Promise<Result<StartConf, StartFailure>> {
-  const fault = await finishSync(options.conf);
+  const fault = await finishSync(options);
   const conf = fault === null ? await readConf(options) : err(refusedUnread(options, fault));
   return conf.ok ? ok({...conf.value, former: null}) : useFormer(options, conf.error, wallMs);
 }
 
 /** Completes an interrupted installation of configuration files that came from another node. */
-async function finishSync(directory: string): Promise<HaError | null> {
+async function finishSync(options: DaemonOptions): Promise<HaError | null> {
   try {
-    await finishInstalls(directory);
+    await finishInstalls(options.conf);
+    await finishStage(options);
     return null;
   } catch (cause) {
-    return storageError('write', directory, cause);
+    return storageError('write', options.conf, cause);
   }
 }
 

@@ -3,6 +3,11 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {loadConfig} from '../../../src/config/io/read-directory.ts';
 import {readBundle} from '../../../src/config/io/service-bundle.ts';
+import {fileBytesMax} from '../../../src/config/limits.ts';
+import {snapshotOf} from '../../../src/daemon/apply/carried.ts';
+import {noHistory, pruned, withGeneration} from '../../../src/daemon/apply/history.ts';
+import {markOf, sumOf} from '../../../src/daemon/apply/marks.ts';
+import {listTree} from '../../../src/daemon/apply/tree.ts';
 import {generateKey, parseKeyFile, renderKeyFile} from '../../../src/heartbeat/io/key-file.ts';
 import type {limits} from '../../../src/kernel/limit-table.ts';
 import type {HaError, Result} from '../../../src/kernel/result.ts';
@@ -32,6 +37,29 @@ const copied = (lay: (folder: string) => void): Promise<string> =>
     lay(`${path}/web.d`);
     return faultOf(await readBundle(path, 'web'));
   });
+
+/** What `ha apply` says of a directory. */
+const applied = (lay: (path: string) => void): Promise<string> =>
+  inFolder(async (path) => {
+    lay(path);
+    try {
+      await snapshotOf(await listTree(path, new Map()), path, new Set());
+      return '';
+    } catch (error) {
+      return String(error);
+    }
+  });
+
+/** Says so if a history with one generation for each of these files forgets any. */
+function remembered(files: readonly Buffer[]): string {
+  const fields = {kind: 'apply', author: 'root', node: 'node1', at: '', what: ''} as const;
+  let history = noHistory;
+  for (const bytes of files) {
+    const marks = new Map([['file', markOf('file', 0o644, sumOf(bytes))]]);
+    history = withGeneration(history, {marks, contents: new Map([[sumOf(bytes), bytes]])}, fields);
+  }
+  return pruned(history).generations.length === files.length ? '' : 'forgotten';
+}
 
 export const fileEdges: Readonly<Record<keyof typeof limits.files, Edge>> = {
   entries: (count) =>
@@ -85,6 +113,24 @@ export const fileEdges: Readonly<Record<keyof typeof limits.files, Edge>> = {
     copied((folder) => {
       for (let n = 3; n <= count; n += 1) writeFileSync(`${folder}/S${n}x`, '');
     }),
+  appliedBytes: (count) =>
+    applied((path) => {
+      for (let at = 0; at < count; at += fileBytesMax) {
+        writeFileSync(`${path}/${at}.sh`, Buffer.alloc(Math.min(fileBytesMax, count - at)));
+      }
+    }),
+  appliedFiles: (count) =>
+    applied((path) => {
+      for (let n = 0; n < count; n += 1) writeFileSync(`${path}/${n}`, '');
+    }),
+  appliedDepth: (count) =>
+    applied((path) => {
+      const folder = `${path}/${repeat(count, () => 'x', '/')}`;
+      mkdirSync(folder, {recursive: true});
+      writeFileSync(`${folder}/run.sh`, '');
+    }),
+  generations: (count) => remembered(Array.from({length: count}, (_, n) => Buffer.from(`${n}`))),
+  historyBytes: (count) => remembered([Buffer.alloc(count - 1), Buffer.from('x')]),
   copiedDepth: (count) =>
     copied((folder) =>
       mkdirSync(`${folder}/${repeat(count - 1, () => 'x', '/')}`, {recursive: true}),

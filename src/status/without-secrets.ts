@@ -1,7 +1,7 @@
 /** Removes secrets from the text of a configuration file, so that the text can be shared. */
 
-import {hideSecretWords, isHiddenName, isPath} from '../../kernel/secret-names.ts';
-import {printableLines} from '../../status/text.ts';
+import {hideSecretWords, isHiddenName, isPath} from '../kernel/secret-names.ts';
+import {printableLines} from './text.ts';
 
 export const leftOut = '(left out)';
 

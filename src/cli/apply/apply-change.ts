@@ -1,0 +1,105 @@
+/**
+ * Puts files in force on every node or on none. `ha apply` uses it for the files as they are, and
+ * other commands for their edits.
+ */
+
+import {randomBytes} from 'node:crypto';
+import {pieceCharsMax, whatCharsMax} from '../../control/apply-types.ts';
+import type {ApplyReport, Edits, WrittenFile} from '../../control/apply-types.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import {printable, printableLines} from '../../status/text.ts';
+import {ask, explainFailure, type Question} from '../ask-daemon/ask.ts';
+import {confirm} from '../ask-daemon/confirm.ts';
+import type {Invocation} from '../command-line/invocation.ts';
+import {printJson} from '../terminal/print.ts';
+import {outcomeText, previewText} from './report-text.ts';
+
+/**
+ * Edits on top of the files of this node. They reach no configuration directory unless every node
+ * accepts them. Paths are relative to the configuration directory.
+ */
+export interface Change {
+  /** What the change does, for `ha config history`. Empty: the names of the changed files. */
+  readonly what: string;
+  /** Null removes a file or a folder. `secret.key` travels only if it is named here. */
+  readonly write?: ReadonlyMap<string, WrittenFile | null>;
+  /** Renames files and folders, before `write`. */
+  readonly move?: ReadonlyMap<string, string>;
+  /** Takes the files of this generation instead; 0 for the previous one. */
+  readonly back?: number;
+}
+
+/** Longer than all steps of a change together, each of which has its own deadline. */
+const silenceMs = 600_000;
+
+/** Prints and asks, and obeys `--dry-run`, `--json`, `--yes` and `--force`. */
+export async function applyChange(invocation: Invocation, change: Change): Promise<number> {
+  const {world, flags} = invocation;
+  const isJson = flags['json'] === true;
+  let answer = await send(invocation, change, flags['yes'] === true ? 'yes' : null);
+  if (typeof answer === 'number') return answer;
+  if (!isJson) world.stdout.write(previewText(answer.report));
+  if (answer.report.result === 'unconfirmed') {
+    const dangers = answer.report.services.filter((one) => one.isDangerous);
+    const warning = printable(dangers.map(({service, text}) => `${service}: ${text}`).join('. '));
+    if ((await confirm(invocation, {flag: 'yes', warning})) === null) {
+      answer = await send(invocation, change, answer.report.digest);
+      if (typeof answer === 'number') return answer;
+    } else if (!isJson) return answer.exit;
+  }
+  const {exit, report} = answer;
+  if (isJson) printJson(world, report);
+  else (exit === exitCodes.done ? world.stdout : world.stderr).write(outcomeText(report));
+  return exit;
+}
+
+async function send(
+  invocation: Invocation,
+  {what, write = new Map(), move = new Map(), back}: Change,
+  agreed: string | null,
+): Promise<{readonly exit: number; readonly report: ApplyReport} | number> {
+  const {flags} = invocation;
+  const change = randomBytes(8).toString('hex');
+  const edits: Edits = {move: [...move], write: [...write]};
+  const text =
+    write.size + move.size === 0 ? '' : Buffer.from(JSON.stringify(edits)).toString('base64');
+  const pieces = Math.ceil(text.length / pieceCharsMax);
+  for (let at = 0; at < text.length; at += pieceCharsMax) {
+    const piece = text.slice(at, at + pieceCharsMax);
+    const sent = await askFor(invocation, {op: 'apply-edits', node: null, change, piece});
+    if (typeof sent === 'number') return sent;
+  }
+  const answer = await askFor(invocation, {
+    op: 'apply',
+    node: null,
+    change,
+    pieces,
+    what: what === '' ? null : printable(what).slice(0, whatCharsMax),
+    back: back ?? null,
+    dryRun: flags['dry-run'] === true,
+    force: flags['force'] === true,
+    agreed,
+  });
+  return typeof answer === 'number'
+    ? answer
+    : {exit: answer.exit, report: answer.data as ApplyReport};
+}
+
+/** Returns the answer of the daemon. If there is none, prints why and returns the exit code. */
+export async function askFor(
+  invocation: Invocation,
+  question: Question,
+): Promise<{readonly exit: number; readonly data: unknown} | number> {
+  const {world, flags} = invocation;
+  const answer = await ask(invocation, question, {
+    silenceMs: question.op === 'apply' ? silenceMs : 60_000,
+  });
+  if (!answer.ok) return explainFailure(invocation, answer.error);
+  const {exit, text, data} = answer.value;
+  if (exit === exitCodes.done || data !== null) return {exit, data};
+  const isOld = exit === exitCodes.usage && text.includes('op: expected');
+  const why = isOld ? 'the daemon is older than this command. Restart the daemon first' : text;
+  world.stderr.write(`ha: ${printableLines(why)}\n`);
+  if (flags['json'] === true) printJson(world, {result: 'refused', error: why});
+  return exit;
+}

@@ -1,0 +1,146 @@
+/** The requests and answers of `ha apply`, and of `ha config history`, `diff` and `rollback`. */
+
+export type ApplyRequest =
+  /** Puts the files of the node that receives the request in force on all nodes. */
+  | {
+      readonly op: 'apply';
+      /** Chosen by the client. It connects the `apply-edits` requests with this one. */
+      readonly change: string;
+      /** The number of those requests. */
+      readonly pieces: number;
+      /** What the change does, for the history. Null: the names of the files that change. */
+      readonly what: string | null;
+      /** The generation to go back to; 0 for the previous one. Null if this is no rollback. */
+      readonly back: number | null;
+      readonly dryRun: boolean;
+      readonly force: boolean;
+      /** `yes`, or the `digest` of the report whose dangers the operator has accepted. */
+      readonly agreed: string | null;
+    }
+  /** One piece of `Edits`, as JSON in base64. All of it may be too long for one request. */
+  | {readonly op: 'apply-edits'; readonly change: string; readonly piece: string}
+  /** Returns `GenerationView[]`, the oldest first. */
+  | {readonly op: 'config-history'}
+  /**
+   * Returns `Comparison[]`. Without numbers: the files of each node against the generation in
+   * force. With `to` alone: what that generation has changed.
+   */
+  | {readonly op: 'config-diff'; readonly from: number | null; readonly to: number | null}
+  /** Asks for the state of a node's files. Only used between daemons, as are the following. */
+  | {
+      readonly op: 'files-state';
+      /** A checksum of the asker's state. If it is new, the other node asks back. */
+      readonly seen: string;
+      /** The checksums of the lists that the asker has. These lists are not sent again. */
+      readonly known: readonly string[];
+      /** True if the node must look at its files before it answers. */
+      readonly isFresh: boolean;
+    }
+  /** Asks for the generations that follow `after`, including those of the change `change`. */
+  | {readonly op: 'files-history'; readonly change: string | null; readonly after: string | null}
+  | {readonly op: 'files-contents'; readonly sums: readonly string[]}
+  /** One step of the change `change`. */
+  | {
+      readonly op: 'files-step';
+      readonly change: string;
+      readonly author: string;
+      readonly step: ApplyStep;
+    };
+
+export const applySteps = ['lock', 'stage', 'install', 'await', 'release'] as const;
+export type ApplyStep = (typeof applySteps)[number];
+
+/** The longest `piece`. It leaves room for the rest of the request. */
+export const pieceCharsMax = 60_000;
+export const whatCharsMax = 200;
+export const sumsMax = 512;
+
+/** Changes on top of a node's files. Paths are relative to the configuration directory. */
+export interface Edits {
+  /** Done first. */
+  readonly move: readonly (readonly [from: string, to: string])[];
+  readonly write: readonly (readonly [path: string, file: WrittenFile | null])[];
+}
+
+export interface WrittenFile {
+  readonly text: string;
+  /** Default: the mode that the file has, or 0644. */
+  readonly mode?: number;
+}
+
+export interface FileChange {
+  readonly path: string;
+  readonly change: 'added' | 'removed' | 'changed' | 'renamed';
+  /** The old path of a renamed file. */
+  readonly from?: string;
+  /** The old and the new mode in octal. Absent if the mode stays. */
+  readonly modes?: readonly [string, string];
+  /** Lines that begin with `-`, `+` or a space. Null if the content may be secret. */
+  readonly lines: readonly string[] | null;
+}
+
+export interface ServiceChange {
+  readonly service: string;
+  readonly change: 'added' | 'removed' | 'renamed' | 'needs-restart' | 'leaves-node' | 'changed';
+  readonly text: string;
+  /** True if the operator must confirm it. */
+  readonly isDangerous: boolean;
+}
+
+export interface NodeOutcome {
+  readonly node: string;
+  /**
+   * - `off`: it is proved off, and fetches the generation when it is back.
+   * - `added`, `removed`: the change adds or removes the node, so it is not asked.
+   * - `failed`: the change is decided, but not in force on this node yet.
+   */
+  readonly state: 'accepts' | 'refuses' | 'in-force' | 'failed' | 'off' | 'added' | 'removed';
+  readonly code?: ApplyCode;
+  readonly lines: readonly string[];
+}
+
+export type ApplyCode =
+  | 'HA_APPLY_BUSY'
+  | 'HA_APPLY_CHANGED'
+  | 'HA_APPLY_INVALID'
+  | 'HA_APPLY_NOT_IN_FORCE'
+  | 'HA_APPLY_OLD_NODE'
+  | 'HA_APPLY_SILENT'
+  | 'HA_APPLY_STORAGE'
+  | 'HA_APPLY_UNSAFE';
+
+export interface ApplyReport {
+  readonly result: 'applied' | 'unchanged' | 'dry-run' | 'unconfirmed' | 'refused' | 'incomplete';
+  /** The number of the generation that is, or would be, in force. Null after a refusal. */
+  readonly generation: number | null;
+  /** A checksum of the files. */
+  readonly digest: string;
+  readonly files: readonly FileChange[];
+  readonly services: readonly ServiceChange[];
+  readonly nodes: readonly NodeOutcome[];
+  /** Files that stay as they are on each node, and why. */
+  readonly notCarried: readonly {readonly path: string; readonly why: string}[];
+  readonly warnings: readonly string[];
+}
+
+export interface GenerationView {
+  readonly number: number;
+  readonly digest: string;
+  readonly author: string;
+  /** The node on which it was made. */
+  readonly node: string;
+  /** RFC 3339. */
+  readonly at: string;
+  readonly what: string;
+  /** `replaced`: the files of a node before `--force` overwrote them. They were never in force. */
+  readonly kind: 'apply' | 'reload' | 'replaced';
+}
+
+export interface Comparison {
+  /** What is compared, such as `generation 3` and `node2`. */
+  readonly from: string;
+  readonly to: string;
+  readonly files: readonly FileChange[];
+  /** Why they could not be compared. */
+  readonly fault?: string;
+}

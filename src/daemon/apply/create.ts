@@ -1,0 +1,36 @@
+/** Connects `ha apply` to the engine and to the rest of the daemon. */
+
+import {performance} from 'node:perf_hooks';
+import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
+import {activeStates} from '../../engine/state/types.ts';
+import type {ConfFilesPorts} from '../config-files/conf-files.ts';
+import type {Log} from '../log/log.ts';
+import {Applier} from './applier.ts';
+import type {ApplyPorts} from './ports.ts';
+
+export interface ApplierSetup extends Pick<
+  ApplyPorts,
+  'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed'
+> {
+  readonly log: Pick<Log, 'warn'>;
+  readonly engine: () => Engine;
+  readonly note: ConfFilesPorts['note'];
+}
+
+export function createApplier({log, engine, note, ...ports}: ApplierSetup): Applier {
+  return new Applier({
+    ...ports,
+    isProposing: () => false,
+    peers: () => new Map([...engine().peers.values()].map(({name, state}) => [name, state])),
+    running: () =>
+      new Map(
+        view(engine(), performance.now()).services.flatMap(({name, instances, owner}) => {
+          const node = owner ?? instances.find(({state}) => activeStates.includes(state))?.node;
+          return node === undefined ? [] : [[name, node] as const];
+        }),
+      ),
+    barrier: (config) => reloadBarrier(engine(), config),
+    warn: (text) => log.warn(text),
+    note: (detail, data) => note({reason: 'operator-order', detail}, data),
+  });
+}

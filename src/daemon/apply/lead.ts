@@ -1,0 +1,347 @@
+/**
+ * Leads a change from the node on which `ha apply` was typed. All nodes are locked, in the order of
+ * their names, so that one of two operators wins. Nothing is installed BEFORE every node has staged
+ * and accepted the files. This node installs last: if it fails before another node has the change,
+ * the change exists nowhere.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {ApplyReport, ApplyRequest, Edits, NodeOutcome} from '../../control/apply-types.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
+import {adopt, nodeAhead, record, withLoaded, type Parts} from './catch-up.ts';
+import {fileChanges} from './file-changes.ts';
+import {continues, filesOf, headOf, withGeneration, type Overwrite} from './history.ts';
+import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from './marks.ts';
+import {withFolders, type Change} from './marks.ts';
+import type {Accepted, Claim, StageRefusal} from './member.ts';
+import type {NodeFiles} from './node-state.ts';
+import {isOff, refusal, type Refusal} from './ports.ts';
+import {serviceChanges} from './service-changes.ts';
+import {fetchContents, fetchOffer, type Offer} from './source.ts';
+import {silentNode, stepOn, type StepValues} from './steps.ts';
+import {nodesOf, type Wish} from './wish.ts';
+
+export type Order = Extract<ApplyRequest, {readonly op: 'apply'}> & {readonly edits: Edits};
+
+export interface Lead {
+  readonly parts: Parts;
+  readonly claim: Claim;
+  readonly order: Order;
+  readonly wish: Wish;
+  /** Called with what the other nodes are to fetch. */
+  readonly offer: (offer: Offer) => void;
+}
+
+export interface Outcome {
+  readonly exit: number;
+  readonly report: ApplyReport;
+}
+
+type Refusals = ReadonlyMap<NodeName, StageRefusal>;
+type States = ReadonlyMap<NodeName, NodeFiles>;
+
+interface Staging {
+  readonly offer: Offer;
+  readonly own: Accepted | null;
+  readonly accepted: ReadonlyMap<NodeName, StepValues['stage']>;
+  readonly refusals: Refusals;
+}
+
+/** A node is asked again for so long after it has closed its port for a new one, ms. */
+const reconnectMs = 10_000;
+const retryMs = 200;
+
+export async function lead(run: Lead): Promise<Outcome> {
+  const {parts, claim, wish} = run;
+  const {asked, absent, refusals} = castOf(run);
+  const notCarried = [
+    ...[...wish.files.spared].map(([path, why]) => ({path, why})),
+    ...wish.files.unnamed.map((path) => ({path, why: 'the configuration does not name it'})),
+  ];
+  const empty = {generation: null, files: [], services: [], warnings: [], notCarried};
+  const report = {...empty, result: 'refused', digest: wish.files.digest, nodes: absent} as const;
+  if (refusals.size > 0) return refused(report, refusals);
+  const states = new Map<NodeName, NodeFiles>();
+  const tried: NodeName[] = [];
+  try {
+    for (const node of asked) {
+      tried.push(node);
+      const locked = await stepOn(parts, node, claim, 'lock');
+      if (!locked.ok) return refused(report, new Map([[node, locked.error]]));
+      if (node !== parts.ports.node) states.set(node, locked.value);
+    }
+    return await leadLocked(run, states, report);
+  } finally {
+    await Promise.all(tried.map((node) => stepOn(parts, node, claim, 'release')));
+  }
+}
+
+/** Sorts the nodes into those that are asked, and those that are not. */
+function castOf({parts, wish, order}: Lead) {
+  const {ports} = parts;
+  const wanted = nodesOf(parts, wish);
+  const peers = ports.peers();
+  const asked = [ports.node];
+  const absent: NodeOutcome[] = [];
+  const refusals = new Map<NodeName, Refusal>();
+  for (const [node, state] of peers) {
+    if (!wanted.includes(node)) absent.push({node, state: 'removed', lines: []});
+    else if (state === 'silent')
+      refusals.set(node, silentNode(node, 'it is silent, but not proved off'));
+    else if (!isOff(state)) asked.push(node);
+    else if (wish.key === undefined || order.force) absent.push({node, state: 'off', lines: []});
+    else {
+      const text = 'it is off, and could be locked out by a change of the cluster key';
+      refusals.set(node, refusal('HA_APPLY_UNSAFE', text, `Start the daemon on ${node} first`));
+    }
+  }
+  for (const node of wanted) {
+    const isKnown = node === ports.node || peers.has(node as NodeName);
+    if (!isKnown) absent.push({node, state: 'added', lines: []});
+  }
+  return {asked: asked.sort(), absent, refusals};
+}
+
+async function leadLocked(run: Lead, states: States, start: ApplyReport): Promise<Outcome> {
+  const {parts, order} = run;
+  const base = await baseOf(parts, states);
+  let staging = await stageAll(run, states, withWish(run, states, base));
+  if (order.force && [...staging.refusals.values()].some(({conflicts}) => conflicts)) {
+    const replaced = await withReplaced(run, base, staging.refusals);
+    staging = await stageAll(run, states, withWish(run, states, replaced));
+  }
+  const report = described(run, base, staging, start);
+  if (staging.refusals.size > 0) return refused(report, staging.refusals);
+  const nodes = [...staging.accepted.keys()];
+  const generation = headOf(staging.offer.history)!.number;
+  const end = (result: ApplyReport['result'], exit: number, failed: Refusals = new Map()) => {
+    const state = ['dry-run', 'unconfirmed'].includes(result) ? 'accepts' : 'in-force';
+    const outcomes = nodes.map((node): NodeOutcome => {
+      const {code, lines} = failed.get(node) ?? {};
+      return code === undefined
+        ? {node, state, lines: []}
+        : {node, state: 'failed', code, lines: lines!};
+    });
+    return {exit, report: {...report, result, generation, nodes: sorted(outcomes, report)}};
+  };
+  if ([...staging.accepted.values()].every(({isDone}) => isDone))
+    return end('unchanged', exitCodes.done);
+  if (order.dryRun) return end('dry-run', exitCodes.done);
+  const isAgreed = order.agreed === 'yes' || order.agreed === report.digest;
+  if (!isAgreed && report.services.some((one) => one.isDangerous)) {
+    return end('unconfirmed', exitCodes.unsafe);
+  }
+  const failed = await installAll(run, [...states.keys()]);
+  return failed.size === 0
+    ? end('applied', exitCodes.done)
+    : end('incomplete', exitCodes.failed, failed);
+}
+
+interface Base extends Offer {
+  readonly overwrites: readonly Overwrite[];
+}
+
+/** Returns the history to which the change is added. */
+async function baseOf(parts: Parts, states: States): Promise<Base> {
+  const {ports, files, member} = parts;
+  await member.inTurn(async () => {
+    await adopt(parts, states);
+    if (nodeAhead(parts, states) === null) await record(parts, states);
+  });
+  const own = headOf(files.history);
+  const ahead = nodeAhead(parts, states);
+  if (ahead !== null) {
+    const {history} = await fetchOffer(ports, {node: ahead, change: null}, files.history);
+    const begun = history.generations.findLast(({id, digest}) =>
+      own === null ? digest === files.first?.files.digest : id === own.id,
+    );
+    // Without a common generation, the author has seen none of the files of the other nodes.
+    return {history, basis: begun?.id ?? '', overwrites: []};
+  }
+  const history =
+    own === null && files.first !== null
+      ? withLoaded(files.history, files.first, ports.node)
+      : files.history;
+  return {history, basis: headOf(history)?.id ?? '', overwrites: []};
+}
+
+/** Adds the wished files as a generation, unless they are the head already. */
+function withWish({parts, claim, order, wish}: Lead, states: States, base: Base): Offer {
+  const {history, basis} = base;
+  const head = headOf(history);
+  const heads = [headOf(parts.files.history), ...[...states.values()].map((one) => one.head)];
+  const isOneLine = heads.every((one) => one === null || continues(history.generations, one));
+  const isSame = head?.digest === wish.files.digest && wish.key === undefined;
+  const overwrites = [...wish.overwrites, ...base.overwrites];
+  if (isSame && isOneLine && overwrites.length === 0) return base;
+  const paths = pathsOf(
+    changesBetween(filesOf(history.generations, basis ?? ''), wish.files.marks),
+  );
+  const next = withGeneration(history, wish.files, {
+    kind: 'apply',
+    author: claim.author,
+    node: claim.node,
+    at: new Date(parts.ports.wallMs()).toISOString(),
+    what: order.what ?? wish.what ?? `applied ${somePaths(paths) || 'the same files'}`,
+    spared: [...wish.files.spared.keys()],
+    overwrites,
+    ...(wish.key === undefined ? {} : {key: wish.key}),
+  });
+  return {history: next, basis};
+}
+
+/** Keeps in the history what `--force` is about to overwrite: one generation for each node. */
+async function withReplaced({parts, claim}: Lead, base: Base, refusals: Refusals): Promise<Base> {
+  const {ports, files} = parts;
+  const before = filesOf(base.history.generations);
+  const overwrites: Overwrite[] = [];
+  let {history} = base;
+  for (const [node, {conflicts = []}] of refusals) {
+    overwrites.push(...conflicts.map(([path, mark]): Overwrite => [node, path, mark]));
+    const isKept = ([path, mark]: Change): boolean =>
+      path !== keyFile && !/^file .* -$/.test(mark ?? '');
+    const lost = conflicts.filter(isKept);
+    if (lost.length === 0) continue;
+    const sums = sumsIn(lost);
+    const contents =
+      node === ports.node
+        ? new Map((await files.stores(sums)).flatMap((store) => [...store]))
+        : await fetchContents(ports, node, sums, history.contents);
+    history = withGeneration(
+      history,
+      {marks: withFolders(withChanges(before, lost)), contents},
+      {
+        kind: 'replaced',
+        author: claim.author,
+        node,
+        at: new Date(ports.wallMs()).toISOString(),
+        what: `${somePaths(pathsOf(lost))} on ${node}, before --force`,
+        spared: headOf(base.history)?.spared ?? [],
+      },
+    );
+  }
+  return {history, basis: base.basis, overwrites};
+}
+
+async function stageAll(run: Lead, states: States, offer: Offer): Promise<Staging> {
+  const {parts, claim} = run;
+  const {ports, member} = parts;
+  run.offer(offer);
+  const [own, ...others] = await Promise.all([
+    member.inTurn(() => member.stage(claim.change, offer, ports.node)),
+    ...[...states.keys()].map(
+      async (node) => [node, await stepOn(parts, node, claim, 'stage')] as const,
+    ),
+  ]);
+  const digest = own.ok ? own.value.config.digest : null;
+  const here: Result<StepValues['stage'], StageRefusal> = own.ok
+    ? ok({...own.value, digest: digest!})
+    : own;
+  const accepted = new Map<NodeName, StepValues['stage']>();
+  const refusals = new Map<NodeName, StageRefusal>();
+  for (const [node, result] of [[ports.node, here] as const, ...others]) {
+    const agrees = !result.ok || digest === null || result.value.digest === digest;
+    const judged = agrees ? result : err(otherReading(ports.node));
+    if (judged.ok) accepted.set(node, judged.value);
+    else refusals.set(node, judged.error);
+  }
+  return {offer, own: own.ok ? own.value : null, accepted, refusals};
+}
+
+function otherReading(node: string): Refusal {
+  return refusal(
+    'HA_APPLY_INVALID',
+    `it reads the same files differently than ${node}, so they would never come into force`,
+    'Compare the versions of ha, and the output of: ha config print',
+  );
+}
+
+function described(
+  {parts, wish}: Lead,
+  base: Base,
+  staging: Staging,
+  start: ApplyReport,
+): ApplyReport {
+  const {ports} = parts;
+  const {history} = staging.offer;
+  const before = filesOf(base.history.generations);
+  const key =
+    wish.key === undefined ? [] : [{path: keyFile, change: 'changed', lines: null} as const];
+  const files = [...fileChanges(before, wish.files.marks, history.contents), ...key];
+  const after = staging.own?.config;
+  const paths = files.map(({path}) => path);
+  const services =
+    after === undefined
+      ? []
+      : serviceChanges({before: ports.config(), after, running: ports.running(), paths});
+  const warnings = warningsOf(staging);
+  const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({
+    node,
+    state: 'accepts',
+    lines: [],
+  }));
+  return {
+    ...start,
+    files,
+    services,
+    warnings,
+    nodes: staging.refusals.size === 0 ? start.nodes : sorted(nodes, start),
+  };
+}
+
+/** A warning names its nodes, unless all nodes give it. */
+function warningsOf({accepted}: Staging): readonly string[] {
+  const all = [...accepted].flatMap(([node, {warnings}]) => warnings.map((line) => ({node, line})));
+  return [...Map.groupBy(all, ({line}) => line)].map(([line, found]) =>
+    found.length >= accepted.size ? line : `${found.map(({node}) => node).join(', ')}: ${line}`,
+  );
+}
+
+/** Returns the nodes on which the change is not in force. */
+async function installAll({parts, claim}: Lead, others: readonly NodeName[]): Promise<Refusals> {
+  const failed = new Map<NodeName, Refusal>();
+  const install = async (node: NodeName): Promise<void> => {
+    const installed = await stepOn(parts, node, claim, 'install');
+    if (!installed.ok) failed.set(node, installed.error);
+  };
+  await Promise.all(others.map(install));
+  await install(parts.ports.node);
+  const waitFor = async (node: NodeName): Promise<void> => {
+    const untilMs = performance.now() + reconnectMs;
+    for (;;) {
+      const result = await stepOn(parts, node, claim, 'await');
+      if (result.ok) return;
+      if (result.error.code !== 'HA_APPLY_SILENT' || performance.now() > untilMs) {
+        return void failed.set(node, result.error);
+      }
+      await sleep(retryMs);
+    }
+  };
+  if (failed.size === 0) await Promise.all([parts.ports.node, ...others].map(waitFor));
+  else {
+    const waits = refusal(
+      'HA_APPLY_NOT_IN_FORCE',
+      `it has the files, and waits for ${[...failed.keys()].join(', ')}`,
+    );
+    for (const node of [parts.ports.node, ...others])
+      if (!failed.has(node)) failed.set(node, waits);
+  }
+  return failed;
+}
+
+function refused(report: ApplyReport, refusals: Refusals): Outcome {
+  const nodes = [...refusals].map(([node, {code, lines}]): NodeOutcome => ({
+    node,
+    state: 'refuses',
+    code,
+    lines,
+  }));
+  const [first] = refusals.values();
+  return {exit: first!.exit, report: {...report, nodes: sorted(nodes, report)}};
+}
+
+function sorted(nodes: readonly NodeOutcome[], report: ApplyReport): readonly NodeOutcome[] {
+  return [...nodes, ...report.nodes].sort((left, right) => (left.node < right.node ? -1 : 1));
+}

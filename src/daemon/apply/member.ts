@@ -1,0 +1,242 @@
+/**
+ * One node's part in a change: it is locked, stages and checks the files, installs them, reloads.
+ *
+ * A change is decided as soon as any node has installed it. What is only staged may be dropped at
+ * any time, because a node that misses the installation fetches the generation later.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import {settled} from '../../drivers/host/faults.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
+import type {End} from '../sync/ports.ts';
+import {readMarks} from './carried.ts';
+import {checkStaged, type Checked} from './check-staged.ts';
+import {headOf, pruned, type History} from './history.ts';
+import {writeNext} from './history-file.ts';
+import {keyFile, pathsOf, somePaths, sumsIn} from './marks.ts';
+import type {Change, Contents, Marks} from './marks.ts';
+import {neededFor, targetOf} from './overwrite.ts';
+import type {OwnFiles} from './own-files.ts';
+import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from './ports.ts';
+import {fetchContents, type Offer} from './source.ts';
+import {finishStage, installStaged, stageFiles} from './stage.ts';
+
+export interface Claim {
+  readonly change: string;
+  /** The node that leads the change. */
+  readonly node: NodeName;
+  readonly author: string;
+}
+
+export interface Accepted extends Checked {
+  /** True if this node has nothing to install and nothing to reload. */
+  readonly isDone: boolean;
+}
+
+export interface StageRefusal extends Refusal {
+  readonly conflicts?: readonly Change[];
+}
+
+interface Staged {
+  readonly history: History;
+  readonly changes: readonly Change[];
+  readonly held: Marks;
+  readonly digest: string;
+}
+
+/** A lock ends by itself so long after the last step, ms. */
+const lockMs = 90_000;
+/** How long a node waits for the new configuration to come into force, ms. */
+export const inForceMs = 30_000;
+const pollMs = 10;
+
+export class Member {
+  readonly #ports: ApplyPorts;
+  readonly #files: OwnFiles;
+  #lock: (Claim & {readonly untilMs: number}) | null = null;
+  #staged: Staged | null = null;
+  #installed: {
+    readonly change: string;
+    readonly digest: string;
+    readonly reload: Promise<End>;
+  } | null = null;
+  #queue: Promise<unknown> = Promise.resolve();
+  /** True if an installation has failed half way. */
+  #isUnfinished = false;
+
+  constructor(ports: ApplyPorts, files: OwnFiles) {
+    this.#ports = ports;
+    this.#files = files;
+  }
+
+  /** The change for which this node is locked. */
+  get claim(): Claim | null {
+    return this.#lock;
+  }
+
+  /** Whatever changes the files or the history takes its turn here. */
+  inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+    const turn = this.#queue.then(work);
+    this.#queue = turn.catch(() => undefined); // The caller gets the error.
+    return turn;
+  }
+
+  async lock(claim: Claim): Promise<Refusal | null> {
+    // A node leads one change at a time. So its earlier change is over.
+    if (this.#lock?.node === claim.node) await this.release(this.#lock.change);
+    await this.tidy();
+    if (this.#lock !== null) {
+      const {author, node} = this.#lock;
+      const text = `${author} on ${node} is applying another change. Try again in a moment`;
+      return refusal('HA_APPLY_BUSY', text);
+    }
+    this.#lock = {...claim, untilMs: performance.now() + lockMs};
+    return null;
+  }
+
+  /** Ends a lock whose holder is gone, and completes an installation that has failed. */
+  async tidy(): Promise<void> {
+    const lock = this.#lock;
+    if (lock !== null) {
+      const isOver = performance.now() > lock.untilMs || isOff(this.#ports.peers().get(lock.node));
+      if (isOver) await this.release(lock.change);
+    } else if (this.#isUnfinished) {
+      await finishStage(this.#ports.place);
+      this.#isUnfinished = false;
+      await this.#files.open();
+      await this.#ports.reload('ha apply');
+    }
+  }
+
+  async release(change: string): Promise<void> {
+    if (this.#lock?.change !== change) return;
+    if (this.#installed?.change === change) await this.#installed.reload;
+    this.#lock = null;
+    if (this.#staged !== null) await this.#drop();
+  }
+
+  /** `from` is the node that has the cluster key, if the change replaces it. */
+  async stage(
+    change: string,
+    offer: Offer,
+    from: NodeName,
+  ): Promise<Result<Accepted, StageRefusal>> {
+    const lost = this.#renew(change);
+    if (lost !== null) return err(lost);
+    try {
+      const staged = await this.#stage(offer, from);
+      if (!staged.ok) await this.#drop();
+      return staged;
+    } catch (error) {
+      await this.#drop();
+      return err(refusal('HA_APPLY_STORAGE', `the files can not be stored: ${messageOf(error)}`));
+    }
+  }
+
+  /** Installs what is staged, and begins the reload. */
+  async install(change: string): Promise<Refusal | null> {
+    const lost = this.#renew(change);
+    const staged = this.#staged;
+    if (lost !== null || staged === null)
+      return lost ?? refusal('HA_APPLY_BUSY', 'nothing is staged');
+    const {history, changes, held, digest} = staged;
+    const edited = await this.#editedSince(changes, held);
+    if (edited.length > 0) {
+      return refusal('HA_APPLY_CHANGED', `${somePaths(edited)}: changed here a moment ago`);
+    }
+    this.#staged = null;
+    try {
+      await installStaged(this.#ports.place, changes);
+    } catch (error) {
+      this.#isUnfinished = true;
+      return refusal('HA_APPLY_STORAGE', `the files can not be installed: ${messageOf(error)}`);
+    }
+    this.#files.took(history);
+    const {author, node} = headOf(history)!;
+    const reload = settled(
+      'the reload after ha apply',
+      () => this.#ports.reload(`ha apply by ${author} on ${node}`),
+      (text) => ({exit: exitCodes.failed, text}),
+    );
+    this.#installed = {change, digest, reload};
+    return null;
+  }
+
+  /** Waits until the installed change is in force on this node. It needs no turn. */
+  async awaitInForce(change: string): Promise<Refusal | null> {
+    const installed = this.#installed;
+    if (installed?.change !== change) {
+      return refusal('HA_APPLY_NOT_IN_FORCE', 'its daemon has restarted during the change');
+    }
+    const {exit, text} = await installed.reload;
+    if (exit !== exitCodes.done) return refusal('HA_APPLY_NOT_IN_FORCE', ...text.split('\n'));
+    const untilMs = performance.now() + inForceMs;
+    while (this.#ports.config().digest !== installed.digest) {
+      if (performance.now() > untilMs) {
+        return refusal('HA_APPLY_NOT_IN_FORCE', 'it still waits for another node');
+      }
+      await sleep(pollMs, undefined, {ref: false});
+    }
+    return null;
+  }
+
+  #renew(change: string): Refusal | null {
+    if (this.#lock?.change !== change) {
+      return refusal('HA_APPLY_BUSY', 'the change took too long, or the daemon has restarted');
+    }
+    this.#lock = {...this.#lock, untilMs: performance.now() + lockMs};
+    return null;
+  }
+
+  async #stage(offer: Offer, from: NodeName): Promise<Result<Accepted, StageRefusal>> {
+    const {node, place} = this.#ports;
+    const own = this.#files.history;
+    await this.#drop();
+    const disk = await this.#files.read();
+    const marks = targetOf(offer, own);
+    const beside = [...marks.keys()].filter((path) => !disk.marks.has(path));
+    const held = new Map([...disk.marks, ...(await readMarks(this.#files.tree, beside)).marks]);
+    const {changes, conflicts} = neededFor(offer, {node, own, held});
+    if (conflicts.length > 0) return err({...changedHere(conflicts), conflicts});
+    const key = sumsIn(changes.filter(([path]) => path === keyFile));
+    const contents: Contents = await fetchContents(this.#ports, from, key, offer.history.contents);
+    const history = pruned(offer.history);
+    await stageFiles(place, changes, contents);
+    const checked = await checkStaged(this.#ports, {changes, marks, contents});
+    if (!checked.ok) return checked;
+    const head = headOf(history)!;
+    const isKnown = head.id === headOf(own)?.id;
+    if (!isKnown) await writeNext(place.state, history);
+    const {digest} = checked.value.config;
+    this.#staged = {history: isKnown ? own : history, changes, held, digest};
+    const isLoaded = this.#files.loaded?.files.digest === disk.digest;
+    const isInForce = this.#ports.config().digest === digest && !this.#ports.isProposing();
+    return ok({...checked.value, isDone: changes.length === 0 && isKnown && isLoaded && isInForce});
+  }
+
+  /** Returns the paths that somebody has changed since they were staged. */
+  async #editedSince(changes: readonly Change[], held: Marks): Promise<readonly string[]> {
+    if (changes.length === 0) return [];
+    const now = await this.#files.readPaths(changes.map(([path]) => path));
+    const edited = changes.filter(([path, mark]) => {
+      const found = now.get(path);
+      return found !== held.get(path) && (found ?? null) !== mark;
+    });
+    return pathsOf(edited);
+  }
+
+  async #drop(): Promise<void> {
+    this.#staged = null;
+    await finishStage(this.#ports.place);
+  }
+}
+
+function changedHere(conflicts: readonly Change[]): Refusal {
+  return refusal(
+    'HA_APPLY_CHANGED',
+    `${somePaths(pathsOf(conflicts))}: changed on this node, and the change would be lost`,
+    'To see it, type: ha config diff. To overwrite it, add --force',
+  );
+}

@@ -1,0 +1,131 @@
+/** What the nodes tell each other about their files, and what they conclude from it. */
+
+import type {AlarmView} from '../../engine/state/view.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {filesOf, headOf, type Generation} from './history.ts';
+import {changesBetween, digestOf, pathsOf, somePaths, sumOf, type Marks} from './marks.ts';
+import type {OwnFiles} from './own-files.ts';
+import {isOff, type ApplyPorts} from './ports.ts';
+
+export interface NodeFiles {
+  readonly head: Pick<Generation, 'id' | 'number' | 'digest' | 'at'> | null;
+  /** The number of the last generation that `ha apply` has made. Others are never fetched. */
+  readonly applied: number;
+  /** The files that the daemon has loaded. Null while they are not in force. */
+  readonly loaded: {readonly digest: string; readonly by: string; readonly atMs: number} | null;
+  /** The checksum of the files on disk. Null if they can not be read. */
+  readonly disk: string | null;
+  /** The checksum of the list of scripts that are not carried. */
+  readonly outside: string;
+  /** The change for which the node is locked. */
+  readonly change: string | null;
+  /** The change that the node leads. */
+  readonly leads?: string | null;
+}
+
+/** A list is left out if the asker has one with the same checksum. */
+export interface StateAnswer extends NodeFiles {
+  readonly marks?: readonly (readonly [string, string])[];
+  readonly scripts?: readonly (readonly [string, string])[];
+}
+
+export interface PeerFiles extends NodeFiles {
+  readonly marks: Marks;
+  readonly scripts: Marks;
+}
+
+/** What a peer has answered. `old`: its release has no generations. `silent`: it has not. */
+export type Heard = PeerFiles | 'old' | 'silent';
+
+export function ownState(ports: ApplyPorts, files: OwnFiles, change: string | null): NodeFiles {
+  const {history, loaded, disk, scripts} = files;
+  const head = headOf(history);
+  return {
+    head: head && {id: head.id, number: head.number, digest: head.digest, at: head.at},
+    applied: history.generations.findLast(({kind}) => kind === 'apply')?.number ?? 0,
+    loaded:
+      loaded === null || ports.isProposing()
+        ? null
+        : {digest: loaded.files.digest, by: loaded.by, atMs: loaded.atMs},
+    disk: disk?.digest ?? null,
+    outside: digestOf(scripts),
+    change,
+  };
+}
+
+export const printOf = ({head, loaded, disk, outside, change}: NodeFiles): string =>
+  sumOf(JSON.stringify([head?.id, loaded?.digest, disk, outside, change]));
+
+export function answerState(
+  own: NodeFiles,
+  files: OwnFiles,
+  known: readonly string[],
+): StateAnswer {
+  const marks = files.disk === null || known[0] === files.disk.digest ? null : files.disk.marks;
+  return {
+    ...own,
+    ...(marks === null ? {} : {marks: [...marks]}),
+    ...(known[1] === own.outside ? {} : {scripts: [...files.scripts]}),
+  };
+}
+
+export type Finding = Omit<AlarmView, 'ageMs'>;
+
+interface Known {
+  readonly ports: ApplyPorts;
+  readonly files: OwnFiles;
+  readonly heard: ReadonlyMap<NodeName, Heard>;
+}
+
+/** Returns the alarms about files that differ from the generation in force or between the nodes. */
+export function findingsOf(known: Known): readonly Finding[] {
+  const answers = [...known.heard].flatMap(([node, one]) =>
+    typeof one === 'string' ? [] : [{node, ...one}],
+  );
+  const differing = filesFinding(known, answers);
+  const scripts = answers.flatMap(({node, scripts: theirs}) => {
+    const paths = [...known.files.scripts].filter(([at, sum]) => (theirs.get(at) ?? sum) !== sum);
+    const names = somePaths(paths.map(([path]) => path).sort());
+    return paths.length === 0 ? [] : [`between ${known.ports.node} and ${node}: ${names}`];
+  });
+  const text = `scripts that ha apply does not carry differ ${scripts.join('; ')}`;
+  return [
+    ...(differing === null
+      ? []
+      : [warning('FILES_DIFFER', differing, ['ha config diff', 'ha apply'])]),
+    ...(scripts.length === 0 ? [] : [warning('SCRIPTS_DIFFER', text, [])]),
+  ];
+}
+
+function filesFinding(
+  {ports, files, heard}: Known,
+  answers: readonly (PeerFiles & {readonly node: NodeName})[],
+): string | null {
+  const {disk, history, loaded} = files;
+  if (disk === null) return `the configuration files on ${ports.node} can not be read`;
+  const head = headOf(history);
+  const isLoaded = loaded?.files.digest === disk.digest;
+  const states = ports.peers();
+  const isSame = ([node, one]: readonly [NodeName, Heard]): boolean =>
+    typeof one === 'string'
+      ? one === 'old' || isOff(states.get(node))
+      : one.disk === disk.digest && one.loaded?.digest === disk.digest;
+  // The nodes agree. Either the generation is being recorded, or one of them can not have any.
+  if (isLoaded && [...heard].every(isSame)) return null;
+  const expected = head === null ? disk.marks : filesOf(history.generations);
+  const all = [
+    {node: ports.node, marks: disk.marks},
+    ...answers.filter((one) => one.disk !== null),
+  ];
+  const lines = all.flatMap(({node, marks}) => {
+    const paths = pathsOf(changesBetween(expected, marks));
+    return paths.length === 0 ? [] : [`${somePaths(paths)} on ${node}`];
+  });
+  if (lines.length === 0) return null;
+  const from = head === null ? `those on ${ports.node}` : `generation ${head.number}`;
+  return `files differ from ${from}: ${lines.join('; ')}`;
+}
+
+function warning(code: string, text: string, remedies: readonly string[]): Finding {
+  return {code, severity: 'warning', text, remedies};
+}

@@ -1,0 +1,160 @@
+/** What this node knows about its own files: on disk, as last loaded, and in the history. */
+
+import {decidingFiles} from '../../config/deciding-files.ts';
+import {unknownHost} from '../../config/host-facts.ts';
+import {mapBounded, within} from '../../config/io/bounded.ts';
+import {inSlices} from '../../config/io/in-slices.ts';
+import {isConfigFile} from '../../config/io/read-directory.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.ts';
+import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './history.ts';
+import {readHistory, useNext, writeNext} from './history-file.ts';
+import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
+import type {ApplyPorts} from './ports.ts';
+import {contentOf, itemAt, listTree, parallelMax, type Item, type Tree} from './tree.ts';
+
+export interface Loaded {
+  readonly files: Snapshot;
+  readonly by: string;
+  readonly atMs: number;
+}
+
+/** The time limit for reading the directory, ms. */
+const readMs = 20_000;
+
+export class OwnFiles {
+  readonly #ports: ApplyPorts;
+  history: History = noHistory;
+  tree: Tree = new Map();
+  /** Null until the directory was read, and after a failed attempt. */
+  disk: Snapshot | null = null;
+  /** The files at the last reload that the daemon has accepted, and at its start. */
+  loaded: Loaded | null = null;
+  first: Loaded | null = null;
+  /** Maps the scripts that the configuration names, but that are not carried, to checksums. */
+  scripts: Marks = new Map();
+  #scriptItems: ReadonlyMap<string, Item> = new Map();
+  #named: {readonly config: ClusterConfig; readonly paths: readonly string[]} | null = null;
+  /** The reads that hang. No read begins beside them, because each blocks a thread. */
+  readonly #hung = new Set<Promise<unknown>>();
+
+  constructor(ports: ApplyPorts) {
+    this.#ports = ports;
+  }
+
+  /** A damaged history is no reason not to run. The other nodes have it too. */
+  async open(): Promise<void> {
+    const read = await readHistory(this.#ports.place.state);
+    if (read.ok) this.history = read.value;
+    else this.#ports.warn(`${read.error}; this node continues without its history`);
+  }
+
+  /** Rejects if the directory can not be read. */
+  async read(): Promise<Snapshot> {
+    const {conf} = this.#ports.place;
+    try {
+      this.tree = await this.#inTime(() => listTree(conf, this.tree));
+      const kept = filesOf(this.history.generations);
+      this.disk = await this.#inTime(() => snapshotOf(this.tree, conf, kept));
+      return this.disk;
+    } catch (error) {
+      this.disk = null;
+      throw error;
+    }
+  }
+
+  /** Returns the marks of some paths, without reading the rest of the directory. */
+  readPaths(paths: readonly string[]): Promise<Marks> {
+    return this.#inTime(async () => {
+      const tree = new Map<string, Item>();
+      await mapBounded(paths, parallelMax, async (path) => {
+        const source = `${this.#ports.place.conf}/${path}`;
+        const item = await itemAt(source, isConfigFile(path), this.tree.get(path));
+        if (item !== null) tree.set(path, item);
+      });
+      return (await readMarks(tree, paths)).marks;
+    });
+  }
+
+  /** Returns the contents that other nodes may ask for. */
+  async stores(sums: readonly string[]): Promise<readonly Contents[]> {
+    const stores = [this.history.contents, this.disk?.contents ?? new Map<string, Buffer>()];
+    if (sums.every((sum) => stores.some((store) => store.has(sum)))) return stores;
+    // The cluster key, or a file that a change is about to overwrite.
+    const read = [...this.tree].filter(([path, item]) => path === keyFile || item.content);
+    const contents = await Promise.all(read.map(([, item]) => contentOf(item)));
+    return [...stores, new Map(contents.map(({sum, bytes}) => [sum, bytes]))];
+  }
+
+  /** Call this when the daemon has accepted the files on disk. */
+  async noteLoaded(by: string): Promise<void> {
+    this.loaded = null;
+    this.loaded = {files: await this.read(), by, atMs: this.#ports.wallMs()};
+    this.first ??= this.loaded;
+  }
+
+  /** Stores a history whose head needs no change of the files. */
+  async keep(history: History): Promise<void> {
+    const kept = pruned(history);
+    await writeNext(this.#ports.place.state, kept);
+    await useNext(this.#ports.place.state);
+    this.took(kept);
+  }
+
+  /** Call this when the history is on disk. */
+  took(history: History): void {
+    const [before, head] = [headOf(this.history), headOf(history)!];
+    this.history = history;
+    // The first generation only records what was there.
+    if (head.id === before?.id || head.number === 1) return;
+    const text = `generation ${head.number} by ${head.author} on ${head.node}: ${head.what}`;
+    this.#ports.note(text, {generation: viewOf(head)});
+  }
+
+  /** Programs are left out: they differ whenever the nodes are updated one after the other. */
+  async readScripts({marks, named, spared}: Snapshot): Promise<void> {
+    const prefix = `${this.#ports.place.conf}/`;
+    const all = [...(await this.#namedScripts()), ...[...named.keys()].filter(looksLikeScript)];
+    const items = new Map<string, Item>();
+    const scripts = new Map<string, string>();
+    const readOne = async (path: string): Promise<void> => {
+      const name = path.startsWith(prefix) ? path.slice(prefix.length) : path;
+      const isOwn = named.get(path) === true || foldersAbove(name).some((one) => spared.has(one));
+      if (isOwn || marks.get(name)?.startsWith('file') === true) return;
+      const item = await itemAt(path, true, this.#scriptItems.get(path));
+      if (item?.kind !== 'file') return;
+      items.set(path, item);
+      const {bytes, sum} = await contentOf(item);
+      if (sum !== noSum && !bytes.subarray(0, 256).includes(0)) scripts.set(name, sum);
+    };
+    // A script that can not be read is not compared. Its service reports the fault.
+    const readAll = (): Promise<unknown> =>
+      mapBounded([...new Set(all)], parallelMax, (path) => readOne(path).catch(() => undefined));
+    await this.#inTime(readAll);
+    this.#scriptItems = items;
+    this.scripts = scripts;
+  }
+
+  async #namedScripts(): Promise<readonly string[]> {
+    const {node, place} = this.#ports;
+    const config = this.#ports.config();
+    if (this.#named?.config === config) return this.#named.paths;
+    const files = {texts: new Map(), directory: place.conf, facts: unknownHost(node)};
+    const deciding = await inSlices(decidingFiles(config, node, files));
+    const paths = deciding.filter(({kind}) => kind === 'script').map(({path}) => path);
+    this.#named = {config, paths};
+    return paths;
+  }
+
+  async #inTime<Value>(read: () => Promise<Value>): Promise<Value> {
+    const late = new Error(`reading the files takes more than ${readMs} ms`);
+    if (this.#hung.size > 0) throw late;
+    const reading = read();
+    const value = await within(readMs, reading);
+    if (value !== undefined) return value;
+    const forget = (): boolean => this.#hung.delete(reading);
+    this.#hung.add(reading);
+    reading.then(forget, forget);
+    throw late;
+  }
+}

@@ -1,0 +1,58 @@
+/** What `ha apply` needs from the rest of the daemon, and how its parts refuse a change. */
+
+import type {ClusterConfig} from '../../config/types.ts';
+import type {ApplyCode} from '../../control/apply-types.ts';
+import type {NodeState} from '../../engine/state/view.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {SyncPorts} from '../sync/ports.ts';
+import type {Place} from './stage.ts';
+
+export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' | 'wallMs'> {
+  readonly place: Place;
+  /** The configuration in force. */
+  readonly config: () => ClusterConfig;
+  /** True while this node has proposed another configuration than the one in force. */
+  readonly isProposing: () => boolean;
+  /** The other nodes of the configuration in force. */
+  readonly peers: () => ReadonlyMap<NodeName, NodeState>;
+  /** The services that run, or may run, each with its node. */
+  readonly running: () => ReadonlyMap<ServiceName, NodeName>;
+  /** Returns why this configuration may not be used now, or null. */
+  readonly barrier: (config: ClusterConfig) => readonly string[] | null;
+  readonly warn: (text: string) => void;
+  /** Writes a record to the journal. */
+  readonly note: (text: string, data: Readonly<Record<string, unknown>>) => void;
+  /** Called when the status has changed. */
+  readonly changed: () => void;
+}
+
+/** True if it is proved that the daemon of a node does not run. */
+export const isOff = (state: NodeState | undefined): boolean =>
+  state === 'left' || state === 'dead';
+
+export interface Refusal {
+  readonly code: ApplyCode;
+  readonly exit: number;
+  readonly lines: readonly string[];
+}
+
+const exits: Readonly<Record<ApplyCode, number>> = {
+  HA_APPLY_BUSY: exitCodes.busy,
+  HA_APPLY_CHANGED: exitCodes.unsafe,
+  HA_APPLY_INVALID: exitCodes.configuration,
+  HA_APPLY_NOT_IN_FORCE: exitCodes.failed,
+  HA_APPLY_OLD_NODE: exitCodes.unsafe,
+  HA_APPLY_SILENT: exitCodes.unreachable,
+  HA_APPLY_STORAGE: exitCodes.failed,
+  HA_APPLY_UNSAFE: exitCodes.unsafe,
+};
+
+export const refusal = (code: ApplyCode, ...lines: readonly string[]): Refusal => ({
+  code,
+  exit: exits[code],
+  lines,
+});
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);

@@ -1,0 +1,125 @@
+/** Says what a new configuration will do to the services. */
+
+import {renamesBetween, type Rename} from '../../config/renames.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import type {ServiceChange} from '../../control/apply-types.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+
+export interface Circumstances {
+  readonly before: ClusterConfig;
+  readonly after: ClusterConfig;
+  readonly running: ReadonlyMap<ServiceName, NodeName>;
+  /** The paths of the files that change. */
+  readonly paths: readonly string[];
+}
+
+type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
+
+export function serviceChanges({before, after, running, paths}: Circumstances): ServiceChange[] {
+  const old = new Map(before.services.map((service) => [service.name, service]));
+  const kept = new Set(after.services.map(({name}) => name));
+  const renames = new Map(renamesBetween(before, after).map((one) => [one.from, one]));
+  const renamed = new Set([...renames.values()].map(({to}) => to));
+  const roots = new Set(paths.map((path) => path.split('/')[0]));
+  const effectOf = (service: ServiceConfig): Effect | null => {
+    const {name} = service;
+    const was = old.get(name);
+    if (was === undefined) return renamed.has(name) ? null : ['added', startText(service)];
+    const files = {
+      hasFile: roots.has(service.place.file),
+      hasScripts: roots.has(`${name}.d`),
+    };
+    return changeOf(was, service, running.get(name), files);
+  };
+  const effects = [
+    ...before.services
+      .filter(({name}) => !kept.has(name))
+      .map(({name}) => [name, removalOf(name, renames.get(name), running.get(name))] as const),
+    ...after.services.map((service) => [service.name, effectOf(service)] as const),
+  ];
+  return effects.flatMap(([service, effect]) =>
+    effect === null
+      ? []
+      : [{service, change: effect[0], text: effect[1], isDangerous: effect[2] === true}],
+  );
+}
+
+function startText({name, orchestrate, origin}: ServiceConfig): string {
+  if (origin === 'openha') return `added, and frozen. To start it: ha unfreeze ${name}`;
+  return orchestrate === 'no' ? `added. To start it: ha start ${name}` : 'added; it starts';
+}
+
+function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): Effect {
+  const renamed = `renamed to ${to}`;
+  if (node === undefined) return ['renamed', [renamed, ...warnings].join('; ')];
+  if (obstacles.length > 0) {
+    return [
+      'renamed',
+      `${renamed}, but its next start may miss its data: ${obstacles.join('; ')}`,
+      true,
+    ];
+  }
+  return ['renamed', [renamed, `it keeps running on ${node}`, ...warnings].join('; ')];
+}
+
+function removalOf(name: string, rename: Rename | undefined, node: string | undefined): Effect {
+  if (rename !== undefined) return renameOf(rename, node);
+  if (node === undefined) return ['removed', 'removed; it does not run'];
+  const text =
+    `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
+    `To stop it: ha stop ${name}`;
+  return ['removed', text, true];
+}
+
+function changeOf(
+  was: ServiceConfig,
+  now: ServiceConfig,
+  node: NodeName | undefined,
+  {hasFile, hasScripts}: {readonly hasFile: boolean; readonly hasScripts: boolean},
+): Effect | null {
+  const {name} = now;
+  const rids = changedResources(was.resources, now.resources);
+  const isOwnFile = hasFile && now.origin === 'service';
+  if (rids.length === 0 && was.digest === now.digest && !isOwnFile && !hasScripts) return null;
+  if (node === undefined) return ['changed', 'changed; it does not run'];
+  if (!now.nodes.includes(node)) {
+    return [
+      'leaves-node',
+      `keeps running on ${node}, which it may no longer use. To move it: ha switch ${name}`,
+    ];
+  }
+  const dropped = rids.filter((rid) => now.resources.every((one) => one.rid !== rid));
+  if (dropped.length > 0) {
+    const text =
+      `${dropped.join(', ')}: removed, and not stopped on ${node}. ` +
+      `To avoid that, stop ${name} first`;
+    return ['needs-restart', text];
+  }
+  if (rids.length > 0) {
+    const text =
+      `${rids.join(', ')} changed; it keeps running on ${node}. ` +
+      `To use the change: ha restart ${name}`;
+    return ['needs-restart', text];
+  }
+  const scripts = hasScripts ? ', and its next action uses the new scripts' : '';
+  return ['changed', `keeps running on ${node}${scripts}`];
+}
+
+function changedResources(
+  before: readonly ResourceConfig[],
+  after: readonly ResourceConfig[],
+): readonly string[] {
+  if (before === after) return [];
+  const prints = (all: readonly ResourceConfig[]): ReadonlyMap<string, string> =>
+    new Map(all.map((one) => [one.rid, JSON.stringify(one, withoutPlaces)]));
+  const [old, next] = [prints(before), prints(after)];
+  return [...new Set([...old.keys(), ...next.keys()])].filter(
+    (rid) => old.get(rid) !== next.get(rid),
+  );
+}
+
+/** The line of a resource in its file, and its time limits, do not concern what is running. */
+function withoutPlaces(key: string, value: unknown): unknown {
+  if (/^places?$|Place$|^(?:start|stop|digestStop|probe|check)Ms$/.test(key)) return undefined;
+  return value instanceof Map ? [...(value as Map<unknown, unknown>)] : value;
+}

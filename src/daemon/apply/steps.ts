@@ -1,0 +1,112 @@
+/** Carries out one step of a change on one node, which may be this one. */
+
+import type {ApplyStep} from '../../control/apply-types.ts';
+import {unreachable} from '../../kernel/assert.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
+import {askPeer} from '../sync/ports.ts';
+import type {Parts} from './catch-up.ts';
+import {inForceMs, type Claim, type StageRefusal} from './member.ts';
+import {ownState, type NodeFiles} from './node-state.ts';
+import {messageOf, refusal, type Refusal} from './ports.ts';
+import {fetchOffer} from './source.ts';
+
+export interface StepValues {
+  readonly lock: NodeFiles;
+  readonly stage: {
+    /** The checksum of the settings that must be the same on all nodes. */
+    readonly digest: string;
+    readonly warnings: readonly string[];
+    readonly isDone: boolean;
+  };
+  readonly install: null;
+  readonly await: null;
+  readonly release: null;
+}
+
+export type StepResult<Step extends ApplyStep> = Result<StepValues[Step], StageRefusal>;
+
+/** How long another node may take for each step, ms. A check waits for devices that hang. */
+const deadlinesMs: Readonly<Record<ApplyStep, number>> = {
+  lock: 15_000,
+  stage: 60_000,
+  install: 20_000,
+  await: inForceMs + 30_000,
+  release: 5_000,
+};
+
+const resultOf = (refused: Refusal | null): Result<null, Refusal> =>
+  refused === null ? ok(null) : err(refused);
+
+export async function stepHere(
+  parts: Parts,
+  claim: Claim,
+  step: ApplyStep,
+): Promise<StepResult<ApplyStep>> {
+  const {ports, files, member} = parts;
+  const {change, node} = claim;
+  if (step === 'await') return resultOf(await member.awaitInForce(change));
+  return member.inTurn(async (): Promise<StepResult<ApplyStep>> => {
+    switch (step) {
+      case 'lock': {
+        const busy = await member.lock(claim);
+        return busy === null ? ok(ownState(ports, files, change)) : err(busy);
+      }
+      case 'stage': {
+        const offer = await fetchOffer(ports, claim, files.history).catch(messageOf);
+        if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
+        const staged = await member.stage(change, offer, node);
+        if (!staged.ok) return staged;
+        const {config, warnings, isDone} = staged.value;
+        return ok({digest: config.digest, warnings, isDone});
+      }
+      case 'install':
+        return resultOf(await member.install(change));
+      case 'release':
+        await member.release(change);
+        return ok(null);
+      default:
+        return unreachable(step);
+    }
+  });
+}
+
+/** Never rejects. The step `stage` is only for other nodes. */
+export async function stepOn<Step extends ApplyStep>(
+  parts: Parts,
+  node: NodeName,
+  claim: Claim,
+  step: Step,
+): Promise<StepResult<Step>> {
+  const {ports} = parts;
+  if (node === ports.node) {
+    const failed = (error: unknown) => err(refusal('HA_APPLY_STORAGE', messageOf(error)));
+    return (await stepHere(parts, claim, step).catch(failed)) as StepResult<Step>;
+  }
+  const {change, author} = claim;
+  const question = {op: 'files-step', change, author, step} as const;
+  const {exit, text, data} = await askPeer(ports, node, question, deadlinesMs[step]);
+  if (exit === exitCodes.done) return data as StepResult<Step>;
+  if (exit === exitCodes.usage) return err(oldNode(node, ports.place.conf));
+  return err(
+    exit === exitCodes.failed ? refusal('HA_APPLY_STORAGE', text) : silentNode(node, text),
+  );
+}
+
+export function silentNode(node: string, why: string): Refusal {
+  return refusal(
+    'HA_APPLY_SILENT',
+    why,
+    `Repair the connection. If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`,
+  );
+}
+
+function oldNode(node: string, conf: string): Refusal {
+  return refusal(
+    'HA_APPLY_OLD_NODE',
+    'it runs a release of ha that can not receive the files',
+    `Update ${node}. Or copy the changed files to ${conf} on each node yourself`,
+    'and then type on each node: ha daemon reload',
+  );
+}

@@ -1,0 +1,234 @@
+/** `ha apply` and the generations, on two daemons that run. Each test goes on from the last. */
+
+import {chmodSync, readdirSync, renameSync, rmSync, statSync, writeFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {afterAll, beforeAll, describe, expect, test} from 'vitest';
+import type {ApplyReport} from '../../../src/control/apply-types.ts';
+import {eventually} from '../../eventually.ts';
+import {naming} from '../../naming.ts';
+import {secret, type Site} from '../harness.ts';
+import {canMount, smallDisk, type SmallDisk} from '../small-disk.ts';
+import {startPair, type Machine} from './pair.ts';
+
+let site: Site;
+let one: Machine;
+let two: Machine;
+let disk: SmallDisk | null = null;
+
+beforeAll(async () => {
+  disk = canMount ? smallDisk(256) : null;
+  ({site, one, two} = await startPair(disk === null ? {} : {conf: join(disk.path, 'conf')}));
+}, 120_000);
+afterAll(async () => {
+  await site.remove();
+  disk?.remove();
+});
+
+const app = (more = ''): string => `[DEFAULT]
+nodes = node1 node2
+class = none
+[app#1]
+script = run
+start = yes
+stop = yes
+check = yes
+${more}`;
+
+const script = (version: number): string => `#!/bin/sh
+# version ${version}
+up=${site.path}/app.up.$HA_NODE
+case $1 in
+start) echo start >> ${site.path}/app.calls; touch $up ;;
+stop) echo stop >> ${site.path}/app.calls; rm -f $up ;;
+*) test -f $up || exit 3 ;;
+esac
+`;
+
+const states = ({nodes}: ApplyReport): readonly string[] =>
+  nodes.map(({node, state, code}) => [node, state, code ?? []].flat().join(' '));
+const hidden = (machine: Machine): readonly string[] =>
+  readdirSync(machine.path('')).filter((name) => name.startsWith('.'));
+const head = async (): Promise<number> => (await one.history()).at(-1)!.number;
+
+describe('ha apply', {timeout: 120_000}, () => {
+  test('has nothing to do where the files are in force', async () => {
+    expect(await one.report()).toMatchObject({exit: 0, result: 'unchanged', generation: 1});
+  });
+
+  test('carries a service with its script and secrets, and leaves what is per node', async () => {
+    one.write('app.conf', app('[env]\npassword = hunter2\nfile@node1 = {etc}/secrets/own\n'));
+    one.write('app.d/run', script(1), 0o755);
+    one.write('app.d/run~', 'backup');
+    one.write('secrets/db/password', 'opensesame', 0o600);
+    one.write('secrets/own', 'of node1', 0o600);
+    one.write('notes.txt', 'private');
+    const dry = await one.ha('apply --dry-run');
+    expect(dry.exit).toBe(0);
+    expect(dry.stdout).toEqual(naming('+ # version 1', 'secrets/db/password', 'notes.txt'));
+    expect(dry.stdout).not.toMatch(/hunter2|opensesame/);
+    expect([two.read('app.conf'), hidden(two)]).toEqual([null, []]);
+
+    const report = await one.report();
+    expect(report).toMatchObject({exit: 0, result: 'applied', generation: 2});
+    expect(report.services).toMatchObject([{service: 'app', change: 'added'}]);
+    expect(JSON.stringify(report)).not.toMatch(/hunter2|opensesame/);
+    const [first, second] = [await one.daemon.view(), await two.daemon.view()];
+    expect(second.services.map(({name}) => name)).toContain('app');
+    expect(second.configDigest).toBe(first.configDigest);
+    expect(statSync(two.path('app.d/run')).mode & 0o777).toBe(0o755);
+    expect(statSync(two.path('secrets/db/password')).mode & 0o777).toBe(0o600);
+    expect(['app.d/run~', 'secrets/own', 'notes.txt'].map((at) => two.read(at))).toEqual([
+      null,
+      null,
+      null,
+    ]);
+    expect(await two.history()).toEqual(await one.history());
+    expect(statSync(join(two.daemon.place.state, 'generations.json')).mode & 0o777).toBe(0o600);
+    await one.daemon.reaches('app', 'STARTED');
+  });
+
+  test('says what needs a restart, and goes back from the other node', async () => {
+    const before = one.read('app.conf')!;
+    one.write('app.conf', before.replace('[env]', 'environment = A=1\n[env]'));
+    const report = await one.report();
+    expect(report.services).toMatchObject([{service: 'app', change: 'needs-restart'}]);
+    expect(report.files).toEqual([
+      {path: 'app.conf', change: 'changed', lines: ['  [app#1]', '+ environment = A=1']},
+    ]);
+    expect((await two.ha('config history')).stdout).toMatch(/^3 .*root@pts\/1.*node1.*app\.conf/m);
+    expect((await two.ha('config diff 3')).stdout).toContain('+ environment = A=1');
+    expect(await two.report('config rollback')).toMatchObject({exit: 0, generation: 4});
+    expect([one.read('app.conf'), one.read('secrets/own')]).toEqual([before, 'of node1']);
+    expect((await one.ha('config rollback 99')).exit).toBe(5);
+  });
+
+  test('reports a script that was changed on one node, and does not overwrite it', async () => {
+    two.write('app.d/run', script(2));
+    expect(await one.alarms('FILES_DIFFER')).toEqual(naming('app.d/run', 'node2'));
+    expect((await one.ha('config diff')).stdout).toContain('+ # version 2');
+    const report = await one.report();
+    expect(report.exit).toBe(107);
+    expect(states(report)).toEqual(['node1 accepts', 'node2 refuses HA_APPLY_CHANGED']);
+    expect(report.nodes[1]!.lines[0]).toContain('app.d/run');
+    expect(two.read('app.d/run')).toBe(script(2));
+  });
+
+  test('overwrites it with --force, and the history keeps it', async () => {
+    expect(await one.report('apply --force')).toMatchObject({exit: 0, generation: 6});
+    expect(two.read('app.d/run')).toBe(script(1));
+    await one.alarms();
+    expect((await two.history()).at(-2)).toMatchObject({
+      number: 5,
+      kind: 'replaced',
+      node: 'node2',
+    });
+    expect((await one.report('config rollback 5')).exit).toBe(0);
+    expect(one.read('app.d/run')).toBe(script(2));
+  });
+
+  test('records a change that reloads have completed', async () => {
+    const number = await head();
+    for (const machine of [one, two]) machine.write('app.d/run', script(3));
+    for (const machine of [one, two]) expect((await machine.ha('daemon reload')).exit).toBe(0);
+    await one.hasGeneration(number + 1);
+    await two.hasGeneration(number + 1);
+    expect((await one.history()).at(-1)).toMatchObject({
+      kind: 'reload',
+      node: 'node2',
+      author: 'root@pts/1',
+    });
+    expect(await two.history()).toEqual(await one.history());
+  });
+
+  test('changes nothing if only the other node refuses a file', async () => {
+    const before = one.read('app.conf')!;
+    const open = join(site.path, 'open.sh');
+    writeFileSync(open, '#!/bin/sh\n');
+    chmodSync(open, 0o777);
+    one.write('app.conf', `${before}[app#2]\nstart = /bin/true\nstart@node2 = ${open}\n`);
+    one.write('app.d/run', script(4));
+    const report = await one.report();
+    expect(report.exit).toBe(78);
+    expect(states(report)).toEqual(['node1 accepts', 'node2 refuses HA_APPLY_INVALID']);
+    expect([two.read('app.conf'), two.read('app.d/run'), hidden(two)]).toEqual([
+      before,
+      script(3),
+      [],
+    ]);
+    one.write('app.conf', before);
+  });
+
+  test.runIf(canMount)('changes nothing if the disk of the other node is full', async () => {
+    const filler = join(disk!.path, 'filler');
+    expect(() => writeFileSync(filler, Buffer.alloc(512 * 1_024))).toThrow(/ENOSPC/);
+    const number = await head();
+    expect(states(await one.report())).toEqual(['node1 accepts', 'node2 refuses HA_APPLY_STORAGE']);
+    expect([two.read('app.d/run'), hidden(two), await head()]).toEqual([script(3), [], number]);
+    rmSync(filler);
+  });
+
+  test('lets at most one of two operators win', async () => {
+    two.write('app.d/run', script(5));
+    const reports = await Promise.all([one.report('apply --force'), two.report('apply --force')]);
+    expect(reports.map(({exit}) => exit).toSorted((a, b) => a - b)).toEqual([0, 109]);
+    const won = script(reports[0].exit === 0 ? 4 : 5);
+    expect([one.read('app.d/run'), two.read('app.d/run')]).toEqual([won, won]);
+    expect(await two.history()).toEqual(await one.history());
+  });
+
+  test('refuses while a node is silent, and goes ahead when it is proved off', async () => {
+    await two.daemon.kill();
+    one.write('app.d/run', script(6));
+    expect(states(await one.report())).toEqual(['node2 refuses HA_APPLY_SILENT']);
+    await one.daemon.sees('node2', 'silent');
+    expect((await one.report()).nodes[0]!.lines.join()).toContain('ha confirm-dead node2');
+    expect((await one.ha('confirm-dead node2 --i-have-checked')).exit).toBe(0);
+    one.write(
+      'idle.conf',
+      '[DEFAULT]\nclass = none\norchestrate = no\n[app#1]\nstart = /bin/true\n',
+    );
+    expect(states(await one.report())).toEqual(['node1 in-force', 'node2 off']);
+    await two.daemon.up();
+    await two.hasGeneration(await head());
+    expect(two.read('app.d/run')).toBe(script(6));
+    await two.daemon.reaches('idle', 'STOPPED');
+    await one.alarms();
+  });
+
+  test('fetches nothing over files that were changed while the node was off', async () => {
+    two.daemon.signal('SIGTERM');
+    await two.daemon.ended();
+    await one.daemon.sees('node2', 'left');
+    one.write('app.d/run', script(7));
+    expect((await one.report()).exit).toBe(0);
+    const before = two.read('idle.conf')!;
+    two.write('idle.conf', `${before}# mine\n`);
+    await two.daemon.up();
+    await two.daemon.says('is not taken');
+    expect(await one.alarms('FILES_DIFFER')).toEqual(naming('idle.conf', 'node2'));
+    expect([two.read('idle.conf'), two.read('app.d/run')]).toEqual([
+      `${before}# mine\n`,
+      script(6),
+    ]);
+    two.write('idle.conf', before);
+    await eventually(() => expect(two.read('app.d/run')).toBe(script(7)), 40_000);
+    await one.alarms();
+  });
+
+  test('never carries the cluster key by itself', async () => {
+    one.write('secret.key', `# ours\n${secret}`);
+    expect((await one.report('config rollback')).exit).toBe(0);
+    expect([one.read('secret.key'), two.read('secret.key')]).toEqual([`# ours\n${secret}`, secret]);
+  });
+
+  test('asks before it removes a service that runs', async () => {
+    renameSync(one.path('app.conf'), one.path('app.conf.old'));
+    one.remove('app.d');
+    expect(await one.report()).toMatchObject({exit: 107, result: 'unconfirmed'});
+    expect((await one.ha('apply', {terminal: true, answer: 'no'})).exit).toBe(107);
+    expect(two.read('app.conf')).not.toBeNull();
+    expect((await one.ha('apply', {terminal: true, answer: 'yes'})).exit).toBe(0);
+    expect([two.read('app.conf'), two.read('app.d/run')]).toEqual([null, null]);
+    expect(site.calls('app')).toEqual(['start']);
+  });
+});
