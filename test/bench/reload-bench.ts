@@ -32,7 +32,7 @@ function serviceTexts(count: number, timeout: string): ReadonlyMap<string, strin
 }
 
 /** On a busy machine a reload may take longer than `ha` waits for its end. Then it asks again. */
-async function reload(cluster: MeasuredCluster): Promise<Cost> {
+async function reload(cluster: MeasuredCluster): Promise<Omit<Cost, 'wallMs'>> {
   const costs: Cost[] = [];
   for (let count = 0; count < triesMax; count += 1) {
     const cost = await cluster.cost('daemon reload');

@@ -118,7 +118,8 @@ describe('a request', () => {
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
         'config-files, config-entries, log-part, ssh-keys, fence-copy, outdate-copy, hint, ' +
-        'drill, alert-notes, reload, processes, ' +
+        'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
+        'files-history, files-contents, files-step, reload, processes, ' +
         'still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],

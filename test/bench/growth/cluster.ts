@@ -19,6 +19,8 @@ export interface Cost {
   readonly workMs: number;
   /** Processor time of the longest turn of a daemon's loop meanwhile, ms. */
   readonly turnMs: number;
+  /** The time until the command has ended, ms. */
+  readonly wallMs: number;
   readonly exit: number | null;
 }
 
@@ -59,11 +61,14 @@ export async function startMeasured(
       await longestTurn();
       const beforeMs = usedMs();
       const words = line.replace('SVC', 's5').split(' ');
+      const sinceMs = performance.now();
       const {pid, status} = spawnSync(ha, words, {env, maxBuffer: outputBytesMax});
+      const wallMs = performance.now() - sinceMs;
       const daemonsMs = usedMs() - beforeMs;
       return {
         workMs: read(`${file}.${pid}`) + daemonsMs,
         turnMs: await longestTurn(),
+        wallMs,
         exit: status,
       };
     },

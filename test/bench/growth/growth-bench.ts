@@ -6,11 +6,13 @@
  */
 
 import {createHmac, randomBytes} from 'node:crypto';
+import {writeFileSync} from 'node:fs';
+import {join} from 'node:path';
 import {commands} from '../../../src/cli/command-table/commands.ts';
 import {setupCommands} from '../../../src/cli/command-table/setup-commands.ts';
 import {figure, medianOf, row, type Row} from '../measure.ts';
-import {startMeasured, type Cost} from './cluster.ts';
-import {measuredLines, unmeasured} from './lines.ts';
+import {startMeasured, type Cost, type MeasuredCluster} from './cluster.ts';
+import {measuredLines, unmeasured, type MeasuredLine} from './lines.ts';
 
 const counts = [10, 100, 1_000] as const;
 const repetitions = 5;
@@ -21,6 +23,8 @@ const noiseMs = 40;
 /** A tenth of the default beat, as work: so many signatures of a frame take 100 ms. */
 const turnWork = 8_000;
 const frameBytes = 1_400;
+/** For `ha apply` of one changed file, with 100 services. */
+const applyMsMax = 1_000;
 
 /** A file as a flag, made and removed by the daemon itself, and never looked at in between. */
 const serviceConf = `[DEFAULT]
@@ -33,6 +37,13 @@ type = flag
 
 type Costs = ReadonlyMap<string, readonly Cost[]>;
 
+function costOf(cluster: MeasuredCluster, one: MeasuredLine, round: number): Promise<Cost> {
+  // A time limit is among the settings on which the nodes must agree.
+  const edited = `${serviceConf}start_timeout = ${40 + round}s\n`;
+  if (one.isAfterEdit === true) writeFileSync(join(cluster.conf, 's5.conf'), edited);
+  return cluster.cost(one.line);
+}
+
 async function costsAt(count: number, lines: typeof measuredLines): Promise<Costs> {
   process.stderr.write(`bench: ${count} services ...\n`);
   const cluster = await startMeasured(
@@ -41,9 +52,9 @@ async function costsAt(count: number, lines: typeof measuredLines): Promise<Cost
   const costs = new Map<string, Cost[]>();
   try {
     for (let round = 0; round < repetitions; round += 1) {
-      for (const {line} of lines.filter(({isLong}) => isLong !== true || round === 0)) {
-        const cost = await cluster.cost(line);
-        costs.set(line, [...(costs.get(line) ?? []), cost]);
+      for (const one of lines.filter(({isLong}) => isLong !== true || round === 0)) {
+        const cost = await costOf(cluster, one, round);
+        costs.set(one.line, [...(costs.get(one.line) ?? []), cost]);
       }
     }
     return costs;
@@ -100,6 +111,15 @@ function rowsOf(line: string, all: readonly Costs[], atMostMs: number): readonly
   ];
 }
 
+function applyRows(all: readonly Costs[]): readonly Row[] {
+  const costs = all.map((one) => one.get('apply') ?? []);
+  if (costs.flat().some(({exit}) => exit !== 0)) throw new Error('ha apply has failed');
+  const wallMs = costs.map((one) => medianOf(one.map(({wallMs: ms}) => ms)));
+  const beside = `${wallMs.map(figure).join(', ')} ms`;
+  const at = 'one changed file, 100 services';
+  return [row({what: 'ha apply', at, value: wallMs[1]!, unit: 'ms', beside, atMost: applyMsMax})];
+}
+
 function unknownCommands(): readonly string[] {
   const measured = new Set(measuredLines.map(({line}) => line.split(' ')[0]));
   return [...commands, ...setupCommands]
@@ -116,5 +136,6 @@ export async function growthBench(only: readonly string[] | null): Promise<reado
   const all: Costs[] = [];
   for (const count of counts) all.push(await costsAt(count, lines));
   const names = [...new Set(lines.map(({line}) => line))];
-  return names.flatMap((line) => rowsOf(line, all, atMostMs));
+  const rows = names.flatMap((line) => rowsOf(line, all, atMostMs));
+  return names.includes('apply') ? [...rows, ...applyRows(all)] : rows;
 }

@@ -5,6 +5,8 @@ export interface MeasuredLine {
   readonly line: string;
   /** It is about all services: done once. */
   readonly isLong?: true;
+  /** The file of one service is changed before it. */
+  readonly isAfterEdit?: true;
 }
 
 /** In this order, after which the cluster is as it was before. */
@@ -46,6 +48,9 @@ export const measuredLines: readonly MeasuredLine[] = [
   {line: 'freeze --all --yes'},
   {line: 'unfreeze --all'},
   {line: 'daemon reload'},
+  {line: 'apply', isAfterEdit: true},
+  {line: 'config history'},
+  {line: 'config diff'},
   {line: 'report', isLong: true},
   {line: 'freeze allservices', isLong: true},
   {line: 'unfreeze allservices', isLong: true},
