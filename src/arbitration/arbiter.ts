@@ -44,6 +44,11 @@ export interface MemberEntry {
    * stopped.
    */
   readonly held: readonly ServiceName[];
+  /**
+   * The digest of the configuration under which the node holds its lease. Empty while it changes
+   * to another one. Release 0.2 does not write it.
+   */
+  readonly config?: string;
 }
 
 /**

@@ -271,7 +271,7 @@ function nodeEntry(value: Json): NodeEntry {
  * expired.
  */
 function memberEntry(value: Json): MemberEntry {
-  const {held, keeping} = value;
+  const {held, keeping, config} = value;
   const isList = Array.isArray(held) && held.every((name) => typeof name === 'string');
   return {
     life: numberIn(value, 'life') ?? 0,
@@ -279,6 +279,7 @@ function memberEntry(value: Json): MemberEntry {
     watchdogMs: numberIn(value, 'watchdogMs') ?? 0,
     keeping: keeping !== false || !isList,
     held: isList ? (held as ServiceName[]) : [],
+    ...(typeof config === 'string' && {config}),
   };
 }
 

@@ -9,7 +9,7 @@ import {Watchdog} from '../arbitration/io/watchdog.ts';
 import type {UnixServer} from '../control/io/unix-server.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
-import {nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
+import {nextDueMs, rehearse, reloadBarrier, step, view, proposalView} from '../engine/index.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
 import {watchOf} from './guard/watch-order.ts';
@@ -204,21 +204,25 @@ export class Daemon {
   }
 
   /** Applies a new configuration. The components that the engine depends on get it first. */
-  async #applyConfig(
+  #applyConfig(
     config: ClusterConfig,
     keys: readonly ClusterKey[],
-  ): Promise<readonly string[] | null> {
+  ): Promise<readonly string[]> | null {
     if (!this.#loop.give({type: 'reload', config})) return null;
     this.#config = config;
-    this.#keys = keys;
     const failed = atOnce({
-      'loading the cluster keys': () => this.#auth.replaceKeys(keys),
+      'loading the cluster keys': () => this.#useKeys(keys),
       'updating the service list': () => this.#services.apply(config),
       'configuring the heartbeat links and disks': () => this.#media.apply(config),
       'configuring the arbiter': () => this.#arbiter.apply(config),
       'configuring the ping targets and the load report': () => this.#senses.apply(config),
     });
-    return [...failed, ...(await this.#follow())];
+    return this.#follow().then((more) => [...failed, ...more]);
+  }
+
+  #useKeys(keys: readonly ClusterKey[]): void {
+    this.#keys = keys;
+    this.#auth.replaceKeys(keys);
   }
 
   /** Applies the configuration to the components that the engine does not need. */
@@ -297,6 +301,7 @@ export class Daemon {
       arbiter: this.#arbiter,
       selfFence: (method) => this.#fence(method),
       service: (name) => this.#services.known.get(name),
+      useConfig: (digest) => this.#files.use(digest),
       adopt: (effect) => this.#services.adopt(effect),
       give: (input) => this.#loop.give(input),
       drain: () => this.#loop.drain(this.#release),
@@ -368,6 +373,12 @@ export class Daemon {
       config: () => this.#config,
       barrier: (config) => this.#engine && reloadBarrier(this.#engine, config),
       takeOver: (config, keys) => this.#applyConfig(config, keys),
+      propose: (config, keys) => {
+        if (!this.#loop.give({type: 'propose', config})) return false;
+        apart('loading the cluster keys', () => this.#useKeys(keys));
+        return true;
+      },
+      proposal: () => proposalView(this.#live()).proposal,
       note: this.#note,
       changed: () => this.#viewFile?.changed(),
     });

@@ -34,6 +34,7 @@ export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
   const engine: Engine = {
     config,
+    change: noChange(),
     node,
     hash: hashName(node),
     incarnation: options.incarnation,
@@ -119,6 +120,10 @@ const notLeaving = {
   keepSequence: 0,
 } as const;
 
+function noChange(): Engine['change'] {
+  return {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity, beside: []};
+}
+
 function noStall(nowMs: number) {
   return {
     stallCount: 0,
@@ -203,7 +208,8 @@ export function addPeer(engine: Engine, name: NodeName): void {
     leaving: false,
     decisionAgeMs: 0,
     configDigest: '',
-    isSkewed: false,
+    configWord: null,
+    isSkewed: engine.facts.skewed?.includes(name) ?? false,
     leaseMs: 0,
     watchdogMs: 0,
     guard: null,

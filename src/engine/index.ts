@@ -12,7 +12,10 @@ import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from './state/view.ts';
+import {beginChange} from './change/change.ts';
 
+export {firstConfig} from './change/first-config.ts';
+export {proposalView, waitText} from './status/change-view.ts';
 export {rehearse} from './rehearse.ts';
 export {reloadBarrier} from './reload.ts';
 export type {Engine} from './state/state.ts';
@@ -30,6 +33,7 @@ export function createEngine(options: EngineOptions): {
   readonly effects: readonly Effect[];
 } {
   const engine = buildEngine(options);
+  beginChange(engine, options.former);
   const born = engine.out;
   return {engine, effects: [...born, ...takeStep(engine, {type: 'tick'}, options.nowMs)]};
 }

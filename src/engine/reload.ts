@@ -4,25 +4,24 @@
  * only opened again if they have changed.
  */
 
-import {proofNeeded, proofRank} from '../arbitration/types.ts';
-import {isAcross, siteNodes} from '../config/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../kernel/exit-codes.ts';
 import {createArbiter} from './proof/arbiter.ts';
-import {announceService, forgetClaim, isDown, keepClaim} from './state/claims.ts';
+import {announceService, forgetClaim, keepClaim} from './state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView} from './create.ts';
 import {answer, cause, notice, record, reply} from './state/emit.ts';
 import {reconsider} from './service/failed-start.ts';
 import {yieldAdopted} from './service/removed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
-import {claimOf, markAllDirty} from './state/state.ts';
+import {markAllDirty} from './state/state.ts';
 import type {Engine} from './state/state.ts';
 import {activeStates} from './state/types.ts';
-import {trustUnheard} from '../ownership/unheard-nodes.ts';
-import {isAlive, isOff, type PeerRuntime} from './state/peer.ts';
+import {isAlive} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import {saveConfirmations} from '../ownership/endings.ts';
+import {hasNothing} from './change/agreement.ts';
+import {noteInForce} from './change/change.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error
@@ -46,24 +45,8 @@ export function reloadBarrier(
   return null;
 }
 
-/**
- * True if the peer runs no service: it is known to be off, or its daemon has shut down and reported
- * every service as down. A shutdown alone is not enough, because it leaves frozen services running.
- */
-function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
-  if (isOff(peer)) return true;
-  // Incarnation 0 means that no heartbeat of the peer has arrived since this daemon started. In
-  // that case, rely on the saved `holder` of each service: the peer that was last known to run the
-  // service.
-  if (peer.incarnation === 0) return services.every(({holder}) => holder !== peer.name);
-  const shared = services.filter(({config}) => config.nodes.includes(peer.name));
-  return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
-}
-
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
-  const isFirst = engine.rightsLeft === null;
-  if (isFirst) trustUnheard(engine);
   engine.rightsLeft = rightsLeft(engine);
   engine.config = config;
   if (mediaKey(before) !== mediaKey(config)) {
@@ -75,7 +58,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
       incarnation: engine.incarnation,
       nonce: engine.nonce,
       auth: engine.auth,
-      known: knownLives(engine.facts),
+      known: knownOfAbsent(engine),
       nowMs: engine.nowMs,
     });
   }
@@ -85,8 +68,8 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     engine.arbiter = {...createArbiter(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
-  doubtOldFiles(engine, before);
   reloadServices(engine, config);
+  noteInForce(engine, before);
   yieldAdopted(engine, before);
   engine.claimsDigest = null;
   engine.announce = engine.guard.isStale = true;
@@ -99,6 +82,15 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   });
   notice(engine, 'info', null, why);
   markAllDirty(engine);
+}
+
+/** The slot of a living node may lag behind its last frame for a moment, and is not outdated. */
+function knownOfAbsent({facts, peers}: Engine): ReturnType<typeof knownLives> {
+  const known = facts.peers.map((one) => {
+    const peer = peers.get(one.node);
+    return peer !== undefined && isAlive(peer) ? {...one, sequence: 0} : one;
+  });
+  return knownLives({...facts, peers: known});
 }
 
 function arbiterKey({arbiter, nodes}: ClusterConfig): string {
@@ -128,34 +120,6 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
       );
     }
   }
-}
-
-/**
- * Called at a reload. Normally, an expired lease proves that a peer has stopped its services. But a
- * peer may still use the old configuration, under which it could run a service without a lease.
- * This function sets `isSkewed` for such a peer, which prevents a takeover based on its silence.
- * There are two cases:
- * - Under the old configuration, the peer does not stop the service when its lease expires. This is
- *   so if the peer was the service's only node at its site, or if the class needed no proof.
- * - The new configuration puts the peer and this node at different sites, and the old one did not.
- *   The peer may then still start the service automatically.
- */
-function doubtOldFiles({peers, config, node}: Engine, before: ClusterConfig): void {
-  const wanted = config.services.filter((one) => one.nodes.includes(node) && needsProof(one));
-  const now = new Map(wanted.map((one) => [one.name, one]));
-  for (const peer of peers.values()) {
-    peer.isSkewed ||= before.services.some((one) => {
-      const next = now.get(one.name);
-      if (next === undefined || !one.nodes.includes(peer.name)) return false;
-      const wasAcross = one.nodes.includes(node) && isAcross(one, peer.name, node);
-      if (isAcross(next, peer.name, node)) return !wasAcross;
-      return !needsProof(one) || siteNodes(one, peer.name).length < 2;
-    });
-  }
-}
-
-function needsProof({serviceClass}: ServiceConfig): boolean {
-  return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
 }
 
 function reloadServices(engine: Engine, config: ClusterConfig): void {

@@ -44,6 +44,7 @@ import type {Effect, Input} from './state/types.ts';
 import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import {noteSlotsRead} from '../ownership/slot-trust.ts';
+import {onPacketBeside, onPropose, tendChange} from './change/change.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
@@ -64,6 +65,8 @@ function handle(engine: Engine, input: Input): void {
   switch (input.type) {
     case 'packet':
       return onPacket(engine, input);
+    case 'packet-beside':
+      return onPacketBeside(engine, input.bytes);
     case 'slot':
       return onSlot(engine, input);
     case 'link-state':
@@ -111,6 +114,8 @@ function handle(engine: Engine, input: Input): void {
       return onArbiterAnswer(engine, input.answer);
     case 'storage-state':
       return onStorageState(engine, input);
+    case 'propose':
+      return onPropose(engine, input.config);
     case 'reload':
       return onReload(engine, input.config);
     default:
@@ -169,6 +174,7 @@ function act(engine: Engine): void {
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
   if (engine.fenced !== null) return;
+  tendChange(engine);
   tendArbiter(engine, beat);
   if (sendDue(engine)) endLeave(engine);
   recordJudged(engine);

@@ -20,7 +20,9 @@ import type {
   Heard,
   LookNumber,
   ServiceClaim,
+  ProposalWord,
 } from './types.ts';
+import {proposalSteps} from './types.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -164,7 +166,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     watchdogMs: view.getUint32(at.watchdog),
     ...readGuard(view.getUint16(at.flags)),
     peerPort: view.getUint16(at.peerPort),
-    load: extensions.load,
+    ...extensions.ofNode,
     heard,
     claims,
   };
@@ -284,13 +286,13 @@ function readReach(view: DataView, start: number, index: number): Reach {
 function readExtensions(
   view: DataView,
   {start, end, claimsCount}: {start: number; end: number; claimsCount: number},
-): (Extensions & {load: NodeLoad | null}) | DropReason {
+): (Extensions & {ofNode: Pick<Frame, 'load' | 'proposal'>}) | DropReason {
   let position = start;
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
   let reachAt: number | null = null;
   let looksAt: readonly number[] = noRows;
-  let load: NodeLoad | null = null;
+  const ofNode: {load: NodeLoad | null; proposal?: ProposalWord} = {load: null};
   let mandatory = false;
   while (position < end) {
     if (position + layout.extensionHeadBytes > end) return 'malformed';
@@ -308,10 +310,14 @@ function readExtensions(
     } else if (type === layout.extensionLooks && claimsCount > 0) {
       looksAt = rowsOf(valueAt, bytes, claimsCount);
     } else if (type === layout.extensionLoad && bytes >= layout.loadBytes) {
-      load = {steps: view.getUint16(valueAt), score: view.getUint8(valueAt + 2)};
+      ofNode.load = {steps: view.getUint16(valueAt), score: view.getUint8(valueAt + 2)};
+    } else if (type === layout.extensionProposal && bytes >= layout.proposalBytes) {
+      const digest = hex32(view.getUint32(valueAt)) + hex32(view.getUint32(valueAt + 4));
+      // After a step that this version does not know, the sender may use the configuration.
+      ofNode.proposal = {digest, step: proposalSteps[view.getUint8(valueAt + 8) - 1] ?? 'decided'};
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
-  return mandatory ? 'unknown-mandatory-field' : {unableAt, unguardedAt, reachAt, looksAt, load};
+  return mandatory ? 'unknown-mandatory-field' : {unableAt, unguardedAt, reachAt, looksAt, ofNode};
 }
 
 /**

@@ -12,7 +12,8 @@ import type {ServiceState} from '../kernel/words.ts';
 import {serviceStates} from '../kernel/words.ts';
 import {takePiece} from './arena.ts';
 import * as layout from './layout.ts';
-import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim} from './types.ts';
+import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';
+import {proposalSteps} from './types.ts';
 
 export interface EncodeOptions {
   /**
@@ -85,12 +86,14 @@ function writeFrame(
   options: EncodeOptions,
 ): {readonly frameBytes: number; readonly claimsWritten: number} {
   const {budgetBytes, auth, claimsFrom = 0} = options;
-  const bytesOfLoad = frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes;
+  const bytesOfNode =
+    (frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes) +
+    (frame.proposal === undefined ? 0 : layout.extensionHeadBytes + layout.proposalBytes);
   assert(
-    budgetBytes >= layout.frameBytesMin + bytesOfLoad && budgetBytes <= frameBytesMax,
+    budgetBytes >= layout.frameBytesMin + bytesOfNode && budgetBytes <= frameBytesMax,
     'frame budget out of range',
   );
-  const end = budgetBytes - layout.tagBytes - bytesOfLoad;
+  const end = budgetBytes - layout.tagBytes - bytesOfNode;
   const claimsLeft = Math.max(0, frame.claims.length - claimsFrom);
   const extras = {
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
@@ -114,6 +117,7 @@ function writeFrame(
   const named = namedInLooks(claims);
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
+  if (frame.proposal !== undefined) position = writeProposal(position, frame.proposal);
   writeHeader(frame, auth);
   view.setUint16(layout.at.frameBytes, position + layout.tagBytes);
   view.setUint16(layout.at.claimsCount, claimsWritten);
@@ -251,6 +255,16 @@ function writeLoad(start: number, {steps, score}: NodeLoad): number {
   view.setUint16(valueAt, steps);
   view.setUint8(valueAt + 2, score);
   return valueAt + layout.loadBytes;
+}
+
+/** Writes the extension `proposal` and returns the position after it. */
+function writeProposal(start: number, {digest, step}: ProposalWord): number {
+  view.setUint16(start, layout.extensionProposal);
+  view.setUint16(start + 2, layout.proposalBytes);
+  const valueAt = start + layout.extensionHeadBytes;
+  view.setBigUint64(valueAt, BigInt(`0x${digest}`));
+  view.setUint8(valueAt + 8, proposalSteps.indexOf(step) + 1);
+  return valueAt + layout.proposalBytes;
 }
 
 /**

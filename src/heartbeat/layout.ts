@@ -73,6 +73,9 @@ export const extensionReach = 0x8004;
 export const reachPerByte = 4;
 /** Extension `unguarded`: one bit per service, as in `unable`. */
 export const extensionUnguarded = 0x8005;
+/** Extension `proposal`: the digest of the sender's next configuration (8 bytes), and its step. */
+export const extensionProposal = 0x8006;
+export const proposalBytes = 9;
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

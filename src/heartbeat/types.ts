@@ -109,6 +109,15 @@ export interface LookNumber {
   readonly number: number;
 }
 
+/** The steps by which a proposed configuration goes in force, in their order (docs/safety.md). */
+export const proposalSteps = ['proposed', 'decided', 'ready'] as const;
+
+/** A configuration that a node has loaded, but that is not in force there yet. */
+export interface ProposalWord {
+  readonly digest: string;
+  readonly step: (typeof proposalSteps)[number];
+}
+
 export interface Frame {
   /** hashName of the sender's node name. */
   readonly sender: number;
@@ -135,6 +144,7 @@ export interface Frame {
   readonly decisionAgeMs: number;
   /** A checksum of the configuration: 16 hexadecimal digits. */
   readonly configDigest: string;
+  readonly proposal?: ProposalWord;
   /**
    * A checksum of the states of all the sender's services. The receiver computes the same checksum
    * from the states that it has received, and so finds out whether any are missing or outdated.

@@ -105,6 +105,7 @@ export const reasons = {
   'hand-over-pending':
     'the service was stopped for a move, and the target node has not started it yet',
   'drill': 'this fault is part of a drill',
+  'config-proposed': 'a new configuration waits for the other nodes; the old one stays in force',
   'config-refused': 'the new configuration was refused; the daemon continues with the old one',
   'config-partial': 'a part of this daemon could not apply the new configuration',
   'state-damaged':

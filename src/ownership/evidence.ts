@@ -28,6 +28,7 @@ import {pingReachable} from '../engine/state/ping.ts';
 import {judgedBurst} from '../kernel/limits.ts';
 import {isOutdated} from './endings.ts';
 import {slotDoubt} from './slot-trust.ts';
+import {hasOtherConfig} from './skew.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's rights to
@@ -70,7 +71,7 @@ export class Reading {
       serviceClass,
       takeover,
       peer: {...peerEvidence(this.#engine, peer), ...outdated, ...(unguarded && {unguarded})},
-      own: {...this.own, configSkew: peer.isSkewed},
+      own: {...this.own, configSkew: hasOtherConfig(this.#engine, peer)},
     };
     const judged = {question, verdict: judge(question)};
     this.#judged.set(key, judged);

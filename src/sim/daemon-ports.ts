@@ -14,6 +14,7 @@ import type {Guards} from './guard/guards.ts';
 import type {Machine} from './machine.ts';
 import type {Observer} from './observer.ts';
 import type {SlotNews} from './servant.ts';
+import type {OwnLink} from '../config/own-link.ts';
 
 export type StepFunction = (engine: Engine, input: Input, nowMs: number) => readonly Effect[];
 
@@ -21,6 +22,9 @@ export interface DaemonPorts {
   readonly clock: VirtualClock;
   readonly machine: Machine;
   readonly config: ClusterConfig;
+  /** See `EngineOptions.former`. */
+  readonly former?: ClusterConfig;
+  readonly useConfig: (digest: string) => void;
   readonly auth: Authenticator;
   readonly disks: readonly SharedDisk[];
   readonly etcd: SimEtcd | null;
@@ -40,7 +44,8 @@ export interface DaemonPorts {
    * packets (see rough.ts). Null if no such events are injected.
    */
   readonly rough: Chance | null;
-  readonly send: (link: LinkId, bytes: Uint8Array) => void;
+  /** `beside`: the link, if it is not one of those in force. */
+  readonly send: (link: LinkId, bytes: Uint8Array, beside?: OwnLink) => void;
   readonly onReply: (id: number, answer: Answer) => void;
   readonly onExit: () => void;
   /** Called when the node resets itself. */

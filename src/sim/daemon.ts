@@ -79,6 +79,7 @@ export class Daemon implements ShellProcess {
     const nowMs = machine.localMs();
     const {engine, effects} = createEngine({
       config,
+      ...(ports.former && {former: ports.former}),
       node: machine.node,
       incarnation,
       nonce: machine.nonce(),

@@ -5,10 +5,11 @@ import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.t
 import {digestText} from '../kernel/hash.ts';
 import {serviceName} from '../kernel/ids.ts';
 import {withTimesScaled} from './skew.ts';
+import type {OwnLink} from '../config/own-link.ts';
 
 export interface Files {
   readonly config: ClusterConfig;
-  /** How often the ports were changed. A node receives only what is sent to its own ports. */
+  /** How often the ports were changed. */
   readonly ports: number;
   /** How often the shared disks were replaced by empty ones. */
   readonly disks: number;
@@ -48,6 +49,11 @@ export function edited(files: Files, edit: Edit): Files {
 }
 
 const firstPort = 12_000;
+
+/** The `ports` of the files that have this link. A node receives only on the links that it opens. */
+export function portsOf({end: {listen}}: OwnLink): number {
+  return listen[0] === undefined ? 0 : listen[0].port - firstPort + 1;
+}
 
 function changeOf({config, ports}: Files, edit: Edit): Partial<ClusterConfig> {
   switch (edit.key) {

@@ -32,6 +32,9 @@ import {defaultService} from './shape.ts';
 import type {ClusterShape} from './shape.ts';
 import {skewed} from './skew.ts';
 import type {SkewKind} from './skew.ts';
+import type {OwnLink} from '../config/own-link.ts';
+import {portsOf} from './files.ts';
+import {firstConfig} from '../engine/index.ts';
 
 /** What a node needs from the cluster around it. */
 export interface NodePorts {
@@ -77,8 +80,11 @@ export class SimNode {
   readonly #ports: NodePorts;
   /** The links whose cable is unplugged at this node. */
   readonly #unplugged = new Set<LinkId>();
-  /** The configuration on this node, which may differ from that of the cluster. */
-  #config: ClusterConfig;
+  #inForce: Files;
+  /** What the operator has last put on the node: its files, or a skewed variant of them. */
+  #loaded: Files;
+  /** The files that the daemon may still put in force: proposed ones, or those before its start. */
+  #other: Files | null = null;
   /** The files that the node has had, oldest first. */
   readonly #history: {readonly files: Files; readonly sinceMs: number}[];
   #configSinceMs = -Infinity;
@@ -89,7 +95,7 @@ export class SimNode {
     const {clock, shape, config, chance, noise} = ports;
     this.name = name;
     this.#ports = ports;
-    this.#config = ports.files.config;
+    this.#inForce = this.#loaded = ports.files;
     this.#history = [{files: ports.files, sinceMs: -Infinity}];
     const ppm = noise ? chance.between(-ratePpmMax, ratePpmMax) : 0;
     this.machine = new Machine({
@@ -127,9 +133,9 @@ export class SimNode {
     return this.#history.at(-1)!.files;
   }
 
-  /** The configuration on this node, and when it was last changed. */
+  /** The configuration in force on this node, and when it was last changed. */
   get configured(): {readonly config: ClusterConfig; readonly sinceMs: number} {
-    return {config: this.#config, sinceMs: this.#configSinceMs};
+    return {config: this.#inForce.config, sinceMs: this.#configSinceMs};
   }
 
   boot(): void {
@@ -185,12 +191,15 @@ export class SimNode {
       });
       return;
     }
+    const first = this.#chooseFiles();
     this.#report('up');
     const daemon: Daemon = new Daemon(
       {
         clock,
         machine,
-        config: this.#config,
+        config: this.#inForce.config,
+        ...(first === 'try' && {former: this.#other!.config}),
+        useConfig: (digest) => this.#useConfig(digest),
         auth,
         disks: ports.disks,
         etcd: ports.etcd,
@@ -202,8 +211,8 @@ export class SimNode {
         step: this.isOld ? withoutGuard(ports.step) : ports.step,
         rough: ports.isRough() ? chance.fork() : null,
         lateness: ports.noise ? chance.fork() : null,
-        send: (link, bytes) =>
-          ports.send(link, this.#sender(), asVersion(bytes, this.version, auth)),
+        send: (link, bytes, beside) =>
+          ports.send(link, this.#sender(beside), asVersion(bytes, this.version, auth)),
         onReply: (id, answer) => ports.onReply(name, id, answer),
         onFence: () => this.#reset(),
         parallelMax: ports.shape.plans ?? plansParallelMax,
@@ -214,7 +223,56 @@ export class SimNode {
       incarnation,
     );
     this.#daemon = daemon;
+    if (first === 'propose') daemon.give({type: 'propose', config: this.#loaded.config});
     this.#tellUnplugged();
+  }
+
+  #chooseFiles(): ReturnType<typeof firstConfig> {
+    const {storage, bootId} = this.machine;
+    const files = this.#loaded;
+    const accepted = this.isOld ? files : (storage.accepted ?? files);
+    const facts = storage.facts();
+    const first = firstConfig({files: files.config, accepted: accepted.config, facts, bootId});
+    this.#other = {same: null, propose: files, try: accepted}[first];
+    this.#putInForce(first === 'propose' ? accepted : files);
+    return first;
+  }
+
+  #putInForce(files: Files): void {
+    const {clock, disks} = this.#ports;
+    if (files.disks !== this.#inForce.disks) {
+      for (const disk of disks) disk.attach(this.name, files.disks);
+    }
+    if (files.config !== this.#inForce.config) this.#configSinceMs = clock.nowMs();
+    this.#inForce = this.machine.storage.accepted = files;
+  }
+
+  #useConfig(digest: string): void {
+    if (this.#other?.config.digest !== digest) return;
+    this.#use(this.#other);
+    this.#load(this.#loaded);
+  }
+
+  #use(files: Files): void {
+    this.#other = null;
+    this.#putInForce(files);
+    this.#daemon?.reload(files.config);
+    this.#tellUnplugged();
+  }
+
+  /** What `ha daemon reload` does. Release 0.2 puts new files in force at once. */
+  #load(files: Files): void {
+    const {config} = files;
+    const wasProposed = this.#other !== null && this.#other === this.#loaded;
+    this.#loaded = files;
+    if (this.#daemon === null) return;
+    if (config.digest === this.#inForce.config.digest) {
+      if (wasProposed) this.#use(files);
+    } else if (this.isOld) this.#use(files);
+    else {
+      this.#other = files;
+      this.#daemon.give({type: 'propose', config});
+    }
   }
 
   pause(paused: boolean): void {
@@ -261,20 +319,13 @@ export class SimNode {
 
   /** Puts these files on the node, and reloads them. */
   install(files: Files): void {
-    if (files.disks !== this.files.disks) {
-      for (const disk of this.#ports.disks) disk.attach(this.name, files.disks);
-    }
     if (files !== this.files) this.#history.push({files, sinceMs: this.#ports.clock.nowMs()});
     this.reload(null);
   }
 
   reload(kind: SkewKind | null): void {
-    const config = kind === null ? this.files.config : skewed(this.files.config, kind);
-    if (this.#config.digest === config.digest) return;
-    this.#config = config;
-    this.#configSinceMs = this.#ports.clock.nowMs();
-    this.#daemon?.reload(config);
-    this.#tellUnplugged();
+    const {files} = this;
+    this.#load(kind === null ? files : {...files, config: skewed(files.config, kind)});
   }
 
   /** Sets whether the cable of a link is plugged in at this node, and tells the engine. */
@@ -293,7 +344,11 @@ export class SimNode {
     const observer = this.#ports.observer();
     const isRead = !daemon.paused && isReadable(packet.bytes);
     if (isRead) observer.onWire(sender, this.#sender(), atMs);
-    if (sender.ports !== this.files.ports) return;
+    if (sender.ports !== this.#inForce.ports) {
+      const isOpen = daemon.engine.change.beside.some((link) => portsOf(link) === sender.ports);
+      if (isOpen && !daemon.paused) daemon.give({type: 'packet-beside', bytes: packet.bytes});
+      return;
+    }
     if (isRead && from !== to) {
       const order = frameOrder(packet.bytes);
       observer.onHeard({from, to, medium, sentMs, order, atMs, isNews: !sender.isClone});
@@ -302,8 +357,9 @@ export class SimNode {
     daemon.receive(medium, asRead(packet.bytes, {version, engine: daemon.engine}), address);
   }
 
-  #sender(): Sender {
-    return {node: this.name, isClone: this.machine.isClone, ports: this.files.ports};
+  #sender(beside?: OwnLink): Sender {
+    const ports = beside === undefined ? this.#inForce.ports : portsOf(beside);
+    return {node: this.name, isClone: this.machine.isClone, ports};
   }
 
   /** Tells the observers what the state directory holds after it was replaced. */

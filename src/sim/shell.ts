@@ -62,6 +62,10 @@ export class SimShell {
       case 'send':
         if (!this.#rough.losesFrame()) send(effect.link, effect.bytes);
         return;
+      case 'send-beside':
+        return send(effect.link.id, effect.bytes, effect.link);
+      case 'use-config':
+        return this.#ports.useConfig(effect.digest);
       case 'write-slot': {
         const index = disks.findIndex((disk) => disk.config.id === effect.disk);
         this.#servants[index]?.write(effect.bytes);
@@ -73,8 +77,7 @@ export class SimShell {
         return;
       }
       case 'look-for-obstacle':
-        this.#lookForObstacle(effect);
-        return;
+        return this.#lookForObstacle(effect);
       case 'run-plan': {
         const {plan} = effect;
         const service = this.#process.service(plan.service);
@@ -88,8 +91,7 @@ export class SimShell {
       case 'arm-watchdog':
       case 'feed-watchdog':
       case 'release-watchdog':
-        this.#tendWatchdog(effect);
-        return;
+        return this.#tendWatchdog(effect);
       case 'fence': {
         const {observer, machine, clock} = this.#ports;
         observer.onFenceBegin(machine.node, effect.node, effect.attempt, clock.nowMs());
@@ -97,27 +99,23 @@ export class SimShell {
         return;
       }
       case 'look-power':
-        this.#fencer.look(effect.node, effect.attempt);
-        return;
+        return this.#fencer.look(effect.node, effect.attempt);
       case 'ask-arbiter':
-        this.#askEtcd(effect.id, effect.question);
-        return;
+        return this.#askEtcd(effect.id, effect.question);
       case 'self-fence':
-        this.#ports.onFence();
-        return;
+        return this.#ports.onFence();
       case 'drain':
         this.#process.later(drainMs, () => this.#process.give({type: 'drained'}));
         return;
       case 'reply':
-        onReply(effect.id, effect.answer);
-        return;
+        return onReply(effect.id, effect.answer);
       case 'exit':
-        onExit();
-        return;
+        return onExit();
       case 'guard':
         this.#keeper?.order(effect.order);
         return;
       case 'adopt':
+      case 'open-beside':
       case 'learn-address':
       case 'notice':
       case 'progress':
@@ -187,6 +185,8 @@ export class SimShell {
         return;
       }
       case 'send':
+      case 'send-beside':
+      case 'use-config':
       case 'write-slot':
         return;
       case 'abort-plan':
@@ -200,6 +200,7 @@ export class SimShell {
       case 'look-for-obstacle':
       case 'drain':
       case 'adopt':
+      case 'open-beside':
       case 'learn-address':
       case 'notice':
       case 'progress':

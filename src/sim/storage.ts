@@ -11,6 +11,7 @@ import type {DurableFacts, NodeFacts, ServiceFacts} from '../engine/state/saved-
 import type {RecordEntry} from '../engine/state/types.ts';
 import {nextIncarnation} from '../heartbeat/next-life.ts';
 import type {ServiceName} from '../kernel/ids.ts';
+import type {Files} from './files.ts';
 
 export type StorageMode = 'ok' | 'full' | 'slow';
 
@@ -27,8 +28,16 @@ const noNodeFacts: NodeFacts = {
   peers: [],
 };
 
+interface Image extends DurableFacts {
+  readonly atMs: number;
+  readonly incarnation: number;
+  readonly accepted: Files | null;
+}
+
 export class StateDirectory {
   mode: StorageMode = 'ok';
+  /** The files that were last in force. Null if no daemon has run. */
+  accepted: Files | null = null;
   readonly #chance: Chance;
   readonly #clock: VirtualClock;
   readonly #mine: readonly ServiceName[];
@@ -37,7 +46,7 @@ export class StateDirectory {
   /** The journal records that are needed to rebuild the saved state after it was damaged. */
   readonly #records: RecordEntry[] = [];
   /** Old copies of the saved data, at most one per second. */
-  readonly #images: (DurableFacts & {readonly atMs: number; readonly incarnation: number})[] = [];
+  readonly #images: Image[] = [];
   #incarnation = 0;
 
   /** `mine` lists the services that may run on this node. */
@@ -91,6 +100,7 @@ export class StateDirectory {
     this.#services = new Map(image.services);
     this.#node = image.node;
     this.#incarnation = image.incarnation;
+    this.accepted = image.accepted;
   }
 
   /** Replaces the content by that of `other`, or by nothing, as a new installation does. */
@@ -98,6 +108,7 @@ export class StateDirectory {
     this.#services = new Map(other === null ? [] : other.#services);
     this.#node = other === null ? noNodeFacts : other.#node;
     this.#incarnation = other === null ? 0 : other.#incarnation;
+    this.accepted = other?.accepted ?? null;
     this.#records.splice(0, Infinity, ...(other === null ? [] : other.#records));
   }
 
@@ -122,7 +133,12 @@ export class StateDirectory {
     const atMs = this.#clock.nowMs();
     const last = this.#images.at(-1);
     if (last !== undefined && atMs - last.atMs < imageEveryMs) return;
-    this.#images.push({atMs, incarnation: this.#incarnation, ...this.facts()});
+    this.#images.push({
+      atMs,
+      incarnation: this.#incarnation,
+      accepted: this.accepted,
+      ...this.facts(),
+    });
     if (this.#images.length > imagesMax) this.#images.shift();
   }
 }

@@ -90,6 +90,8 @@ function describeRecord({kind, service, cause, data}: RecordEntry): string | nul
       return data['to'] === undefined ? null : cause.detail;
     case 'alarm':
       return `alarm ${cause.detail}`;
+    case 'config':
+      return cause.reason === 'config-proposed' ? 'files proposed' : 'files in force';
     case 'stall':
     case 'fence':
       return cause.detail;

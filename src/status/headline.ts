@@ -84,7 +84,7 @@ export function headline(view: DaemonView, stale: Stale | null): Headline {
  * fault. Otherwise a rejected file often goes unnoticed until the next start fails.
  */
 function filesFault({alarms}: DaemonView): readonly string[] {
-  const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER'];
+  const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER', 'CONFIG_PENDING'];
   return alarms.filter(({code}) => codes.includes(code)).map(({text}) => text);
 }
 

@@ -39,6 +39,8 @@ function recordLine({kind, service, cause, data}: RecordEntry, turn: Turn): stri
       if (data['raised'] === false) return `${alarm} over`;
       return `${alarm}${values('because', 'state')}${named(cause.detail, turn, service)}`;
     }
+    case 'config':
+      return cause.reason === 'config-proposed' ? 'files proposed' : 'files in force';
     case 'stall':
       return `${cause.reason}${values('lateMs')}`;
     case 'fence':

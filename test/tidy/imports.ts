@@ -151,7 +151,17 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
  * lies beside the folders is above all of them.
  */
 const folders: Readonly<Record<string, readonly string[]>> = {
-  engine: ['state', 'proof', 'placement', 'service', 'resources', 'commands', 'status', 'turn'],
+  engine: [
+    'state',
+    'proof',
+    'change',
+    'placement',
+    'service',
+    'resources',
+    'commands',
+    'status',
+    'turn',
+  ],
   daemon: [
     'log',
     'process',

@@ -14,7 +14,7 @@ import {judgedOf, textsDigest, type Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {Reload, type ReloadPorts, type Verdict} from './reload.ts';
 
-export interface ConfFilesPorts extends Omit<ReloadPorts, 'judged'> {
+export interface ConfFilesPorts extends Omit<ReloadPorts, 'judged' | 'used'> {
   readonly options: DaemonOptions;
   /** The configuration with which this daemon started. */
   readonly start: StartConf;
@@ -39,12 +39,13 @@ export class ConfFiles {
   constructor(ports: ConfFilesPorts) {
     const {options, log, config, start} = ports;
     this.#ports = ports;
-    this.#reload = new Reload({...ports, judged: (verdict) => this.#judged(verdict)});
+    const judged = (verdict: Verdict): void => this.#judged(verdict);
+    this.#reload = new Reload({...ports, judged, used: (conf) => this.#keeper.keep(conf)}, start);
     this.#keeper = new AcceptedKeeper(options.state, log);
     this.#watch = new FilesWatch({
       options,
       cluster: () => config().name,
-      judged: (judged) => this.#seen(judged),
+      judged: (seen) => this.#seen(seen),
       failed: (why) => log.warn(why),
     });
     const {former} = start;
@@ -54,8 +55,23 @@ export class ConfFiles {
   begin(): void {
     const {start} = this.#ports;
     if (start.former === null) this.#keeper.keep(start);
-    this.#watchFilesOf(start, start.former === null ? start.readMs : 0);
+    this.#watchFilesOf(start.proposed ?? start, start.former === null ? start.readMs : 0);
+    this.#reload.begin(start);
     this.#tell();
+  }
+
+  get inForce(): Conf {
+    return this.#reload.inForce;
+  }
+
+  /** The files that this daemon has loaded, if they are not in force yet. */
+  get proposed(): Conf | null {
+    return this.#reload.proposed;
+  }
+
+  /** Puts the configuration in force that the engine has chosen. */
+  use(digest: string): void {
+    this.#reload.use(digest);
   }
 
   /** Handles SIGHUP and `ha daemon reload`. */
@@ -78,7 +94,6 @@ export class ConfFiles {
   #judged(verdict: Verdict): void {
     if ('taken' in verdict) {
       this.#state = {refusal: null, formerAt: null};
-      this.#keeper.keep(verdict.taken);
       this.#watchFilesOf(verdict.taken, verdict.taken.readMs);
     } else {
       this.#state = {...this.#state, refusal: verdict.refusal};

@@ -11,6 +11,7 @@ import {silent} from '../../config/findings.ts';
 import {readIni, unquote} from '../../config/ini.ts';
 import {judgeAccepted} from '../../config/io/judge-accepted.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {firstConfig, type DurableFacts} from '../../engine/index.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {err, ok} from '../../kernel/result.ts';
 import type {Result} from '../../kernel/result.ts';
@@ -39,6 +40,10 @@ export interface StartConf extends Conf {
    * that it accepted. Null if it uses the files on disk.
    */
   readonly former: Former | null;
+  /** The files on disk, if the last accepted ones stay in force until the other nodes agree. */
+  readonly proposed?: Conf;
+  /** The last accepted configuration, if the daemon uses other files without such an agreement. */
+  readonly replaced?: Conf;
 }
 
 /** OpenHA's file `services`, which has one line for each service. */
@@ -74,6 +79,26 @@ export async function useFormer(
   const former = {acceptedAt, refused, differs: !isSame(texts, refused.files.texts)};
   const config = withoutRemoved(judged.config, refused);
   return ok({...judged, config, keys, former, readMs: wallMs});
+}
+
+/** Decides between valid files on disk and the configuration that was last in force here. */
+export async function withAccepted(
+  options: DaemonOptions,
+  files: StartConf,
+  saved: {readonly facts: DurableFacts; readonly bootId: string},
+): Promise<StartConf> {
+  const kept = files.former === null ? await readAccepted(options.state) : ok(null);
+  if (!kept.ok || kept.value === null) return files;
+  const {texts, lost, cluster, node} = kept.value.accepted;
+  const {conf: directory, nodeName} = options;
+  const isOwn = cluster === files.config.name && node === nodeName;
+  if (!isOwn || isSame(texts, files.files.texts)) return files;
+  const judged = await judgeAccepted({texts, lost, directory, nodeName});
+  if (judged.config === null) return files;
+  const accepted = {...files, config: judged.config, files: judged.files};
+  const choice = firstConfig({...saved, files: files.config, accepted: accepted.config});
+  if (choice === 'same') return files;
+  return choice === 'try' ? {...files, replaced: accepted} : {...accepted, proposed: files};
 }
 
 /** Returns the log lines that say that the daemon has started with an earlier configuration. */

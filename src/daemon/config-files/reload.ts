@@ -1,13 +1,16 @@
 /**
  * Reloads the configuration. The files are accepted or refused as a whole: after an error in one
- * file, the daemon keeps the old configuration. Once the files are accepted, a component of the
- * daemon can still fail to apply them. The answer then names that component, and the next reload
- * tries again.
+ * file, the daemon keeps the old configuration. If they change what must agree on all nodes, they
+ * are only proposed, and the engine says when they go in force. A component of the daemon can still
+ * fail to apply them. The answer then names that component, and the next reload tries again.
  */
 
+import {performance} from 'node:perf_hooks';
+import {setTimeout as delay} from 'node:timers/promises';
 import type {Finding} from '../../config/place.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../drivers/host/faults.ts';
+import {waitText, type Awaited, type EngineView} from '../../engine/index.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {plural} from '../../kernel/plural.ts';
@@ -15,6 +18,7 @@ import type {Cause} from '../../kernel/words.ts';
 import {levelsOf, warningLines} from '../log/findings-text.ts';
 import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
+import type {StartConf} from './former-files.ts';
 import {otherName} from './judge-files.ts';
 import {readConf, type Conf} from './read-conf.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
@@ -31,13 +35,19 @@ export interface ReloadPorts {
    */
   readonly barrier: (config: ClusterConfig) => readonly string[] | null;
   /**
-   * Applies the configuration, and returns an error message for each component that failed to apply
-   * it. If the engine's input queue is full, nothing is applied and the result is null.
+   * Applies the configuration, and resolves to an error message for each component that failed to
+   * apply it. If the engine's input queue is full, nothing is applied and the result is null.
    */
   readonly takeOver: (
     config: ClusterConfig,
     keys: readonly ClusterKey[],
-  ) => Promise<readonly string[] | null>;
+  ) => Promise<readonly string[]> | null;
+  /** Gives the engine a proposal, and loads the keys. False if the engine's queue is full. */
+  readonly propose: (config: ClusterConfig, keys: readonly ClusterKey[]) => boolean;
+  /** The engine's proposal, and the nodes that it waits for. */
+  readonly proposal: () => EngineView['proposal'];
+  /** Called when a configuration has gone in force. */
+  readonly used: (conf: Conf) => void;
   /**
    * Called when a reload has accepted the configuration, or has found an error in the files on
    * disk.
@@ -60,13 +70,85 @@ interface End {
 }
 
 const busy = 'the daemon is overloaded: try again in a moment';
+/** How long a reload waits for a change that all nodes have loaded, and between its looks, ms. */
+const agreeMsMax = 10_000;
+const lookMs = 5;
 
 export class Reload {
   readonly #ports: ReloadPorts;
   readonly #turns = new SharedTurn((actor) => this.#readAgain(actor));
+  #inForce: Conf;
+  #proposed: Conf | null = null;
+  /** The configuration to which the engine may go back, after a start with other files. */
+  #former: Conf | null = null;
+  /** The faults of the last change that went in force after a proposal. */
+  #applied: Promise<readonly string[] | null> = Promise.resolve([]);
 
-  constructor(ports: ReloadPorts) {
+  constructor(ports: ReloadPorts, start: Conf) {
     this.#ports = ports;
+    this.#inForce = start;
+  }
+
+  get inForce(): Conf {
+    return this.#inForce;
+  }
+
+  /** The files that this daemon has loaded, if they are not in force yet. */
+  get proposed(): Conf | null {
+    return this.#proposed;
+  }
+
+  /** Call this once the engine runs, if the daemon has started with changed files. */
+  begin({proposed, replaced}: Pick<StartConf, 'proposed' | 'replaced'>): void {
+    this.#former = replaced ?? null;
+    if (proposed !== undefined) this.#propose(proposed);
+  }
+
+  /** Carries out the engine's effect `use-config`. A reload may have outdated it. */
+  use(digest: string): void {
+    const conf = [this.#proposed, this.#former].find((one) => one?.config.digest === digest);
+    if (conf === null || conf === undefined) return;
+    const files = conf === this.#former ? this.#inForce : null;
+    const apply = async (): Promise<readonly string[] | null> => {
+      const failed = await this.#takeOver(conf);
+      if (failed !== null && files !== null) this.#propose(files);
+      if (failed !== null && failed.length > 0) this.#notePartial('the cluster', failed);
+      return failed;
+    };
+    this.#applied = settled('putting the configuration in force', apply, (why) => [why]);
+  }
+
+  #propose(conf: Conf): boolean {
+    if (!this.#ports.propose(conf.config, conf.keys)) return false;
+    this.#proposed = conf;
+    this.#former = null;
+    return true;
+  }
+
+  async #takeOver(conf: Conf): Promise<readonly string[] | null> {
+    const applying = this.#ports.takeOver(conf.config, conf.keys);
+    if (applying === null) return null;
+    this.#inForce = conf;
+    this.#proposed = null;
+    if (conf.config.digest === this.#former?.config.digest) this.#former = null;
+    this.#ports.used(conf);
+    return applying;
+  }
+
+  /** Returns the nodes for which the proposal still waits, or null as soon as it is in force. */
+  async #untilAgreed(conf: Conf): Promise<readonly Awaited[] | null> {
+    const sinceMs = performance.now();
+    // A new link is tried with the next heartbeat.
+    const linksMs = 2 * conf.config.timing.beatMs;
+    for (; ; await delay(lookMs)) {
+      if (this.#proposed !== conf) return null;
+      const proposal = this.#ports.proposal();
+      const awaited = proposal?.digest === conf.config.digest ? proposal.awaited : [];
+      const waitedMs = performance.now() - sinceMs;
+      const isNear = ({why}: Awaited): boolean =>
+        why === 'answer' || (why === 'links' && waitedMs < linksMs);
+      if (!awaited.every(isNear) || waitedMs > agreeMsMax) return awaited;
+    }
   }
 
   /** Reloads the configuration, and returns the answer for the client. Never rejects. */
@@ -79,14 +161,14 @@ export class Reload {
   }
 
   async #readAgain(actor: string): Promise<End> {
-    const {options, log, config: inForce, barrier, takeOver, judged} = this.#ports;
+    const {options, log, config: inForce, barrier, judged} = this.#ports;
     const conf = await readConf(options);
     if (!conf.ok) {
       judged({refusal: conf.error.brief});
       return this.#refuse(actor, conf.error, conf.error.findings);
     }
-    const {config, findings, keys} = conf.value;
-    const {name} = inForce();
+    const {config, findings} = conf.value;
+    const {name, digest} = inForce();
     if (config.name !== name) {
       const found = otherName(name, config.name);
       judged({refusal: found});
@@ -96,14 +178,24 @@ export class Reload {
     const lines = barrier(config);
     if (lines !== null) return this.#refuse(actor, {exit: exitCodes.unsafe, lines});
     for (const [line, level] of levelsOf(findings)) log[level](line);
-    const failed = await takeOver(config, keys);
-    if (failed === null) return this.#refuse(actor, {exit: exitCodes.busy, lines: [busy]});
-    judged({taken: conf.value});
-    const services = plural(config.services.length, 'service');
-    const done = `configuration reloaded: ${services}, digest ${config.digest}`;
-    const text = [done, ...warningLines(findings)];
+    const overloaded = {exit: exitCodes.busy, lines: [busy]};
+    const what = `${plural(config.services.length, 'service')}, digest ${config.digest}`;
+    const isChange = config.digest !== digest;
+    if (isChange) {
+      if (!this.#propose(conf.value)) return this.#refuse(actor, overloaded);
+      judged({taken: conf.value});
+      const awaited = await this.#untilAgreed(conf.value);
+      if (awaited !== null) return pending(what, awaited, findings);
+    }
+    const failed = await (isChange ? this.#applied : this.#takeOver(conf.value));
+    if (failed === null) return this.#refuse(actor, overloaded);
+    if (!isChange) judged({taken: conf.value});
+    const text = [`configuration reloaded: ${what}`, ...warningLines(findings)];
     if (failed.length === 0) return {exit: exitCodes.done, text: text.join('\n')};
-    return this.#tellPartial(actor, failed, text);
+    if (!isChange) this.#notePartial(actor, failed);
+    const left = 'a part of this daemon could not apply the new configuration';
+    const partial = [`${left}; to try again: ha daemon reload`, ...failed, ...text];
+    return {exit: exitCodes.failed, text: partial.join('\n')};
   }
 
   #refuse(actor: string, refused: StartFailure, findings: readonly Finding[] = []): End {
@@ -121,11 +213,21 @@ export class Reload {
     return {exit: refused.exit, text: text.join('\n')};
   }
 
-  #tellPartial(actor: string, failed: readonly string[], done: readonly string[]): End {
+  #notePartial(actor: string, failed: readonly string[]): void {
     const detail = `reload by ${actor}: ${failed.join('; ')}`;
     this.#ports.note({reason: 'config-partial', detail});
-    const left = 'a part of this daemon could not apply the new configuration';
-    const lines = [`${left}; to try again: ha daemon reload`, ...failed, ...done];
-    return {exit: exitCodes.failed, text: lines.join('\n')};
   }
+}
+
+function pending(what: string, awaited: readonly Awaited[], findings: readonly Finding[]): End {
+  const lacksFiles = awaited.some(({why}) => why === 'files');
+  const lines = [
+    `configuration reloaded: ${what}`,
+    awaited.length === 0
+      ? 'it is not in force yet; to see when it is: ha status'
+      : waitText(awaited),
+    ...(lacksFiles ? ['To bring the files to every node, type: ha apply'] : []),
+    ...warningLines(findings),
+  ];
+  return {exit: exitCodes.done, text: lines.join('\n')};
 }

@@ -21,6 +21,7 @@ import type {HaError} from '../../kernel/result.ts';
 import type {OutwardEffect} from './executor.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from './waiting-clients.ts';
+import type {OwnLink} from '../../config/own-link.ts';
 
 export interface EffectPorts {
   readonly log: Log;
@@ -28,6 +29,8 @@ export interface EffectPorts {
   readonly runner: Runner;
   readonly media: {
     send(link: LinkId, bytes: Uint8Array): void;
+    openBeside(links: readonly OwnLink[]): void;
+    sendBeside(link: OwnLink, bytes: Uint8Array): void;
     learn(link: LinkId, node: NodeName, address: string): void;
     writeSlot(disk: DiskId, bytes: Uint8Array): void;
   };
@@ -54,6 +57,7 @@ export interface EffectPorts {
    */
   service(name: ServiceName): ServiceConfig | undefined;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
+  useConfig(digest: string): void;
   give(input: Input): void;
   drain(): void;
   exit(code: number): void;
@@ -84,65 +88,51 @@ function within(effect: OutwardEffect, ports: EffectPorts, work: () => void): vo
 function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
   switch (effect.type) {
     case 'send':
-      ports.media.send(effect.link, effect.bytes);
-      return;
+      return ports.media.send(effect.link, effect.bytes);
+    case 'send-beside':
+      return ports.media.sendBeside(effect.link, effect.bytes);
+    case 'open-beside':
+      return ports.media.openBeside(effect.links);
+    case 'use-config':
+      return ports.useConfig(effect.digest);
     case 'adopt':
-      ports.adopt(effect);
-      return;
+      return ports.adopt(effect);
     case 'learn-address':
-      ports.media.learn(effect.link, effect.node, effect.address);
-      return;
+      return ports.media.learn(effect.link, effect.node, effect.address);
     case 'write-slot':
-      ports.media.writeSlot(effect.disk, effect.bytes);
-      return;
+      return ports.media.writeSlot(effect.disk, effect.bytes);
     case 'probe':
-      probe(effect.service, ports);
-      return;
+      return probe(effect.service, ports);
     case 'look-for-obstacle':
-      lookForObstacle(effect, ports);
-      return;
+      return lookForObstacle(effect, ports);
     case 'run-plan':
-      runPlan(effect.plan, ports);
-      return;
+      return runPlan(effect.plan, ports);
     case 'abort-plan':
-      ports.runner.abort(effect.plan);
-      return;
+      return void ports.runner.abort(effect.plan);
     case 'arm-watchdog':
-      ports.watchdog.arm(effect.config);
-      return;
+      return ports.watchdog.arm(effect.config);
     case 'feed-watchdog':
-      ports.watchdog.feed(effect.untilMs);
-      return;
+      return ports.watchdog.feed(effect.untilMs);
     case 'release-watchdog':
-      ports.watchdog.release();
-      return;
+      return ports.watchdog.release();
     case 'guard':
-      ports.guard.order(effect.order);
-      return;
+      return ports.guard.order(effect.order);
     case 'fence':
-      ports.fencer.begin(effect.node, effect.attempt, effect.known === true);
-      return;
+      return ports.fencer.begin(effect.node, effect.attempt, effect.known === true);
     case 'look-power':
-      ports.fencer.look(effect.node, effect.attempt);
-      return;
+      return ports.fencer.look(effect.node, effect.attempt);
     case 'ask-arbiter':
-      ports.arbiter.ask(effect.id, effect.question);
-      return;
+      return ports.arbiter.ask(effect.id, effect.question);
     case 'drain':
-      ports.drain();
-      return;
+      return ports.drain();
     case 'notice':
-      notice(effect, ports);
-      return;
+      return notice(effect, ports);
     case 'progress':
-      ports.orders.progress(effect.id, effect.text);
-      return;
+      return ports.orders.progress(effect.id, effect.text);
     case 'reply':
-      ports.orders.end(effect.id, effect.answer);
-      return;
+      return ports.orders.end(effect.id, effect.answer);
     case 'exit':
-      ports.exit(effect.code);
-      return;
+      return ports.exit(effect.code);
     case 'self-fence':
       notice({...effect, type: 'notice', level: 'alarm', service: null}, ports);
       ports.selfFence(effect.method);
@@ -184,8 +174,12 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
       return;
     }
     case 'send':
+    case 'send-beside':
     case 'write-slot':
       return; // The heartbeat is dropped. The next one has the current state of this node.
+    case 'use-config':
+      return; // The engine asks again.
+    case 'open-beside':
     case 'adopt':
     case 'learn-address':
     case 'abort-plan':
@@ -257,6 +251,9 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       setTimeout(() => performEffect(effect, ports), releaseAgainMs);
       return;
     case 'send':
+    case 'send-beside':
+    case 'open-beside':
+    case 'use-config':
     case 'write-slot':
     case 'adopt':
     case 'learn-address':

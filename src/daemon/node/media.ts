@@ -4,6 +4,7 @@
  */
 
 import {performance} from 'node:perf_hooks';
+import {overlaps, ownLinks, type OwnLink} from '../../config/own-link.ts';
 import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
 import type {Input} from '../../engine/state/types.ts';
 import {apart, attempt} from '../../drivers/host/faults.ts';
@@ -53,6 +54,10 @@ export class Media {
   readonly #options: MediaOptions;
   readonly #links = new Map<LinkId, OpenLink>();
   readonly #disks = new Map<DiskId, OpenDisk>();
+  /** The links of another configuration: those that the engine wants, and the open ones as JSON. */
+  #wantedBeside: readonly OwnLink[] = [];
+  readonly #beside = new Map<string, UdpLink>();
+  #inForce: readonly OwnLink[] = [];
   /**
    * The peer addresses learned on each link. The engine reports each address only once, so they are
    * kept here in case a link is reopened.
@@ -78,6 +83,8 @@ export class Media {
       this.#links.delete(id);
       apart(`closing the link ${id}`, () => open.link.close());
     }
+    this.#inForce = ownLinks(config, node);
+    this.openBeside(this.#wantedBeside);
     for (const [id, open] of this.#disks) {
       if (disks.some((disk) => disk.id === id && diskKey(disk) === open.key)) continue;
       this.#disks.delete(id);
@@ -102,6 +109,38 @@ export class Media {
       const open = (): void => void this.#disks.set(disk.id, this.#openDisk(disk));
       attempt(`opening the disk ${disk.id}`, open, failed);
     }
+  }
+
+  /** A link that needs a port of a link in force stays closed. */
+  openBeside(wanted: readonly OwnLink[]): void {
+    const {give, node} = this.#options;
+    this.#wantedBeside = wanted;
+    const free = wanted.filter((one) => !this.#inForce.some((other) => overlaps(one, other)));
+    const links = new Map(free.map((one) => [JSON.stringify(one), one]));
+    for (const [key, link] of this.#beside) {
+      if (links.has(key)) continue;
+      this.#beside.delete(key);
+      apart('closing a link of another configuration', () => link.close());
+    }
+    for (const [key, {end, ...rest}] of links) {
+      if (this.#beside.has(key)) continue;
+      apart(`opening the link ${rest.id} of another configuration`, () => {
+        const link = new UdpLink({
+          link: {...rest, ends: new Map([[node, end]])},
+          node,
+          onPacket: (bytes) => give({type: 'packet-beside', bytes}),
+          onFault: () => undefined, // The status names the node that is not heard there.
+        });
+        for (const [peer, address] of this.#addresses.get(rest.id) ?? []) {
+          link.learnPeer(peer, address);
+        }
+        this.#beside.set(key, link);
+      });
+    }
+  }
+
+  sendBeside(link: OwnLink, bytes: Uint8Array): void {
+    this.#beside.get(JSON.stringify(link))?.send(bytes);
   }
 
   send(link: LinkId, bytes: Uint8Array): void {
@@ -166,6 +205,7 @@ export class Media {
         setTimeout(resolve, 5);
       });
     }
+    this.openBeside([]);
     for (const {link} of this.#links.values()) apart('closing a link', () => link.close());
     for (const {disk} of this.#disks.values()) apart('closing a disk', () => disk.close());
   }

@@ -20,6 +20,7 @@ import {resourcesMax} from '../../config/limits.ts';
 import {nodesMax} from '../../kernel/limits.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Result} from '../../kernel/result.ts';
+import type {OwnLink} from '../../config/own-link.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {
@@ -151,7 +152,7 @@ export function readNodeFacts(
   value: Readonly<Record<string, unknown>>,
   clocks: BothClocks,
 ): NodeFacts {
-  const {life, confirmed, stillSlots} = value;
+  const {life, confirmed, stillSlots, configDigest, skewed, formerLinks} = value;
   return {
     ...(isCount(life) ? {life} : {}),
     frozen: readFreeze(value['frozen'], clocks),
@@ -161,6 +162,9 @@ export function readNodeFacts(
     peers: readPeers(value['peers']),
     ...(Array.isArray(confirmed) ? {confirmed: readConfirmed(confirmed)} : {}),
     ...(Array.isArray(stillSlots) ? {stillSlots: readStillSlots(stillSlots)} : {}),
+    ...(typeof configDigest === 'string' ? {configDigest} : {}),
+    ...(Array.isArray(skewed) ? {skewed: skewed.map((name) => nodeName(String(name)))} : {}),
+    ...(Array.isArray(formerLinks) ? {formerLinks: formerLinks.filter(isOwnLink)} : {}),
   };
 }
 
@@ -170,6 +174,12 @@ function readConfirmed(list: readonly unknown[]): readonly Confirmation[] {
     const isText = typeof node === 'string' && typeof by === 'string' && typeof bootId === 'string';
     return isText && isCount(incarnation) ? [{node: nodeName(node), by, incarnation, bootId}] : [];
   });
+}
+
+function isOwnLink(value: unknown): value is OwnLink {
+  if (!isObject(value) || typeof value['id'] !== 'string' || !isObject(value['end'])) return false;
+  const {listen, sendTo} = value['end'];
+  return [listen, sendTo].every((list) => Array.isArray(list) && list.every(isObject));
 }
 
 function readStillSlots(list: readonly unknown[]): NonNullable<NodeFacts['stillSlots']> {

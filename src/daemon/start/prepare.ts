@@ -28,7 +28,7 @@ import {claimDirectory} from './directories.ts';
 import {noNodeFacts} from '../saved-state/facts-format.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
-import {useFormer, type StartConf} from '../config-files/former-files.ts';
+import {useFormer, type StartConf, withAccepted} from '../config-files/former-files.ts';
 import {lockState, pidFilePath} from './instance-lock.ts';
 import type {InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
@@ -72,8 +72,10 @@ export async function prepare(
   if (!memory.ok) return memory;
   const entered = await readActions(join(options.state, 'actions'), bootId.value);
   if (!entered.ok) return entered;
+  const {services, nodeFacts} = memory.value.facts;
+  const saved = {facts: {services, node: nodeFacts}, bootId: bootId.value};
   return ok({
-    ...conf.value,
+    ...(await withAccepted(options, conf.value, saved)),
     ...memory.value,
     ...entered.value,
     node,

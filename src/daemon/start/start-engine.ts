@@ -2,7 +2,7 @@
 
 import {randomBytes} from 'node:crypto';
 import {createEngine, type Effect, type Engine} from '../../engine/index.ts';
-import {doubtUnheard} from '../../ownership/unheard-nodes.ts';
+import {doubtUnheard} from '../../ownership/skew.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import type {Prepared} from './prepare.ts';
 
@@ -20,6 +20,7 @@ export function startEngine(
   const {node, bootId, facts} = prepared;
   const {engine, effects} = createEngine({
     ...found,
+    ...(prepared.replaced && {former: prepared.replaced.config}),
     node,
     incarnation: facts.incarnation,
     nonce: randomBytes(4).readUInt32BE(),

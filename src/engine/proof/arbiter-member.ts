@@ -33,6 +33,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     watchdogMs: attestedMs(engine),
     keeping: engine.leaving === 'keeping' || held.length > heldMax,
     held: held.length > heldMax ? [] : held,
+    config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',
   };
 }
 
@@ -42,6 +43,7 @@ export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
     left.ttlMs === right.ttlMs &&
     left.watchdogMs === right.watchdogMs &&
     left.keeping === right.keeping &&
+    left.config === right.config &&
     left.held.length === right.held.length &&
     left.held.every((name, index) => name === right.held[index])
   );

@@ -90,8 +90,7 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
   if (fencesOf(engine, peer.name).length === 0) return null;
   const isOpen = fence.state === 'none' || (fence.state === 'failed' && hasRounds(fence));
-  const isKnown =
-    isMissing(engine, peer) || (peer.heardThisLife && peer.configDigest === engine.config.digest);
+  const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   if (!isOpen || !isKnown || fence.lied || isSpent(engine, peer)) return null;
   if (peer.state !== 'silent' && !mayFenceAlive(engine, peer)) return null;
   for (const service of engine.services) {

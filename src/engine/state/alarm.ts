@@ -10,6 +10,7 @@ import type {AlarmView} from './view.ts';
 export const alarmReasons = {
   ARBITER_FAILED: 'arbiter-lost',
   CLIENTS_CUT_OFF: 'clients-cut-off',
+  CONFIG_PENDING: 'config-proposed',
   CONFIG_SKEW: 'config-skew',
   DEGRADED: 'links-degraded',
   DISK_NOT_SHARED: 'disk-unreadable',

@@ -7,6 +7,7 @@ import type {NodeLoad} from '../../kernel/node-load.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
+import type {ConfigWord} from './change.ts';
 
 /** What another node reports about one service. */
 export interface PeerClaim {
@@ -58,10 +59,9 @@ export interface PeerRuntime {
   leaving: boolean;
   decisionAgeMs: number;
   configDigest: string;
-  /**
-   * True if the peer may use a different configuration than this node. Normally set from the
-   * configuration checksum in the peer's last heartbeat.
-   */
+  /** Null until the peer is heard on any link or disk, also one that is not in force. */
+  configWord: ConfigWord | null;
+  /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
   leaseMs: number;
   watchdogMs: number;

@@ -12,6 +12,8 @@ export type LeftoverKind = 'start' | 'stop' | 'run';
 
 export interface EngineOptions {
   readonly config: ClusterConfig;
+  /** The configuration that was last in force on this node, if `config` replaces it at once. */
+  readonly former?: ClusterConfig;
   readonly node: NodeName;
   /** This daemon's incarnation (start number). It is saved to disk BEFORE the engine is created. */
   readonly incarnation: number;

@@ -1,6 +1,7 @@
 /** The state of services and nodes that the engine saves to disk, and loads after a restart. */
 
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../../kernel/ids.ts';
+import type {OwnLink} from '../../config/own-link.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {
@@ -116,6 +117,12 @@ export interface NodeFacts {
    * this node must use an even higher number.
    */
   readonly life?: number;
+  /** The digest of the configuration that this node has last put in force. Absent before that. */
+  readonly configDigest?: string;
+  /** The nodes that may use another configuration than this node. May be absent. */
+  readonly skewed?: readonly NodeName[];
+  /** The links of earlier configurations, which those nodes may still use. May be absent. */
+  readonly formerLinks?: readonly OwnLink[];
 }
 
 /**

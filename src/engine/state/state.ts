@@ -17,6 +17,7 @@ import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Effect, Input} from './types.ts';
 import type {Alarm} from './alarm.ts';
 import type {GuardRuntime} from './guard.ts';
+import type {ChangeRuntime} from './change.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -79,7 +80,9 @@ interface LeaveOrder {
 }
 
 export interface Engine {
+  /** The configuration in force. */
   config: ClusterConfig;
+  readonly change: ChangeRuntime;
   readonly node: NodeName;
   readonly hash: number;
   /**

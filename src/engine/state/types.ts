@@ -21,6 +21,7 @@ import type {NodeLoad} from '../../kernel/node-load.ts';
 import type {Selection} from '../../kernel/selection.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
+import type {OwnLink} from '../../config/own-link.ts';
 
 /**
  * A command from an operator, another node or a system event. The input that carries the command
@@ -93,6 +94,8 @@ export type Input =
       readonly bytes: Uint8Array;
       readonly from: string;
     }
+  /** A packet from a link that is open beside those in force. */
+  | {readonly type: 'packet-beside'; readonly bytes: Uint8Array}
   /**
    * The slot of another node, as it was just read from a shared disk. A slot is the part of the
    * disk to which only one node writes.
@@ -185,9 +188,11 @@ export type Input =
   | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
   /** True if a record could not be written to disk, false if writing works again. */
   | {readonly type: 'storage-state'; readonly failed: boolean; readonly detail: string}
+  /** A checked configuration with another digest. It needs the other nodes to go in force. */
+  | {readonly type: 'propose'; readonly config: ClusterConfig}
   /**
-   * A new configuration that was already checked. Services that have not changed continue to run
-   * undisturbed.
+   * Puts a configuration in force: one with the same digest, or the one of the effect `use-config`.
+   * Services that have not changed continue to run undisturbed.
    */
   | {readonly type: 'reload'; readonly config: ClusterConfig};
 
@@ -243,6 +248,11 @@ export type Effect =
   | {readonly type: 'persist-service'; readonly service: ServiceName; readonly facts: ServiceFacts}
   | {readonly type: 'persist-node'; readonly facts: NodeFacts}
   | {readonly type: 'send'; readonly link: LinkId; readonly bytes: Uint8Array}
+  /** Opens these links beside those in force, and closes the ones that were open beside them. */
+  | {readonly type: 'open-beside'; readonly links: readonly OwnLink[]}
+  | {readonly type: 'send-beside'; readonly link: OwnLink; readonly bytes: Uint8Array}
+  /** The configuration with this digest may go in force now. The result is the input `reload`. */
+  | {readonly type: 'use-config'; readonly digest: string}
   /**
    * A valid heartbeat of `node` came from a new address. Unicast heartbeats now go to that address.
    */

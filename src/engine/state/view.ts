@@ -212,6 +212,8 @@ export interface EngineView {
   readonly nowMs: number;
   readonly incarnation: number;
   readonly configDigest: string;
+  /** The configuration that this node has loaded, if it is not in force yet. */
+  readonly proposal?: {readonly digest: string; readonly awaited: readonly Awaited[]};
   readonly takeover: TakeoverView;
   readonly nodes: readonly NodeView[];
   readonly media: readonly MediumView[];
@@ -333,4 +335,17 @@ export interface AlarmView {
   /** The service that the alarm is about. Absent if it is not about a single service. */
   readonly service?: ServiceName;
   readonly ageMs: number;
+}
+
+/** A node for which a proposed configuration waits. */
+export interface Awaited {
+  readonly node: NodeName;
+  /**
+   * - `files`: it has not loaded the same files.
+   * - `silent`: it is silent, but not proved to be off.
+   * - `links`: it is not heard on any link of the new configuration.
+   * - `storage`: it can not save the change, or can not announce it on the shared disks or in etcd.
+   * - `answer`: its next heartbeat is awaited.
+   */
+  readonly why: 'files' | 'silent' | 'links' | 'storage' | 'answer';
 }

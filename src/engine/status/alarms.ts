@@ -19,6 +19,7 @@ import type {Engine} from '../state/state.ts';
 import type {AlarmView} from '../state/view.ts';
 import {pingReachable} from '../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
+import {agreesOnFiles} from './change-view.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -174,10 +175,9 @@ function addOfService(standing: Map<string, Alarm>, service: ServiceRuntime): vo
 
 function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
-  const differs = peer.configDigest !== '' && peer.configDigest !== engine.config.digest;
-  if (alive ? differs : peer.state === 'silent' && peer.isSkewed) {
+  if (alive ? !agreesOnFiles(engine, peer) : peer.state === 'silent' && peer.isSkewed) {
     const how =
-      peer.configDigest === ''
+      peer.configWord === null
         ? `this daemon has not heard from ${peer.name} yet, ` +
           `and ${peer.name} might have a different configuration`
         : `the configuration of ${peer.name} differs from ours`;

@@ -26,6 +26,7 @@ import type {
   WatchdogView,
 } from '../state/view.ts';
 import {lastOwner} from '../../ownership/title.ts';
+import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -37,11 +38,12 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     nowMs,
     incarnation: engine.incarnation,
     configDigest: engine.config.digest,
+    ...proposalView(engine),
     takeover: takeoverView(engine),
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
     media: engine.media.map((medium) => mediumView(engine, medium)),
     services: asked.map((service) => serviceView(engine, service)),
-    alarms: standingViews(engine),
+    alarms: [...standingViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},
     stalls: {
       count: engine.stallCount,
@@ -127,7 +129,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     drained: peer.drained,
     leaving: peer.leaving,
     keeping: peer.keepingUntilMs !== null,
-    configSkew: peer.configDigest !== '' && peer.configDigest !== engine.config.digest,
+    configSkew: peer.configDigest !== '' && !agreesOnFiles(engine, peer),
     decisionAgeMs: peer.decisionAgeMs,
     addresses: Object.fromEntries(peer.addresses),
     peerPort: peer.peerPort,

@@ -17,6 +17,8 @@ import {guardWord} from '../proof/guard.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
+import {proposalWord} from '../change/change.ts';
+import {hashName} from '../../kernel/hash.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -57,7 +59,10 @@ export function sendDue(engine: Engine): boolean {
   if (news) engine.burst = burstOffsetsMs.map((offsetMs) => nowMs + offsetMs);
   else if (copy) engine.burst.shift();
   const sends = beat || copy || wanted || news;
-  if (sends) sendOnLinks(engine, wanted);
+  if (sends) {
+    sendBeside(engine);
+    sendOnLinks(engine, wanted);
+  }
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
   writeSlots(engine, news || wanted || engine.readsAgain);
@@ -97,6 +102,17 @@ function nextBeat(engine: Engine): number {
   const {beatMs} = engine.config.timing;
   const next = engine.nextBeatMs + beatMs;
   return next > engine.nowMs ? next : engine.nowMs + beatMs;
+}
+
+/** A node that has other links in force takes these frames as ordinary ones. */
+function sendBeside(engine: Engine): void {
+  for (const link of engine.change.beside) {
+    const services = nextToSay(engine, claimsMax(frameBytesMax));
+    const claims = services.map((service) => ownClaim(engine, service));
+    const frame = frameOf(engine, {hash: hashName(link.id)}, claims);
+    const {bytes} = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
+    engine.out.push({type: 'send-beside', link, bytes});
+  }
 }
 
 function sendOnLinks(engine: Engine, all: boolean): void {
@@ -149,7 +165,11 @@ function writeSlots(engine: Engine, now: boolean): void {
 }
 
 /** Creates the next heartbeat, with a new sequence number. */
-function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly ServiceClaim[]): Frame {
+function frameOf(
+  engine: Engine,
+  medium: Pick<MediumRuntime, 'hash'>,
+  claims: readonly ServiceClaim[],
+): Frame {
   const {facts, config} = engine;
   engine.sequence += 1;
   engine.peerView.noteSent(engine.sequence, engine.nowMs);
@@ -170,6 +190,7 @@ function frameOf(engine: Engine, medium: MediumRuntime, claims: readonly Service
     },
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),
     configDigest: config.digest,
+    ...proposalWord(engine),
     claimsDigest: ownDigest(engine),
     claimsTotal: engine.services.length,
     // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field

@@ -15,6 +15,7 @@ import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeFacts, PeerFacts} from '../state/saved-state.ts';
 import {remember} from '../../ownership/title.ts';
+import {isConfigNews} from '../change/change.ts';
 
 /** The longest maintenance period that a peer may announce: one day, in ms. */
 export const keepingMsMax = 86_400_000;
@@ -68,10 +69,11 @@ export function rememberPeer(
 
 /**
  * True if the heartbeat has an announcement that must be saved: the start of maintenance, or a
- * changed lease or watchdog timeout.
+ * changed lease, watchdog timeout or configuration.
  */
 function isNews(peer: PeerRuntime, known: PeerFacts, frame: Frame): boolean {
   if (frame.flags.keeping) return known.keepingUntil === null;
+  if (isConfigNews(peer, frame)) return true;
   return peer.watchdogMs !== frame.watchdogMs || peer.leaseMs !== frame.leaseMs;
 }
 

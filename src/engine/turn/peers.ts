@@ -28,6 +28,7 @@ import type {NodeState} from '../state/view.ts';
 import {cedeTitle} from '../../ownership/title.ts';
 import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
 import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
+import {hearConfig} from '../change/change.ts';
 
 export function onPacket(
   engine: Engine,
@@ -230,7 +231,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
   peer.configDigest = frame.configDigest;
-  peer.isSkewed = frame.configDigest !== engine.config.digest;
+  hearConfig(engine, peer, frame);
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;

@@ -20,7 +20,7 @@ import type {InterfaceState} from './interface-watch.ts';
 import {UdpSocket} from './udp-socket.ts';
 
 export interface UdpLinkOptions {
-  readonly link: LinkConfig;
+  readonly link: Omit<LinkConfig, 'place'>;
   readonly node: NodeName;
   /** Called with each packet and the address of its sender. The caller may keep the bytes. */
   readonly onPacket: (bytes: Uint8Array, from: string) => void;

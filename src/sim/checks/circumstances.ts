@@ -28,8 +28,6 @@ export interface Sight {
   readonly contradicts: boolean;
   /** True if that machine was told that this node is dead, and has not heard it since. */
   readonly believesUsDead: boolean;
-  /** True if the two had different configurations, and no frame had told of that. */
-  readonly hasUnheardFiles: boolean;
   /** `Ledger.isLikeOld` of that machine, and of the one that started the service. */
   readonly isOld: boolean;
   readonly isSeenByOld: boolean;
@@ -217,17 +215,14 @@ export class Circumstances implements Observer {
     const nowMs = world.clock.nowMs();
     const known = this.#known.of(keyOf(own), keyOf(other));
     const back = this.#known.of(keyOf(other), keyOf(own));
-    const [mine, theirs] = [world.configured(own.node), world.configured(other.node)];
+    const mine = world.configured(own.node);
     const isCloned = own.isClone || this.#cloned.has(other.node);
     const slotMs = own.isClone || other.isClone ? -Infinity : ledger.heardMs(own.node, other.node);
     const heardMs = Math.max(known.heardMs, slotMs);
     const renews =
       world.daemon(other.node)?.paused === false &&
       nowMs - known.leasedMs < (mine.config.arbiter?.renewMs ?? 0);
-    const {atMs: toldMs, turn: heardTurn} = ledger.heardMade(own.node, other.node);
-    // An absent daemon has left its services, and its guard, with the files before.
-    const absence = ledger.blind(other.node);
-    const isUnloaded = absence.untilMs === Infinity && absence.sinceMs <= theirs.sinceMs;
+    const {turn: heardTurn} = ledger.heardMade(own.node, other.node);
     return {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       heardTurn,
@@ -236,9 +231,6 @@ export class Circumstances implements Observer {
       isSeenByOld: ledger.isLikeOld(own.node),
       contradicts: heardMs > known.confirmedMs || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
-      hasUnheardFiles:
-        (mine.config.digest !== theirs.config.digest || isUnloaded) &&
-        toldMs <= Math.max(mine.sinceMs, theirs.sinceMs),
       hasUnseenCopy: this.#hasCopy(own.node, other.node) && !known.isCopyEvident,
     };
   }

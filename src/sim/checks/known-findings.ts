@@ -4,21 +4,14 @@
  * scenario `known-NAME.txt`. docs/safety.md prints this table. Delete an entry with its defect.
  */
 
-import {isUnresolved} from './suspect.ts';
-import type {Suspect} from './suspect.ts';
-
 /** The facts about a broken rule. */
 export interface Breach {
-  /** S1: a service runs twice. */
-  readonly twice?: Suspect;
   /** S6: a frozen node stops a service, for this reason. */
   readonly frozenStop?: {readonly reason: string};
   /** S6: a service is taken over from a frozen node, with this proof. */
   readonly frozenTakeover?: {readonly proof: string};
   /** S15: a node starts a stopped service. */
   readonly orderIgnored?: {readonly hasOrder: boolean};
-  /** S16: a node is fenced although its frames arrive. */
-  readonly needlessFence?: {readonly hasOtherPorts: boolean};
 }
 
 interface KnownFinding {
@@ -29,14 +22,6 @@ interface KnownFinding {
 }
 
 export const knownFindings: readonly KnownFinding[] = [
-  {
-    name: 'unheard-files',
-    what: 'If a node reloads and the other does not hear of it, each judges by its own files.',
-    explains: ({twice}) =>
-      twice?.sight?.hasUnheardFiles === true &&
-      !twice.sight.isHeard &&
-      (isUnresolved(twice) || hasTwoNames(twice)),
-  },
   {
     name: 'frozen-node-stops',
     what: 'After `ha freeze --all` or `--node`, a node still stops services when its lease ends.',
@@ -52,22 +37,9 @@ export const knownFindings: readonly KnownFinding[] = [
     what: 'A node that was away at `ha stop`, or was reinstalled or restored, starts the service.',
     explains: ({orderIgnored}) => orderIgnored?.hasOrder === false,
   },
-  {
-    name: 'new-ports-fence',
-    what: 'If heartbeat ports are changed node by node, a healthy node is fenced.',
-    explains: ({needlessFence}) => needlessFence?.hasOtherPorts === true,
-  },
 ];
 
 /** The name of the known finding that explains a broken rule. Undefined if it is a new one. */
 export function findingOf(breach: Breach): string | undefined {
   return knownFindings.find(({explains}) => explains(breach))?.name;
-}
-
-/** True if the two nodes know the service by different names, so that neither sees a rival. */
-function hasTwoNames({ledger: {world}, machine, rival, service}: Suspect): boolean {
-  const [own, other] = [machine, rival].map(({node}) =>
-    world.configured(node).config.services.find(({name}) => world.firstName(name) === service.name),
-  );
-  return own?.name !== other?.name;
 }

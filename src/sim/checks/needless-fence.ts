@@ -7,7 +7,6 @@ import type {Command} from '../../engine/state/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Sender} from '../network.ts';
 import type {Observer, Turn} from '../observer.ts';
-import {findingOf} from './known-findings.ts';
 import type {Ledger} from './ledger.ts';
 import {PairMap} from './pair-map.ts';
 import type {Report} from './rule.ts';
@@ -16,7 +15,7 @@ export class NeedlessFence implements Observer {
   readonly #ledger: Ledger;
   readonly #report: Report;
   /** The series of frames without a gap that has last reached a machine. */
-  readonly #runs = new PairMap(() => ({sinceMs: 0, lastMs: -Infinity, hasOtherPorts: false}));
+  readonly #runs = new PairMap(() => ({sinceMs: 0, lastMs: -Infinity}));
   /** The nodes that may be fenced alive. */
   readonly #deserving = new Set<NodeName>();
 
@@ -30,7 +29,6 @@ export class NeedlessFence implements Observer {
     const run = this.#runs.of(to.node, from.node);
     if (atMs - run.lastMs > this.#gapMs()) run.sinceMs = atMs;
     run.lastMs = atMs;
-    run.hasOtherPorts = from.ports !== to.ports;
   }
 
   onAsked(_node: NodeName, _id: number, command: Command): void {
@@ -43,12 +41,11 @@ export class NeedlessFence implements Observer {
         this.#deserving.add(node);
       }
       if (effect.type !== 'fence' || this.#deserving.has(effect.node)) continue;
-      const {sinceMs, lastMs, hasOtherPorts} = this.#runs.of(node, effect.node);
+      const {sinceMs, lastMs} = this.#runs.of(node, effect.node);
       const {deadMs} = this.#ledger.world.config.timing;
       if (atMs - lastMs > this.#gapMs() || atMs - sinceMs < deadMs) continue;
-      const known = findingOf({needlessFence: {hasOtherPorts}});
       const text = `${effect.node} is fenced although its frames reach this machine`;
-      this.#report({rule: 'S16', node, service: null, text, known});
+      this.#report({rule: 'S16', node, service: null, text});
     }
   }
 

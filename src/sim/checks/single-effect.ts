@@ -9,12 +9,11 @@ import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import {excuses} from './excuses.ts';
-import {findingOf} from './known-findings.ts';
 import type {Report} from './rule.ts';
 import {stoppingSinceMs} from './suspect.ts';
 import type {Suspect} from './suspect.ts';
 
-/** While a service runs twice, its excuse or its known cause is checked at this interval, ms. */
+/** While a service runs twice, its excuse is checked at this interval, ms. */
 const lookMs = 50;
 
 type Witnesses = Pick<Suspect, 'ledger' | 'circumstances' | 'byHand'>;
@@ -82,7 +81,7 @@ export class SingleEffect implements Observer {
     });
   }
 
-  /** Reports a double run unless it is excused. Returns false if it has no known cause either. */
+  /** Reports a double run unless it is excused. Returns true if it is. */
   #judge(service: ServiceConfig, pair: readonly [Machine, Machine], sinceMs: number): boolean {
     const {ledger, circumstances} = this.#witnesses;
     const starts = pair.map((machine) => circumstances.start(machine, service.name));
@@ -100,7 +99,6 @@ export class SingleEffect implements Observer {
     if (suspects.some((suspect) => excuses.some(({covers}) => covers(suspect)))) return true;
     // A stop that begins during a double run ends one whose cause was judged before.
     if (suspects.some((suspect) => (stoppingSinceMs(suspect) ?? -1) > sinceMs)) return true;
-    const known = suspects.map((twice) => findingOf({twice})).find((name) => name !== undefined);
     const states = pair.map(({node, isClone}) =>
       isClone
         ? `a clone of ${node}`
@@ -109,7 +107,7 @@ export class SingleEffect implements Observer {
     const text =
       `the service (class ${serviceClass}) is active on more than one node: ` +
       states.join(' and ');
-    this.#report({rule: 'S1', node: null, service: service.name, text, known});
-    return known !== undefined;
+    this.#report({rule: 'S1', node: null, service: service.name, text});
+    return false;
   }
 }

@@ -26,20 +26,26 @@ async function reloadWith(takeOver: ReloadPorts['takeOver']) {
     warn: say('warn'),
     error: say('error'),
   } as unknown as ReloadPorts['log'];
-  const reload = new Reload({
-    options,
-    log,
-    config: () => conf.value.config,
-    barrier: () => null,
-    takeOver,
-    judged: () => undefined,
-    note: ({reason, detail}) => void notes.push(`${reason}: ${detail}`),
-  });
+  const reload = new Reload(
+    {
+      options,
+      log,
+      config: () => conf.value.config,
+      barrier: () => null,
+      takeOver,
+      propose: () => true,
+      proposal: () => undefined,
+      used: () => undefined,
+      judged: () => undefined,
+      note: ({reason, detail}) => void notes.push(`${reason}: ${detail}`),
+    },
+    conf.value,
+  );
   return {reload, notes, logged};
 }
 
 test('what the engine can not take now leaves the former configuration in force', async () => {
-  const {reload, notes} = await reloadWith(async () => null);
+  const {reload, notes} = await reloadWith(() => null);
   const busy = 'the daemon is overloaded: try again in a moment';
   expect(await reload.run('test')).toMatchSnapshot({exit: exitCodes.busy});
   expect(notes).toEqual([`config-refused: reload by test: ${busy}`]);

@@ -56,6 +56,8 @@ beforeEach(() => {
     },
     media: {
       send: (link) => void done.push(`send ${link}`),
+      sendBeside: () => undefined,
+      openBeside: () => undefined,
       learn: (link, node, address) => void done.push(`learn ${link} ${node} ${address}`),
       writeSlot: (disk) => void done.push(`slot ${disk}`),
     },
@@ -66,6 +68,7 @@ beforeEach(() => {
       release: () => void done.push('release'),
     },
     adopt: () => undefined,
+    useConfig: () => undefined,
     guard: {order: () => undefined},
     fencer: {
       begin: (target, attempt) => void done.push(`fence ${target} ${attempt}`),

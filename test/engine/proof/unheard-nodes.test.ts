@@ -1,8 +1,8 @@
 /** A start by former files: who was not heard since may go by newer ones, so nothing is proved. */
 
 import {expect, test} from 'vitest';
-import {doubtUnheard} from '../../../src/ownership/unheard-nodes.ts';
 import {clusterConfig, Desk, exchange, node2} from '../rig.ts';
+import {doubtUnheard} from '../../../src/ownership/skew.ts';
 
 const config = clusterConfig({serviceClass: 'none'});
 

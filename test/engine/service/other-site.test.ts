@@ -161,20 +161,6 @@ describe('a reload while the other node is silent', () => {
     return clusterConfig({serviceClass: 'exclusive', disk: true, service: {drpnodes}, change});
   };
 
-  // By its old files the silent node is bound by no lease, or starts the service without an order.
-  it.each([
-    ['joins two sites', [node2], [], 'config-skew'],
-    ['makes two sites', [], [node2], 'config-skew'],
-    ['leaves the sites alone', [node2], [node2], 'disk-unreadable'],
-  ] as const)('and that %s', (_what, before, after, reason) => {
-    const desk = new Desk(configOf(before, 'a'));
-    desk.probe('down');
-    desk.runUntil(1_000);
-    desk.give({type: 'reload', config: configOf(after, 'b')});
-    desk.runUntil(60_000);
-    expect(desk.waiting()).toBe(reason);
-  });
-
   it.each([
     ['still ends with its right', [], 'STOPPING'],
     ['needs no lease', [node2], 'STARTED'],
@@ -183,9 +169,24 @@ describe('a reload while the other node is silent', () => {
     const [one] = desks as [Desk, Desk];
     for (const desk of desks) desk.probe(desk === one ? 'up' : 'down');
     run(desks, 3_000);
-    one.give({type: 'reload', config: configOf([node2], 'b')});
+    one.give({type: 'propose', config: configOf([node2], 'b')});
     one.runUntil(60_000);
     expect(one.state()).toBe(state);
+  });
+
+  // By its old files the silent node is bound by no lease, or starts the service without an order.
+  it.each([
+    ['joins two sites', [node2], []],
+    ['makes two sites', [], [node2]],
+  ] as const)('and that %s takes nothing over once it is in force', (_what, before, after) => {
+    const desks = [node1, node2].map((node) => new Desk(configOf(before, 'a'), {node}));
+    const [one] = desks as [Desk, Desk];
+    for (const desk of desks) desk.probe(desk === one ? 'down' : 'up');
+    run(desks, 3_000);
+    one.give({type: 'reload', config: configOf(after, 'b')});
+    one.runUntil(60_000);
+    expect(isStarted(one)).toBe(false);
+    expect(one.engine.peers.get(node2)?.isSkewed).toBe(true);
   });
 
   it('does not rely on what a node said that may start the service by its old files', () => {

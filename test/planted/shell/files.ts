@@ -107,9 +107,9 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'the silence of a node counts that may go by newer files',
-    file: 'ownership/unheard-nodes.ts',
-    find: 'mark(engine, true);',
-    replace: 'mark(engine, false);',
+    file: 'ownership/skew.ts',
+    find: 'peer.isSkewed ||= peer.configWord === null;',
+    replace: 'peer.isSkewed ||= false;',
     by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},
     fast: true,
   },

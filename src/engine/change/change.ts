@@ -1,0 +1,194 @@
+/**
+ * Carries a change of the configuration through its steps (agreement.ts), and keeps the links open
+ * on which a node with other files can be heard and told.
+ */
+
+import {overlaps, ownLinks, type OwnLink} from '../../config/own-link.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import {decodeFrame} from '../../heartbeat/decode-frame.ts';
+import type {Frame} from '../../heartbeat/types.ts';
+import {mediaMax} from '../../kernel/limits.ts';
+import {noteIncarnation} from '../../ownership/endings.ts';
+import {refreshSkew} from '../../ownership/skew.ts';
+import {remember} from '../../ownership/title.ts';
+import {cause, notice, record} from '../state/emit.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {Engine} from '../state/state.ts';
+import {activeStates} from '../state/types.ts';
+import {awaited, stepOf} from './agreement.ts';
+
+/** The pause before the daemon is asked again to put a configuration in force, ms. */
+const askAgainMs = 2_000;
+
+/** Files with the digest of the present proposal continue it. */
+export function onPropose(engine: Engine, config: ClusterConfig): void {
+  const {change, nowMs} = engine;
+  change.former = null;
+  if (change.proposal?.config.digest === config.digest) {
+    change.proposal.config = config;
+    return;
+  }
+  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, decidedMs: null, isReady: false};
+  change.askedMs = -Infinity;
+  engine.announce = true;
+  keepDigest(engine);
+  const why = cause('config-proposed', `configuration proposed, digest ${config.digest}`);
+  const data = {digest: config.digest, before: engine.config.digest};
+  record(engine, {kind: 'config', service: null, cause: why, data});
+  notice(engine, 'info', null, why);
+  refreshBeside(engine);
+}
+
+/** Call this when `engine.config` has replaced `before`. Any proposal ends with that. */
+export function noteInForce(engine: Engine, before: ClusterConfig): void {
+  const {change, config, node, facts} = engine;
+  const isOther = before.digest !== config.digest;
+  change.proposal = null;
+  change.doubtsUnheard = false;
+  change.askedMs = -Infinity;
+  if (isOther) change.former = null;
+  keepDigest(engine);
+  refreshSkew(engine, isOther ? before.nodes : []);
+  const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
+  saveFormerLinks(engine, spare(earlier, ownLinks(config, node)));
+  refreshBeside(engine);
+}
+
+/** Call this when an engine is created. `former`: see `EngineOptions`. */
+export function beginChange(engine: Engine, former: ClusterConfig | undefined): void {
+  if (former === undefined) return refreshBeside(engine);
+  noteInForce(engine, former);
+  engine.change.former = former;
+}
+
+/** Called once per turn, before the heartbeats are sent. */
+export function tendChange(engine: Engine): void {
+  const {proposal, former} = engine.change;
+  if (former !== null) return considerGoingBack(engine, former);
+  if (proposal === null || engine.leaving !== 'no') return;
+  const before = stepOf(proposal);
+  const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
+  if (proposal.decidedMs === null && haveAll('proposed')) proposal.decidedMs = engine.nowMs;
+  proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
+  if (stepOf(proposal) !== before) engine.announce = true;
+  if (proposal.isReady && haveAll('ready')) use(engine, proposal.config);
+}
+
+/**
+ * This daemon has started with new files, and has run nothing under them. If the other nodes turn
+ * out to use the former configuration, it returns to that, so that it can take over from them.
+ */
+function considerGoingBack(engine: Engine, former: ClusterConfig): void {
+  const {config, change, services} = engine;
+  const words = [...engine.peers.values()].flatMap(({configWord}) => configWord ?? []);
+  const isUsed =
+    words.some(({digest}) => digest === config.digest) ||
+    services.some(({state}) => activeStates.includes(state));
+  if (isUsed || engine.peers.size === 0) {
+    change.former = null;
+    return keepDigest(engine);
+  }
+  // A slot may be of any age, and the disks of the former configuration may hold other data by now.
+  const usesFormer = ({configWord: word, heardThisLife}: PeerRuntime): boolean =>
+    word?.digest === former.digest &&
+    word.proposal?.digest !== config.digest &&
+    (heardThisLife || word.besideMs > -Infinity);
+  if ([...engine.peers.values()].some(usesFormer)) use(engine, former);
+}
+
+/** The digest is on disk first: after a crash this node must not use what the others have left. */
+function use(engine: Engine, {digest}: ClusterConfig): void {
+  const {change, nowMs} = engine;
+  if (nowMs - change.askedMs < askAgainMs || engine.storageFault !== null) return;
+  change.askedMs = nowMs;
+  remember(engine, {configDigest: digest});
+  engine.out.push({type: 'use-config', digest});
+}
+
+/** Takes back a saved digest that has not gone in force. */
+function keepDigest(engine: Engine): void {
+  const {digest} = engine.config;
+  if ((engine.facts.configDigest ?? digest) !== digest) remember(engine, {configDigest: digest});
+}
+
+/** What our heartbeats say of a change. A node that could not save it lets no other decide. */
+export function proposalWord({change: {proposal}, storageFault}: Engine): Pick<Frame, 'proposal'> {
+  if (proposal === null || (storageFault !== null && proposal.decidedMs === null)) return {};
+  return {proposal: {digest: proposal.config.digest, step: stepOf(proposal)}};
+}
+
+/** True if the frame says something else about the configuration than the peer has said before. */
+export function isConfigNews({configWord: word}: PeerRuntime, frame: Frame): boolean {
+  return (
+    word?.digest !== frame.configDigest ||
+    word.proposal?.digest !== frame.proposal?.digest ||
+    word.proposal?.step !== frame.proposal?.step
+  );
+}
+
+/** Call this with each frame of the peer that has passed all checks. */
+export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): void {
+  const {incarnation, sequence, configDigest: digest, proposal = null} = frame;
+  const {nowMs: atMs, change} = engine;
+  const old = peer.configWord;
+  if (old?.incarnation === incarnation && old.sequence >= sequence) return;
+  const isNews = isConfigNews(peer, frame);
+  const isSameProposal = old?.proposal?.digest === proposal?.digest;
+  const hasDecided =
+    proposal !== null && (proposal.step !== 'proposed' || (isSameProposal && old!.hasDecided));
+  const besideMs = old?.besideMs ?? -Infinity;
+  peer.configWord = {incarnation, sequence, atMs, besideMs, digest, proposal, hasDecided};
+  if (!isNews) return;
+  if (!isSameProposal && proposal !== null) {
+    if (change.proposal?.decidedMs === null) change.proposal.newsMs = atMs;
+    engine.announce = true;
+  }
+  refreshSkew(engine);
+  if (engine.facts.skewed?.length === 0) saveFormerLinks(engine, []);
+  refreshBeside(engine);
+}
+
+/** Such a packet shows that the peer is not off, but it renews no promise and ends no silence. */
+export function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
+  const decoded = decodeFrame(bytes, engine.auth);
+  const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
+  if (!decoded.ok || peer === undefined) return;
+  const frame = decoded.value;
+  const known = peer.configWord ?? engine.facts.peers.find(({node}) => node === peer.name);
+  const {incarnation = 0, sequence = 0} = known ?? {};
+  // Its copies on the links in force have the next numbers, and may have arrived first.
+  const isRecent = frame.incarnation === incarnation && frame.sequence > sequence - 2 * mediaMax;
+  if (frame.incarnation <= incarnation && !isRecent) return;
+  if (peer.configWord === null && isRecent && frame.sequence < sequence) return;
+  noteIncarnation(engine, peer, frame.incarnation);
+  hearConfig(engine, peer, frame);
+  peer.configWord = {...peer.configWord!, besideMs: engine.nowMs};
+}
+
+function saveFormerLinks(engine: Engine, links: readonly OwnLink[]): void {
+  const formerLinks = (engine.facts.skewed ?? []).length === 0 ? [] : links;
+  if (!isSame(formerLinks, engine.facts.formerLinks ?? [])) remember(engine, {formerLinks});
+}
+
+function refreshBeside(engine: Engine): void {
+  const {change, config, facts, node} = engine;
+  const proposed = change.proposal === null ? [] : ownLinks(change.proposal.config, node);
+  const links = spare([...proposed, ...(facts.formerLinks ?? [])], ownLinks(config, node));
+  if (isSame(links, change.beside)) return;
+  change.beside = links;
+  engine.out.push({type: 'open-beside', links});
+}
+
+/** Those of `links` that can be open at the same time as `open`, the first ones first. */
+function spare(links: readonly OwnLink[], open: readonly OwnLink[]): readonly OwnLink[] {
+  const free: OwnLink[] = [];
+  for (const link of links) {
+    const isTaken = (other: OwnLink): boolean => other.id === link.id && overlaps(other, link);
+    if (!open.some((other) => overlaps(other, link)) && !free.some(isTaken)) free.push(link);
+  }
+  return free.slice(0, mediaMax);
+}
+
+function isSame(left: readonly OwnLink[], right: readonly OwnLink[]): boolean {
+  return JSON.stringify(left) === JSON.stringify(right);
+}

@@ -1,0 +1,45 @@
+/** The state of a change of the configuration (docs/safety.md). */
+
+import type {OwnLink} from '../../config/own-link.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import type {ProposalWord} from '../../heartbeat/types.ts';
+
+export interface ChangeRuntime {
+  proposal: Proposal | null;
+  /**
+   * The configuration that was in force before this daemon started with other files. Null as soon
+   * as this node can not go back to it.
+   */
+  former: ClusterConfig | null;
+  /** True if each node that this daemon has not heard yet may have another configuration. */
+  doubtsUnheard: boolean;
+  /** When the daemon was last asked to put a configuration in force. */
+  askedMs: number;
+  /** The links that are open beside those in force. They carry only news of the configuration. */
+  beside: readonly OwnLink[];
+}
+
+/** A configuration that this node has loaded, but that is not in force yet. */
+export interface Proposal {
+  config: ClusterConfig;
+  readonly sinceMs: number;
+  /** When this or another node last loaded other files. A word from before then does not count. */
+  newsMs: number;
+  /** Since when the other nodes must expect that this node uses it. */
+  decidedMs: number | null;
+  /** True if every other node has decided too, or is off. */
+  isReady: boolean;
+}
+
+/** What a node has last said about its configuration. */
+export interface ConfigWord {
+  readonly incarnation: number;
+  readonly sequence: number;
+  readonly atMs: number;
+  /** When it was last heard on a link that is not in force. */
+  readonly besideMs: number;
+  readonly digest: string;
+  readonly proposal: ProposalWord | null;
+  /** True if it has decided for its proposal, perhaps before its daemon was restarted. */
+  readonly hasDecided: boolean;
+}

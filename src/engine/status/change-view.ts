@@ -1,0 +1,56 @@
+/** What the status says of a change of the configuration that is not in force yet. */
+
+import {awaited} from '../change/agreement.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {Engine} from '../state/state.ts';
+import type {AlarmView, Awaited, EngineView} from '../state/view.ts';
+
+export function proposalView(engine: Engine): Pick<EngineView, 'proposal'> {
+  const {proposal} = engine.change;
+  if (proposal === null) return {};
+  return {proposal: {digest: proposal.config.digest, awaited: awaited(engine, proposal)}};
+}
+
+/** It is not journalled: every change passes through this state, and has its own records. */
+export function pendingAlarms(engine: Engine): readonly AlarmView[] {
+  const {change, peers, node, nowMs, config} = engine;
+  const {proposal} = change;
+  const alarm = {code: 'CONFIG_PENDING', severity: 'warning'} as const;
+  if (proposal === null) {
+    const names = [...peers.values()]
+      .filter((peer) => isAlive(peer) && peer.configWord?.digest === config.digest)
+      .flatMap(({name, configWord}) => (configWord?.proposal == null ? [] : name));
+    const text = `a new configuration on ${names.join(', ')} waits for ${node}`;
+    return names.length === 0 ? [] : [{...alarm, text, remedies: ['ha check'], ageMs: 0}];
+  }
+  const ageMs = nowMs - proposal.sinceMs;
+  const nodes = awaited(engine, proposal).filter(
+    ({why}) => why !== 'answer' || ageMs > config.timing.deadMs,
+  );
+  if (nodes.length === 0) return [];
+  return [{...alarm, text: waitText(nodes), remedies: [...new Set(nodes.map(remedyOf))], ageMs}];
+}
+
+/** Says for whom the new configuration waits, and why. */
+export function waitText(nodes: readonly Awaited[]): string {
+  const lacks: Readonly<Record<Awaited['why'], string>> = {
+    files: 'has not loaded the same files',
+    silent: 'is silent and not known to be off',
+    links: 'is not heard on any of the new links',
+    storage: 'can not write to its state directory, or to the shared disk or etcd',
+    answer: 'has not confirmed it yet',
+  };
+  const list = nodes.map(({node, why}) => `${node}, which ${lacks[why]}`).join(', and for ');
+  return `the new configuration waits for ${list}; the old one stays in force`;
+}
+
+function remedyOf({node, why}: Awaited): string {
+  if (why === 'silent') return `ha confirm-dead ${node} --i-have-checked`;
+  return why === 'files' ? 'ha apply' : 'ha hb';
+}
+
+/** True if the peer has our configuration, or one of us is just putting the other's in force. */
+export function agreesOnFiles({config, change}: Engine, {configWord: word}: PeerRuntime): boolean {
+  if (word === null || word.digest === config.digest) return true;
+  return word.proposal?.digest === config.digest || word.digest === change.proposal?.config.digest;
+}

@@ -1,0 +1,55 @@
+/**
+ * Which nodes may use another configuration than this one. Their silence and their leases prove
+ * nothing, because they may have other links, disks, times or classes (rule D18).
+ */
+
+import type {PeerRuntime} from '../engine/state/peer.ts';
+import {markAllDirty, type Engine} from '../engine/state/state.ts';
+import type {NodeName} from '../kernel/ids.ts';
+import {remember} from './title.ts';
+
+/** True if the peer may use another configuration, by its heartbeats or by its entry in etcd. */
+export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {
+  const announced = arbiter.rows.get(peer.name)?.member?.config;
+  return peer.isSkewed || (announced !== undefined && announced !== config.digest);
+}
+
+/**
+ * True if this node has never had a sign of the peer, as before the peer is installed. To such a
+ * peer, other files here are the same as a new installation.
+ */
+export function isUnmet({facts, arbiter}: Engine, {name, configWord}: PeerRuntime): boolean {
+  const isSaved = facts.peers.some(({node}) => node === name);
+  return configWord === null && !isSaved && (arbiter.rows.get(name)?.member ?? null) === null;
+}
+
+/**
+ * Call this when a configuration or a node's word about it has changed. The result is saved,
+ * because the node may rely on our knowing it. `unheard`: nodes that are skewed until they speak.
+ */
+export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): void {
+  const {config, change, facts, peers} = engine;
+  const saved = facts.skewed ?? [];
+  const skewed: NodeName[] = [];
+  for (const peer of peers.values()) {
+    const {name, configWord: word} = peer;
+    const differs =
+      word === null
+        ? saved.includes(name) || (unheard.includes(name) && !isUnmet(engine, peer))
+        : word.digest !== config.digest || word.hasDecided;
+    if (differs) skewed.push(name);
+    const isSkewed = differs || (word === null && change.doubtsUnheard);
+    if (isSkewed !== peer.isSkewed) markAllDirty(engine);
+    peer.isSkewed = isSkewed;
+  }
+  if (skewed.join() !== saved.join()) remember(engine, {skewed});
+}
+
+/**
+ * Call this if the daemon has fallen back to its last accepted files, because newer ones have an
+ * error. A node of release 0.2 may already use those. The doubt ends with the next reload.
+ */
+export function doubtUnheard(engine: Engine): void {
+  engine.change.doubtsUnheard = true;
+  for (const peer of engine.peers.values()) peer.isSkewed ||= peer.configWord === null;
+}
