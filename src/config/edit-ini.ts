@@ -147,7 +147,7 @@ export function writtenValue(value: string): string | null {
   return null;
 }
 
-function split(text: string): Lines {
+export function split(text: string): Lines {
   const lines = text.match(linePattern) ?? [];
   return {lines, end: /\r\n|\n|\r/.exec(text)?.[0] ?? '\n'};
 }
@@ -157,7 +157,7 @@ function split(text: string): Lines {
  * lines if its value continues on indented lines or stands between backquotes. `line` is the number
  * of the entry's first line, counted from 1.
  */
-function linesOf(lines: readonly string[], line: number): readonly number[] {
+export function linesOf(lines: readonly string[], line: number): readonly number[] {
   const indices = [line - 1];
   if (/[=:]\s*`[^`]*$/.test(lines[line - 1]!.trimEnd())) {
     const end = lines.findIndex((text, at) => at >= line && text.trimEnd().endsWith('`'));

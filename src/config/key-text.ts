@@ -4,7 +4,7 @@ import {limits} from '../kernel/limit-table.ts';
 
 /** Maximum size of secret.key in bytes. The daemon refuses a larger file. */
 export const keyFileBytesMax = 4_096;
-const keyIdMax = 0xffff;
+export const keyIdMax = 0xffff;
 
 const keysMax = limits.files.clusterKeys.most;
 
