@@ -15,7 +15,7 @@ _ha() {
   case $verb in
     NODE) words="$(ha completion nodes 2>/dev/null)" ;;
     SVC) words="$(ha completion services 2>/dev/null)" ;;
-    '') words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join links metrics mon monitor proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
+    '') words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
     status|st) flags="--conf --state --run --nodename --help --json --node --compact --check --all" words="$(ha completion services 2>/dev/null)" ;;
     monitor|mon) flags="--conf --state --run --nodename --help --node --all" words="" ;;
     hb|links) flags="--conf --state --run --nodename --help --json --node" words="" ;;
@@ -45,7 +45,9 @@ _ha() {
     init) flags="--conf --state --run --nodename --help --nodes --iface --disk --yes" words="" ;;
     invite) flags="--conf --state --run --nodename --help --port --ssh --yes" words="" ;;
     join) flags="--conf --state --run --nodename --help --port --ssh" words="" ;;
-    witness) flags="--conf --state --run --nodename --help --json --yes" words="" ;;
+    node) flags="--conf --state --run --nodename --help --json --dry-run --yes --kw" words="add replace remove $(ha completion nodes 2>/dev/null) $(ha completion nodes 2>/dev/null)" ;;
+    key) flags="--conf --state --run --nodename --help --json --dry-run --yes" words="change" ;;
+    witness) flags="--conf --state --run --nodename --help --json --yes --dry-run --force" words="" ;;
     import) flags="--conf --state --run --nodename --help --dry-run --nodes" words="heartbeat keepalived opensvc pacemaker" ;;
     check) flags="--conf --state --run --nodename --help --json --all" words="" ;;
     array) flags="--conf --state --run --nodename --help --json --yes --dry-run" words="check" ;;
@@ -54,13 +56,13 @@ _ha() {
     alert) flags="--conf --state --run --nodename --help --json" words="" ;;
     timeline) flags="--conf --state --run --nodename --help --json --all" words="$(ha completion services 2>/dev/null)" ;;
     apply) flags="--conf --state --run --nodename --help --json --dry-run --yes --force --why" words="" ;;
-    config) flags="--conf --state --run --nodename --help --json --kw --eval --impersonate --dry-run --yes --force --why" words="create print get set unset edit validate history diff rollback $(ha completion services 2>/dev/null)" ;;
+    config) flags="--conf --state --run --nodename --help --json --kw --eval --impersonate --dry-run --yes --force --why" words="create print get set unset edit validate rename remove history diff rollback $(ha completion services 2>/dev/null)" ;;
     demo) flags="--help --once --launcher" words="" ;;
     carp) flags="--conf --state --run --nodename --help --for" words="watch" ;;
     hook) flags="--conf --state --run --nodename --help --dry-run" words="hast drbd carp devd udev ip install uninstall" ;;
     report) flags="--conf --state --run --nodename --help" words="" ;;
     completion) flags="--help" words="bash zsh fish" ;;
-    help) flags="--conf --state --run --nodename --help" words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join links metrics mon monitor proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
+    help) flags="--conf --state --run --nodename --help" words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
     simulate) flags="--conf --state --run --nodename --help --json --kill --power-off --pause --cut --deafen --disk-fail --arbiter-fail --fence-fail --ping-fail --stop-fail --start-fail --during --seeds --from --nodes --dense --save" words="" ;;
     drill) flags="--conf --state --run --nodename --help --json --all --dry-run --yes --force --during --save --cut --deafen --disk-fail --pause --kill --power-off" words="" ;;
     replay) flags="--conf --state --run --nodename --help --json --all --limit --service" words="" ;;

@@ -19,12 +19,12 @@ export async function run(world: World): Promise<number> {
     const {runOpenha} = await import('./openha/run-openha.ts');
     return runOpenha(world, name, rest);
   }
-  const command = findCommand(name);
-  if (command !== undefined) return runCommand(world, command, rest);
   if (name === 'node') {
     const of = findCommand(rest[0] ?? '');
     if (of?.operands[0] === 'NODE') return runCommand(world, of, rest.slice(1));
   }
+  const command = findCommand(name);
+  if (command !== undefined) return runCommand(world, command, rest);
   if (name.startsWith('sync')) {
     const {syncLine} = await import('./other-names/sync-line.ts');
     const line = syncLine(name, rest);

@@ -195,7 +195,7 @@ describe('completion', () => {
   test.each([
     ['ha sta', 'start status'],
     ['ha switch --t', '--to'],
-    ['ha config ', 'create print get set unset edit validate history diff rollback'],
+    ['ha config ', 'create print get set unset edit validate rename remove history diff rollback'],
     ['ha --json dae', 'daemon'],
   ])('in bash of "%s" offers "%s"', (line, expected) => {
     const path = fileURLToPath(new URL('../../conf/completion/ha.bash', import.meta.url));

@@ -7,7 +7,9 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import {fileURLToPath} from 'node:url';
@@ -140,6 +142,29 @@ describe('ha join', () => {
     expect(check.exit).toBe(0);
   });
 
+  it('brings services, scripts, links and passwords, but replaces nothing', async () => {
+    const [first, second] = [await configured('node1 node2'), new Place()];
+    const start = `start = /bin/cat ${confOf(first, 'pw')}`;
+    const service = `[DEFAULT]\nnodes = node1 node2\n[app#1]\n${start}\n`;
+    for (const name of ['web.d/lib', 'witness']) mkdirSync(confOf(first, name), {recursive: true});
+    mkdirSync(confOf(second));
+    for (const name of ['web.conf', 'db.conf']) writeFileSync(confOf(first, name), service);
+    writeFileSync(confOf(first, 'web.d/lib/run'), '#!/bin/sh\n', {mode: 0o750});
+    symlinkSync('lib/run', confOf(first, 'web.d/run'));
+    for (const name of ['pw', 'witness/witness.json']) {
+      writeFileSync(confOf(first, name), 'secret', {mode: 0o600});
+    }
+    writeFileSync(confOf(second, 'db.conf'), 'mine');
+    const {guests} = await meet(first, async (code, port) => [await join(second, code, port)]);
+    expect(guests).toMatchObject([{exit: 0, stdout: naming(/db\.conf: not/)}]);
+    const names = ['cluster.conf', 'db.conf', 'pw', 'secret.key', 'web.conf', 'web.d'];
+    expect(readdirSync(confOf(second)).toSorted()).toEqual(names);
+    expect(readFileSync(confOf(second, 'db.conf'), 'utf8')).toBe('mine');
+    expect(readlinkSync(confOf(second, 'web.d/run'))).toBe('lib/run');
+    const modes = ['pw', 'web.d/run'].map((name) => statSync(confOf(second, name)).mode & 0o777);
+    expect(modes).toEqual([0o600, 0o750]);
+  });
+
   it('asks the operator about a node that is not in the nodes', async () => {
     const [first, second] = [await configured('node1'), new Place()];
     const before = readFileSync(confOf(first, 'cluster.conf'), 'utf8');
@@ -186,14 +211,13 @@ describe('ha join', () => {
     expect(existsSync(confOf(second))).toBe(false);
   });
 
-  it('says on which other nodes to copy the configuration, and how', async () => {
+  it('says how the other nodes learn of it if no daemon runs', async () => {
     const [first, third] = [await configured('node1 node2'), new Place()];
     chmodSync(confOf(first, 'cluster.conf'), 0o600);
     const {host} = await meet(first, async (code, port) => [
       await join(third, code, port, 'node3'),
     ]);
-    expect(host.stderr).toContain(`node2 does not know node3 yet. Type on node1:
-  scp /tmp/ha/conf/cluster.conf node2:/tmp/ha/conf/ && ssh node2 ha daemon reload\n`);
+    expect(host.stderr).toEqual(naming('node2', 'ha apply'));
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).toContain('node3');
     expect(statSync(confOf(first, 'cluster.conf')).mode & 0o777).toBe(0o600);
   });
@@ -207,10 +231,8 @@ describe('ha join', () => {
     expect([host.exit, guests[0]!.exit]).toEqual([0, 0]);
     const [failed = '', repeated] = host.stderr.split('node3 (127.0.0.1) has joined');
     expect(failed).toEqual(naming('no space left', 'node3', '"ha join"'));
-    expect(failed).toEqual(
-      naming('scp /tmp/ha/conf/cluster.conf node2:/tmp/ha/conf/ && ssh node2 ha daemon reload'),
-    );
-    expect(repeated).not.toContain('scp');
+    expect(failed).toEqual(naming('node2', 'ha apply'));
+    expect(repeated).not.toContain('ha apply');
     // No daemon runs here, so the attempt to reload it ends with this advice.
     const advice = 'Start the daemon on both machines';
     expect([failed.includes(advice), repeated?.includes(advice)]).toEqual([false, true]);

@@ -1,7 +1,8 @@
 /** What fits into the message with the files of the cluster. */
 
 import {expect, test} from 'vitest';
-import {joinFilesMax, joinLineCharsMax, parseMessage, whyTooMuch} from '../../src/join/messages.ts';
+import {inPortions, joinFilesMax, joinLineCharsMax} from '../../src/join/messages.ts';
+import {parseMessage, whyTooMuch} from '../../src/join/messages.ts';
 
 const file = (name: string, chars = 4) => ({name, mode: 0o600, base64: 'A'.repeat(chars)});
 const many = (count: number) => Array.from({length: count}, (_, index) => file(`password${index}`));
@@ -19,4 +20,9 @@ test('as many bytes as the other node reads', () => {
   expect(whyTooMuch(most)).toBeNull();
   expect(line(most).length).toBeLessThan(joinLineCharsMax);
   expect(whyTooMuch([file('cluster.conf'), ...most, file('nodes', 8_192)])).toMatchSnapshot();
+});
+
+test('the other files go in as many messages as they need', () => {
+  const entries = many(5).map(({name}) => file(name, joinLineCharsMax / 3));
+  expect(inPortions(entries).map((portion) => portion.length)).toEqual([2, 2, 1]);
 });

@@ -128,6 +128,32 @@ it('files with names that lead elsewhere are no message', () => {
   }
 });
 
+it('no link leads a file out of the directory', async () => {
+  const [conf, outside] = [directory(), directory()];
+  const more = [
+    {name: 'web.d', mode: 0, type: 'link', base64: Buffer.from(outside).toString('base64')},
+    {name: 'web.d/run', mode: 0o755, base64: ''},
+  ] as const;
+  const staged = await stageFiles(conf, [], more);
+  await staged.place();
+  expect([staged.kept, readdirSync(outside)]).toEqual([['web.d/run'], []]);
+  for (const name of ['../x', '/etc/x', 'a/../../x', 'a//b', '']) {
+    expect(parseMessage(JSON.stringify({kind: 'more', entries: [{...more[1], name}]}))).toBeNull();
+  }
+});
+
+it('a guest of release 0.2 gets no message that it does not know', async () => {
+  const [up, down] = [new PassThrough(), new PassThrough()];
+  const admission = {files, more: files, commit: () => Promise.resolve()};
+  const host = {self: who('node1'), admit: () => Promise.resolve(admission)};
+  const guest = new Channel(down, up);
+  const joined = welcome(new Channel(up, down), host);
+  guest.send({kind: 'hello', ...who('node2')()});
+  expect(await guest.next(60_000)).toMatchObject({kind: 'files'});
+  up.end();
+  await joined;
+});
+
 it('another program on the port is recognized', async () => {
   const server = createServer((socket) => {
     socket.on('error', () => {});

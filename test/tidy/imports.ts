@@ -238,6 +238,11 @@ function roomAllowed(from: string, to: string, one: Import): boolean {
 const readsState = (from: string, target: string): boolean =>
   from === 'ownership' && target.startsWith('src/engine/state/');
 
+/** `ha invite` gives a new node the files that `ha apply` carries, also where no daemon runs. */
+const listsCarried = (file: string, target: string): boolean =>
+  file === 'src/cli/first-steps/admit.ts' &&
+  /^src\/daemon\/apply\/(?:carried|marks|tree)\.ts$/.test(target);
+
 const isIo = (room: string): boolean => room.endsWith('/io');
 
 /** Package -> rooms that may use it. A package that is absent may be used by nobody. */
@@ -273,7 +278,7 @@ function complaint(file: TextFile, one: Import): string | null {
   if (one.specifier.startsWith('.')) {
     const target = posix.join(posix.dirname(file.path), one.specifier);
     if (!/\.tsx?$/.test(target)) return `${one.specifier} lacks its .ts`;
-    if (readsState(from, target)) return null;
+    if (readsState(from, target) || listsCarried(file.path, target)) return null;
     const to = roomOf(target);
     if (!roomAllowed(from, to, one)) return `${from} may not import ${to} (${one.specifier})`;
     if (!isAgainstOrder(file.path, target)) return null;

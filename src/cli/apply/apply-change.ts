@@ -29,6 +29,11 @@ export interface Change {
   readonly back?: number;
 }
 
+export interface Answer {
+  readonly exit: number;
+  readonly report: ApplyReport;
+}
+
 /** Longer than all steps of a change together, each of which has its own deadline. */
 const silenceMs = 600_000;
 
@@ -53,11 +58,16 @@ export async function applyChange(invocation: Invocation, change: Change): Promi
   return exit;
 }
 
+/** Lets all nodes check the change, without making it. Prints only why there is no answer. */
+export function tryChange(invocation: Invocation, change: Change): Promise<Answer | number> {
+  return send({...invocation, flags: {...invocation.flags, 'dry-run': true}}, change, null);
+}
+
 async function send(
   invocation: Invocation,
   {what, write = new Map(), move = new Map(), back}: Change,
   agreed: string | null,
-): Promise<{readonly exit: number; readonly report: ApplyReport} | number> {
+): Promise<Answer | number> {
   const {flags} = invocation;
   const change = randomBytes(8).toString('hex');
   const edits: Edits = {move: [...move], write: [...write]};

@@ -14,6 +14,8 @@ import type {OptionName} from './options.ts';
 const actions: Readonly<Record<string, readonly string[]>> = {
   dr: ['status', 'test', 'failover', 'failback', 'setup-user', 'check-user'],
   daemon: ['stop', 'reload'],
+  node: ['add', 'replace', 'remove'],
+  key: ['change'],
   array: ['check'],
   carp: ['watch'],
   web: ['token', 'certificate', 'openapi'],
@@ -27,6 +29,8 @@ const actions: Readonly<Record<string, readonly string[]>> = {
     'unset',
     'edit',
     'validate',
+    'rename',
+    'remove',
     'history',
     'diff',
     'rollback',

@@ -5,21 +5,27 @@
 
 import {readFile, stat} from 'node:fs/promises';
 import {resolve} from 'node:path';
-import {addNode} from '../../config/add-node.ts';
+import {addNode} from '../../config/edit-nodes.ts';
 import {clusterFile} from '../../config/cluster-file.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
+import {snapshotOf} from '../../daemon/apply/carried.ts';
+import {partsOf} from '../../daemon/apply/marks.ts';
+import {listTree} from '../../daemon/apply/tree.ts';
 import type {Admission} from '../../join/io/sessions.ts';
-import {whyTooMuch, type Introduction, type JoinFile} from '../../join/messages.ts';
+import {whyTooMuch, type Introduction, type JoinEntry, type JoinFile} from '../../join/messages.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
+import {applyChange} from '../apply/apply-change.ts';
+import {reachesAll, writesOf} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {replaceFile} from '../terminal/replace-file.ts';
 
 export interface Admitted extends Admission {
-  /** The nodes to which the operator must copy the changed files. Empty if no file has changed. */
+  /** True if the daemons change the files of all nodes, and not only those of this one. */
+  readonly isForAll: boolean;
+  /** The nodes that do not learn of the new node. */
   readonly others: readonly string[];
-  /** The names of the changed files. */
-  readonly changed: readonly string[];
 }
 
 export interface Guest extends Pick<Introduction, 'node'> {
@@ -45,11 +51,12 @@ export async function whyNoCluster(invocation: Invocation): Promise<string | nul
  * the node may join.
  */
 export async function admit(
-  {paths}: Invocation,
+  invocation: Invocation,
   own: string,
   guest: Guest,
   agree: () => Promise<boolean>,
 ): Promise<Admitted | string> {
+  const {paths} = invocation;
   const loaded = await loadConfiguration(paths);
   if (loaded.config === null)
     return `the configuration of ${own} has errors; to list them, run ha check on ${own}`;
@@ -77,20 +84,41 @@ export async function admit(
       `nodes, and copy ${conf} to ${guest.node} with scp`
     );
   }
+  const more = await moreFor(conf, files);
+  if (typeof more === 'string') return more;
+  const isForAll = !isKnown && (await reachesAll(invocation));
   const others = loaded.config.nodes.filter((name) => name !== own && name !== guest.node);
   return {
-    others: isKnown ? [] : others,
-    changed: [...changed.keys()],
+    isForAll,
+    others: isKnown || isForAll ? [] : others,
     files,
-    async commit() {
-      // Each file keeps its mode, because cluster.conf may contain passwords.
-      for (const [name, text] of changed) {
-        const path = `${conf}/${name}`;
-        const facts = await stat(path).catch(() => null);
-        await replaceFile(path, text, facts === null ? 0o644 : facts.mode & 0o777);
-      }
-    },
+    more,
+    commit: () => (isForAll ? addOnAll(invocation, guest, changed) : addHere(conf, changed)),
   };
+}
+
+async function addOnAll(
+  invocation: Invocation,
+  {node}: Guest,
+  changed: ReadonlyMap<string, string>,
+): Promise<void> {
+  // Over ssh the standard output is the connection to the new node.
+  const world = {...invocation.world, stdout: invocation.world.stderr};
+  const change = {what: `add the node ${node}`, write: writesOf(changed)};
+  const exit = await applyChange({...invocation, world, flags: {}}, change);
+  if (exit === exitCodes.done) return;
+  throw new Error(
+    `the cluster has not accepted ${node}; for details: ha node add ${node} --dry-run`,
+  );
+}
+
+async function addHere(conf: string, changed: ReadonlyMap<string, string>): Promise<void> {
+  // Each file keeps its mode, because cluster.conf may contain passwords.
+  for (const [name, text] of changed) {
+    const path = `${conf}/${name}`;
+    const facts = await stat(path).catch(() => null);
+    await replaceFile(path, text, facts === null ? 0o644 : facts.mode & 0o777);
+  }
 }
 
 /** Returns the changed files, or the first error that the new node would cause. */
@@ -99,7 +127,7 @@ async function withGuest(
   node: string,
 ): Promise<ReadonlyMap<string, string> | string> {
   const added = addNode(files.texts, node);
-  if (!added.ok) return added.error.message;
+  if (!added.ok) return `${node} can not be added: ${added.error.message}. ${added.error.hint}`;
   const {findings} = await reparse(files, added.value);
   const error = findings.find(({severity}) => severity === 'error');
   if (error === undefined) return added.value;
@@ -131,6 +159,24 @@ async function filesFor(
     found.push({name, mode: facts.mode & 0o777, base64: bytes.toString('base64')});
   }
   return found;
+}
+
+/** Returns all other files that `ha apply` carries, or why they can not be read. */
+async function moreFor(
+  conf: string,
+  files: readonly JoinFile[],
+): Promise<readonly JoinEntry[] | string> {
+  try {
+    const {marks, contents} = await snapshotOf(await listTree(conf, new Map()), conf, new Set());
+    const names = [...marks.keys()].filter((name) => files.every((one) => one.name !== name));
+    return names.toSorted().map((name) => {
+      const {kind, mode, sum} = partsOf(marks.get(name)!);
+      const base64 = contents.get(sum)?.toString('base64') ?? '';
+      return {name, mode, base64, ...(kind === 'file' ? {} : {type: kind})};
+    });
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
 }
 
 export function guestLine({node, address}: Guest): string {

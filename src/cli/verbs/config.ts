@@ -1,6 +1,6 @@
 /**
  * `ha config ACTION [SVC]` shows and checks the whole configuration or one service file. It can
- * also create and change a service file, and show and restore generations.
+ * also create, change, rename and remove a service, and show and restore generations.
  */
 
 import {nearest} from '../../config/nearest.ts';
@@ -8,7 +8,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /** Actions that need a service. */
-const ofService = ['create', 'get', 'set', 'unset', 'edit'];
+const ofService = ['create', 'get', 'set', 'unset', 'edit', 'rename', 'remove'];
 /** Actions whose operands are numbers of generations. */
 const ofGenerations = ['history', 'diff', 'rollback'];
 const actions = ['print', 'validate', ...ofService, ...ofGenerations];
@@ -31,10 +31,16 @@ export async function config(line: Invocation): Promise<number> {
   if (service === undefined && ofService.includes(action)) {
     return misuse(world, command, `${action} needs the name of a service`);
   }
+  if (action === 'rename') {
+    if (key === undefined)
+      return misuse(world, command, `expected: ha config rename ${service} NEW`);
+    return (await import('./rename-remove.ts')).rename(line);
+  }
   const needsKeys = action === 'get' || action === 'set' || action === 'unset';
   if (key !== undefined && !needsKeys) {
     return misuse(world, command, `extra operand "${key}"; ${action} does not take a KEY`);
   }
+  if (action === 'remove') return (await import('./rename-remove.ts')).remove(line);
   const invocation = key === undefined ? line : withKey(line, key);
   if (needsKeys && invocation.flags['kw'] === undefined) {
     return misuse(world, command, `${action} needs a KEY`);

@@ -4,7 +4,6 @@
  */
 
 import {hostname} from 'node:os';
-import {resolve} from 'node:path';
 import {run} from '../../drivers/host/run.ts';
 import {Channel} from '../../join/io/channel.ts';
 import {welcome, type Joined} from '../../join/io/sessions.ts';
@@ -27,12 +26,6 @@ const ends = {
   spent: 'three attempts to join have failed, so the code is no longer valid',
   interrupted: 'the invitation was cancelled, so its code is no longer valid',
 };
-
-interface Place {
-  readonly conf: string;
-  readonly own: string;
-  readonly guest: string;
-}
 
 export async function invite(invocation: Invocation): Promise<number> {
   const {world, flags, command} = invocation;
@@ -119,7 +112,7 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
       const admitted = await admit(invocation, own, guest, () => agree(invocation, guest));
       if (typeof admitted === 'string') return admitted;
       return {
-        files: admitted.files,
+        ...admitted,
         async commit() {
           await admitted.commit();
           added = {...admitted, guest: node};
@@ -132,37 +125,26 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
       ? `no node has joined: ${joined.why}`
       : `${guestLine({node: joined.node, address})} has joined the cluster`;
   await note(invocation, result);
-  // Reload the daemon only if the join succeeded. After a failed join, a reload would leave the
-  // nodes with different configurations, which disables automatic takeover.
-  //
-  // Whether or not the join succeeded, print the commands that copy the changed files to the other
-  // nodes. A failed attempt may already have added the new node to the local files. A second
-  // attempt would then change no file, and so would not print these commands.
   const hasJoined = 'node' in joined;
-  if (hasJoined) await tellDaemon(invocation);
+  if (hasJoined && added?.isForAll === false) await tellDaemon(invocation);
+  // Also after a failed attempt, which may already have added the new node to the local files. A
+  // second attempt would then change no file, and so would not print this.
   if (added !== null && added.others.length > 0) {
-    const place = {conf: resolve(paths.conf), own, guest: added.guest};
-    world.stderr.write(printableLines(copies(place, added, hasJoined)));
+    world.stderr.write(printableLines(untold(own, added, hasJoined)));
   }
   return joined;
 }
 
-/**
- * Returns the commands that copy the changed files to the other nodes of the cluster, which do not
- * know the new node yet. The operator runs them after the new node has joined.
- */
-function copies(
-  {conf, own, guest}: Place,
-  {others, changed}: Admitted,
+/** Says how the other nodes of the cluster learn of the new node. */
+function untold(
+  own: string,
+  {others, guest}: Admitted & {readonly guest: string},
   hasJoined: boolean,
 ): string {
-  const files = changed.map((name) => `${conf}/${name}`).join(' ');
-  const lines = others.map(
-    (node) => `  scp ${files} ${node}:${conf}/ && ssh ${node} ha daemon reload\n`,
-  );
   const who = `${others.join(' and ')} ${others.length === 1 ? 'does' : 'do'}`;
-  const next = hasJoined ? 'Type' : 'First run "ha join" again on the new machine. Then type';
-  return `${who} not know ${guest} yet. ${next} on ${own}:\n${lines.join('')}`;
+  const first = hasJoined ? '' : 'First run "ha join" again on the new machine. ';
+  const next = `When all daemons run, and none is of release 0.2, type on ${own}: ha apply`;
+  return `${who} not know ${guest} yet. ${first}${next}\n`;
 }
 
 async function agree({world, flags}: Invocation, guest: Guest): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** `ha join HOST` fetches the key and the configuration of a cluster, with a code or over ssh. */
+/** `ha join HOST` fetches the key and all files of a cluster, with a code or over ssh. */
 
 import {existsSync} from 'node:fs';
 import {hostname} from 'node:os';
@@ -25,6 +25,7 @@ const patienceMs = 600_000;
  * logs hard to compare, and can make certificates invalid.
  */
 const clockMsMax = 5_000;
+const keptText = 'not replaced, although it differs from the file of the cluster';
 const configFiles = ['cluster.conf', 'secret.key', 'nodes', 'monitor', 'services'];
 
 export async function join(invocation: Invocation): Promise<number> {
@@ -108,19 +109,23 @@ async function fetch(invocation: Invocation, line: Line): Promise<number> {
     version: ownVersion(),
     wallMs: world.wallMs(),
   });
-  const names: string[] = [];
+  const told: string[] = [];
   const accepted = await accept(line.channel, {
     self,
     patienceMs,
-    stage(files) {
-      names.push(...files.map(({name}) => name));
-      return stageFiles(conf, files);
+    async stage(files, more) {
+      const staged = await stageFiles(conf, files, more);
+      const names = [...files, ...more].map(({name}) => name);
+      const made = names.filter((name) => !name.includes('/') && !staged.kept.includes(name));
+      told.push(...made.map((name) => `${conf}/${name}: made`));
+      told.push(...staged.kept.map((name) => `${conf}/${name}: ${keptText}`));
+      return staged;
     },
   });
   line.end();
   if ('why' in accepted) return fail(invocation, line.fault() ?? accepted.why);
   const {host} = accepted;
-  for (const name of names) world.stdout.write(`${printable(`${conf}/${name}`)}: made\n`);
+  for (const text of told) world.stdout.write(`${printable(text)}\n`);
   world.stdout.write(warnings(self(), host));
   world.stdout.write(`This machine has joined ${printable(host.node)}'s cluster.\n`);
   world.stdout.write(`Next: ha check, then ${enableDaemon(world.platform)}\n`);

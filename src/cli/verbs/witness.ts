@@ -21,8 +21,11 @@ const actions: Readonly<Record<string, Verb>> = {
 };
 
 export async function witness(invocation: Invocation): Promise<number> {
-  const {world, command, operands, paths} = invocation;
+  const {world, command, operands, paths, flags} = invocation;
   const [action] = operands;
+  if (action !== 'use' && (flags['dry-run'] === true || flags['force'] === true)) {
+    return misuse(world, command, '--dry-run and --force are only for "ha witness use"');
+  }
   try {
     if (action === undefined) {
       return await ((await recordOf(paths)) === null ? check : list)(invocation);

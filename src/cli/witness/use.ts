@@ -11,6 +11,7 @@ import {resolve} from 'node:path';
 import {EtcdSession, type Asked} from '../../arbitration/io/etcd-session.ts';
 import {clusterFile} from '../../config/cluster-file.ts';
 import {findKey, setKey} from '../../config/edit-ini.ts';
+import {rewriteIni} from '../../config/rewrite-ini.ts';
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {nodeName} from '../../kernel/ids.ts';
@@ -18,10 +19,12 @@ import {ok, type Result} from '../../kernel/result.ts';
 import {printable} from '../../status/text.ts';
 import {accessText, readCode, type Grant} from '../../witness/code.ts';
 import {prefixOf, witnessPort} from '../../witness/record.ts';
+import {applyChange} from '../apply/apply-change.ts';
+import {reachesAll, withFlags} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {install, reload} from '../config/install-file.ts';
-import {usableConfig} from '../config/usable-config.ts';
+import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {replaceFile} from '../terminal/replace-file.ts';
 
 const section = 'arbitrator#1';
@@ -39,7 +42,7 @@ function urlOf(address: string): string {
 }
 
 export async function use(invocation: Invocation): Promise<number> {
-  const {world, command, operands, paths} = invocation;
+  const {world, command, operands, paths, flags} = invocation;
   const typed = operands[1] ?? (world.canAsk ? await world.ask('Code: ') : null);
   const code = readCode(typed ?? '');
   if (!code.ok) return misuse(world, command, code.error);
@@ -49,10 +52,10 @@ export async function use(invocation: Invocation): Promise<number> {
   const text = loaded.files.texts.get(clusterFile) ?? '';
   const url = urlOf(grant.address);
   const former = findKey(text, {section, key: 'endpoints', scope: null})?.raw ?? url;
-  if (former !== url) {
+  if (former !== url && flags['force'] !== true) {
     const why =
       `${clusterFile} already has another arbiter, ${former}. To use this witness instead, ` +
-      `remove the section [${section}], then repeat this command.`;
+      'add --force.';
     world.stderr.write(`ha: ${printable(why)}\n`);
     return exitCodes.configuration;
   }
@@ -67,7 +70,32 @@ export async function use(invocation: Invocation): Promise<number> {
     world.stderr.write(`ha: ${printable(refusal)}\nNothing was written.\n`);
     return exitCodes.unreachable;
   }
-  await replaceFile(path, accessText(grant), 0o600);
+  if (await reachesAll(invocation)) {
+    const write = new Map([
+      [clusterFile, {text: edited.value}],
+      [accessFile, {text: accessText(grant), mode: 0o600}],
+    ]);
+    const what = `use the witness ${grant.address}`;
+    // Here --force does not mean that files of other nodes may be overwritten.
+    return applyChange(withFlags(invocation, {force: false}), {what, write});
+  }
+  return useHere(invocation, loaded, {text: edited.value, access: accessText(grant)});
+}
+
+/** Changes only this node, because the daemons of the cluster can not do it for all. */
+async function useHere(
+  invocation: Invocation,
+  loaded: UsableConfig,
+  edited: {readonly text: string; readonly access: string},
+): Promise<number> {
+  const {world, paths, flags} = invocation;
+  const text = loaded.files.texts.get(clusterFile) ?? '';
+  const path = `${resolve(paths.conf)}/${accessFile}`;
+  if (flags['dry-run'] === true) {
+    world.stdout.write(`${printable(path)} and ${clusterFile}: would be written on this node\n`);
+    return exitCodes.done;
+  }
+  await replaceFile(path, edited.access, 0o600);
   world.stdout.write(`${printable(path)}: written\n`);
   const own = paths.nodeName ?? hostname();
   const others = loaded.config.nodes.filter((name) => name !== own);
@@ -75,10 +103,10 @@ export async function use(invocation: Invocation): Promise<number> {
   const opened = {service: '', file: clusterFile, path: file, text, loaded};
   // If this node already uses this witness and only the access code is new, then witness.pem has
   // changed but cluster.conf has not. Reloading the daemon is then enough.
-  const isSame = edited.value === text;
+  const isSame = edited.text === text;
   const exit = isSame
     ? await reload(invocation)
-    : await install({...invocation, flags: {}}, opened, edited.value);
+    : await install({...invocation, flags: {}}, opened, edited.text);
   if (exit !== exitCodes.done) return exit;
   if (others.length > 0) {
     world.stdout.write(
@@ -99,10 +127,15 @@ function withSection(text: string, {name, address}: Grant, path: string): Result
     cert_file: path,
     key_file: path,
   };
+  // A value that one node has for another arbiter would take precedence over the new one.
+  const common = rewriteIni(text, {
+    entry: ({key, scope}, {name: own}) =>
+      own === section && scope !== null && key in lines ? null : {},
+  });
   return Object.entries(lines).reduce<Result<string>>(
     (edited, [key, value]) =>
       edited.ok ? setKey(edited.value, {section, key, scope: null}, value) : edited,
-    ok(text),
+    ok(common),
   );
 }
 

@@ -3,7 +3,8 @@
  * node. If the join fails, the field `why` of the result has the reason.
  */
 
-import {joinProtocol, type Introduction, type JoinFile} from '../messages.ts';
+import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
+import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
 import type {StagedFiles} from './place-files.ts';
 
@@ -12,7 +13,9 @@ const answerMs = 60_000;
 
 export interface Admission {
   readonly files: readonly JoinFile[];
-  /** Adds the new node to the configuration of this node. */
+  /** The other files, such as those of the services. A folder comes before its content. */
+  readonly more?: readonly JoinEntry[];
+  /** Adds the new node to the configuration. */
   commit(): Promise<void>;
 }
 
@@ -30,7 +33,7 @@ export interface GuestSide {
   /** How long to wait for the operator of the other node to answer, in ms. */
   readonly patienceMs: number;
   /** Writes the files under hidden names. Throws an error if this fails. */
-  stage(files: readonly JoinFile[]): Promise<StagedFiles>;
+  stage(files: readonly JoinFile[], more: readonly JoinEntry[]): Promise<StagedFiles>;
 }
 
 export type Joined = {readonly node: string} | {readonly why: string};
@@ -50,6 +53,8 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   if (guest.protocol !== joinProtocol) return refuse(otherVersion(self, guest));
   const admission = await host.admit(guest);
   if (typeof admission === 'string') return refuse(admission);
+  const more = guest.takesMore === true ? (admission.more ?? []) : [];
+  for (const entries of inPortions(more)) channel.send({kind: 'more', entries});
   channel.send({kind: 'files', ...host.self(), files: admission.files});
   const ready = await channel.next(answerMs);
   if (ready?.kind !== 'ready') return {why: whyEnded(ready, guest.node)};
@@ -76,8 +81,16 @@ export async function accept(
   channel: Channel,
   guest: GuestSide,
 ): Promise<{readonly host: Introduction} | {readonly why: string}> {
-  channel.send({kind: 'hello', ...guest.self()});
-  const host = await channel.next(guest.patienceMs);
+  channel.send({kind: 'hello', ...guest.self(), takesMore: true});
+  const portions: (readonly JoinEntry[])[] = [];
+  let chars = 0;
+  let host = await channel.next(guest.patienceMs);
+  while (host?.kind === 'more') {
+    chars += JSON.stringify(host).length;
+    if (chars > joinMoreCharsMax) return {why: 'the other node sent more files than ha join takes'};
+    portions.push(host.entries);
+    host = await channel.next(answerMs);
+  }
   if (host?.kind !== 'files') return {why: whyEnded(host, 'the other node')};
   if (host.protocol !== joinProtocol) return {why: otherVersion(guest.self(), host)};
   const failed = (error: unknown): {readonly why: string} => {
@@ -87,12 +100,13 @@ export async function accept(
   };
   let staged;
   try {
-    staged = await guest.stage(host.files);
+    staged = await guest.stage(host.files, portions.flat());
   } catch (error) {
     return failed(error);
   }
   channel.send({kind: 'ready'});
-  const go = await channel.next(answerMs);
+  // The other node changes the configuration of the whole cluster before it answers.
+  const go = await channel.next(guest.patienceMs);
   if (go?.kind !== 'go') {
     await staged.drop();
     return {why: whyEnded(go, host.node)};

@@ -1,0 +1,259 @@
+/** `ha node add`, `replace` and `remove`: a node and all that names it, on all nodes. */
+
+import {resolve} from 'node:path';
+import {setTimeout as delay} from 'node:timers/promises';
+import {clusterFile} from '../../config/cluster-file.ts';
+import {setKey} from '../../config/edit-ini.ts';
+import {addNode, addToServices, fenceSections, listedNodes} from '../../config/edit-nodes.ts';
+import {removeNode, replaceNode} from '../../config/edit-nodes.ts';
+import type {Refusal} from '../../config/edit-services.ts';
+import {readConfigDirectory, reparse} from '../../config/io/read-directory.ts';
+import type {ConfigReading} from '../../config/io/read-directory.ts';
+import {parseAssignment} from '../../config/key-path.ts';
+import {changedTexts, sectionsOf} from '../../config/rewrite-ini.ts';
+import type {DaemonView} from '../../control/daemon-view.ts';
+import type {Command} from '../../engine/state/types.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import {isName, type NodeName} from '../../kernel/ids.ts';
+import {err, ok, type Result} from '../../kernel/result.ts';
+import {isPresent} from '../../status/model.ts';
+import {applyChange, tryChange, type Answer, type Change} from '../apply/apply-change.ts';
+import {previewText} from '../apply/report-text.ts';
+import {confirm} from '../ask-daemon/confirm.ts';
+import {freezeInfo} from '../ask-daemon/freeze-info.ts';
+import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
+import type {Invocation} from '../command-line/invocation.ts';
+import {misuse} from '../command-line/usage.ts';
+import {printJson} from '../terminal/print.ts';
+import {foreignFile, liveView, quietly, refuse, say} from '../apply/edits.ts';
+import {tellTrial, writesOf} from '../apply/edits.ts';
+
+type Texts = ReadonlyMap<string, string>;
+
+/** The node that leaves the cluster, and the one that comes. One of them may be null. */
+interface Exchange {
+  readonly gone: string | null;
+  readonly added: string | null;
+}
+
+const goodbyeMs = 10_000;
+const pollMs = 250;
+const forms: Readonly<Record<string, string>> = {add: 'NEW', replace: 'OLD NEW', remove: 'OLD'};
+
+export async function node(invocation: Invocation): Promise<number> {
+  const {world, command, operands, paths, flags} = invocation;
+  const [action = '', ...names] = operands;
+  if (!Object.hasOwn(forms, action)) {
+    return misuse(world, command, `expected add, replace or remove, found "${action}"`);
+  }
+  const form = forms[action]!.split(' ');
+  if (names.length !== form.length) {
+    return misuse(world, command, `expected: ha node ${action} ${form.join(' ')}`);
+  }
+  const gone = names[form.indexOf('OLD')] ?? null;
+  const added = names[form.indexOf('NEW')] ?? null;
+  if (added !== null && !isName(added)) {
+    return misuse(world, command, `"${added}" is not a valid name; use what "uname -n" prints`);
+  }
+  if (added === null && flags['kw'] !== undefined) {
+    return misuse(world, command, '--kw is only for a new node');
+  }
+  const view = await liveView(invocation);
+  if (typeof view === 'number') return view;
+  const reading = await readConfigDirectory({directory: resolve(paths.conf), nodeName: view.node});
+  const {texts} = reading.files;
+  const nodes = listedNodes(texts);
+  if (gone !== null && !nodes.includes(gone)) {
+    const unknown = {message: `no node is called "${gone}"`, hint: `Known: ${nodes.join(', ')}`};
+    return refuse(invocation, unknown, exitCodes.noSuch);
+  }
+  const exchange = {gone, added};
+  const misfit = misfitOf(exchange, nodes, view.node);
+  if (misfit !== null) return refuse(invocation, misfit, exitCodes.usage);
+  const edit = edited(texts, exchange, (flags['kw'] as readonly string[] | undefined) ?? []);
+  if (!edit.ok) return refuse(invocation, edit.error);
+  const changed = changedTexts(texts, (file) => edit.value.get(file)!);
+  const fault = await faultOf(reading, changed, added);
+  if (fault !== null) return refuse(invocation, fault);
+  const what = `${action} the node ${names.join(' by ')}`;
+  return carryOut(invocation, {...exchange, view}, {what, write: writesOf(changed)});
+}
+
+function misfitOf({gone, added}: Exchange, nodes: readonly string[], own: string): Refusal | null {
+  if (gone === own) {
+    return {message: `${own} can not remove itself`, hint: 'Type this on a node that stays.'};
+  }
+  if (gone === null || added === null || !nodes.includes(added)) return null;
+  const hint =
+    gone === added
+      ? 'A new machine with the same name needs no change. Type "ha invite" here, "ha join" there.'
+      : `To do without ${gone}, type: ha node remove ${gone}`;
+  return {message: `${added} is a node of the cluster already`, hint};
+}
+
+/** Returns all texts after the change. */
+function edited(
+  before: Texts,
+  exchange: Exchange,
+  keys: readonly string[],
+): Result<Texts, Refusal> {
+  const {gone, added} = exchange;
+  const over = (texts: Texts, changed: Texts): Texts => new Map([...texts, ...changed]);
+  if (added === null) {
+    const removed = removeNode(before, gone!);
+    return removed.ok ? ok(over(before, removed.value)) : removed;
+  }
+  const named = gone === null ? before : over(before, replaceNode(before, {from: gone, to: added}));
+  const keyed = withKeys(named, added, keys);
+  if (!keyed.ok) return keyed;
+  if (gone !== null) {
+    const inherited = inheritedFence(before, {gone, added}, keys);
+    return inherited === null ? keyed : err(inherited);
+  }
+  const listed = addNode(keyed.value, added);
+  if (!listed.ok) return listed;
+  const texts = over(keyed.value, listed.value);
+  return ok(over(texts, addToServices(texts, added)));
+}
+
+/** Writes `--kw` into cluster.conf. Outside a fence section a value is for the new node alone. */
+function withKeys(texts: Texts, added: string, keys: readonly string[]): Result<Texts, Refusal> {
+  if (keys.length === 0) return ok(texts);
+  let text = texts.get(clusterFile) ?? '';
+  const hint = 'Give keys of cluster.conf, such as --kw hb#2.address=10.0.0.3';
+  for (const word of keys) {
+    const sections = sectionsOf(text).map(({name}) => name);
+    const parsed = parseAssignment(word, [...sections, `fence#${added}.2`]);
+    if (!parsed.ok) return err({message: parsed.error.message, hint});
+    const {section, key, scope, action, value} = parsed.value;
+    const isFence = section.startsWith('fence#');
+    if (action !== 'set' || (!isFence && !sections.includes(section))) {
+      return err({message: `"${word}" does not set a key of a section of ${clusterFile}`, hint});
+    }
+    const set = setKey(text, {section, key, scope: scope ?? (isFence ? null : added)}, value);
+    if (!set.ok) return err({message: set.error.message, hint});
+    text = set.value;
+  }
+  return ok(new Map([...texts, [clusterFile, text]]));
+}
+
+/**
+ * The fence device of the old machine would answer "off" for the new one, which runs. So the
+ * operator must say something about each fence section that the new node inherits.
+ */
+function inheritedFence(
+  texts: Texts,
+  {gone, added}: {readonly gone: string; readonly added: string},
+  keys: readonly string[],
+): Refusal | null {
+  const cluster = texts.get(clusterFile) ?? '';
+  if (fenceSections(cluster, added).length > 0) return null;
+  const named = keys.map((word) => word.replace(/\.[^.=]*=.*/s, ''));
+  for (const old of fenceSections(cluster, gone)) {
+    const section = `fence#${added}${old.slice(`fence#${gone}`.length)}`;
+    if (named.includes(section)) continue;
+    return {
+      message: `[${old}] switches off the old machine, and can not simply count for ${added}`,
+      hint:
+        `Name the device of ${added}, even if it is the same: add --kw ${section}.KEY=VALUE, ` +
+        `or first write [${section}] into ${clusterFile}.`,
+    };
+  }
+  return null;
+}
+
+/** Checks the new files before a daemon is stopped for them. */
+async function faultOf(
+  {files, findings}: ConfigReading,
+  changed: Texts,
+  added: string | null,
+): Promise<Refusal | null> {
+  const after = await reparse(files, changed);
+  const errors = [...findings, ...after.findings].filter(({severity}) => severity === 'error');
+  // A section that lacks a key is left out, which causes further errors.
+  const error = errors.find(({code}) => code === 'HA_CONF_MISSING_KEY') ?? errors[0];
+  if (error === undefined) return foreignFile(findings, changed.keys());
+  const {file, message, hint} = error;
+  const [, section, key] = /^\[(\S+)\] lacks the key "(\w+)@/.exec(message) ?? [];
+  const isOption = file === clusterFile && added !== null && key !== undefined;
+  return {
+    message: `${file}: ${message}`,
+    hint: isOption ? `Add the option --kw ${section}.${key}=VALUE` : (hint ?? ''),
+  };
+}
+
+async function carryOut(
+  invocation: Invocation,
+  {gone, added, view}: Exchange & {readonly view: DaemonView},
+  change: Change,
+): Promise<number> {
+  const isAlive = view.nodes.some((one) => one.name === gone && isPresent(one));
+  const exit = isAlive
+    ? await stopThenApply(invocation, {gone: gone as NodeName, view}, change)
+    : await applyChange(invocation, change);
+  if (exit !== exitCodes.done || invocation.flags['dry-run'] === true) return exit;
+  if (gone !== null) {
+    say(invocation, `Keep the daemon of ${gone} from starting again: it has its old files.`);
+    say(invocation, 'It also has the key. To lock it out, type: ha key change');
+  }
+  if (added !== null && !view.nodes.some((one) => one.name === added && isPresent(one))) {
+    say(invocation, `Next, type "ha invite" here, and "ha join ${view.node}" on ${added}.`);
+  }
+  return exit;
+}
+
+async function stopThenApply(
+  invocation: Invocation,
+  {gone, view}: {readonly gone: NodeName; readonly view: DaemonView},
+  change: Change,
+): Promise<number> {
+  const running = view.services.filter(({owner}) => owner === gone).map(({name}) => name);
+  const moves = running.length === 0 ? '' : `moves ${running.join(', ')} to other nodes, `;
+  const effect = `This ${moves}stops the daemon of ${gone}, and takes ${gone} out of the cluster.`;
+  const tried = await tryChange(invocation, change);
+  if (typeof tried === 'number') return tried;
+  if (tried.exit !== exitCodes.done && !lacksOnlyStop(tried)) return tellTrial(invocation, tried);
+  if (invocation.flags['dry-run'] === true) {
+    if (invocation.flags['json'] === true) {
+      printJson(invocation.world, {...tried.report, result: 'dry-run', nodes: [], stops: gone});
+    } else invocation.world.stdout.write(previewText({...tried.report, services: []}));
+    say(invocation, `${effect} Nothing was changed.`);
+    return exitCodes.done;
+  }
+  const refused = await confirm(invocation, {flag: 'yes', warning: effect});
+  if (refused !== null) return refused;
+  const freeze = freezeInfo(invocation, await invocation.world.actor());
+  if (typeof freeze === 'number') return freeze;
+  const step = (command: Command, title: string): Step => ({
+    node: gone,
+    command,
+    title,
+    duty: 'needed',
+  });
+  // The drain fails if a service finds no other node. It is ended again, so that it does not apply
+  // to a later node of the same name.
+  const drain = [
+    step({verb: 'drain', freeze}, `drain ${gone}`),
+    step({verb: 'undrain'}, `undrain ${gone}`),
+  ];
+  const end = step({verb: 'shutdown', keep: false, keepMs: 600_000}, `stop the daemon of ${gone}`);
+  const stopped = await quietly(invocation, (quiet) =>
+    runSteps(quiet, [...(running.length === 0 ? [] : drain), {...end, endsDaemon: true}]),
+  );
+  if (stopped !== exitCodes.done) return stopped;
+  say(invocation, `the daemon of ${gone} is stopped`);
+  // Each node must have heard the goodbye.
+  for (let waitedMs = 0; waitedMs < goodbyeMs; waitedMs += pollMs) {
+    const again = await tryChange(invocation, change);
+    if (typeof again === 'number') return again;
+    if (!lacksOnlyStop(again)) break;
+    await delay(pollMs);
+  }
+  return applyChange(invocation, change);
+}
+
+/** True if the nodes refuse only because the node still runs. They check that last. */
+function lacksOnlyStop({report}: Answer): boolean {
+  const codes = report.nodes.flatMap(({code}) => code ?? []);
+  return codes.length > 0 && codes.every((code) => code === 'HA_APPLY_UNSAFE');
+}

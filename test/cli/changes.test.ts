@@ -1,0 +1,85 @@
+/** What the commands that change all nodes refuse, before they ask a daemon to do anything. */
+
+import {mkdirSync, writeFileSync} from 'node:fs';
+import {dirname} from 'node:path';
+import {expect, test} from 'vitest';
+import type {DaemonView} from '../../src/control/daemon-view.ts';
+import {naming} from '../naming.ts';
+import {healthy, node, peerNode} from '../status/views.ts';
+import {Place, serve, type Outcome} from './cli.ts';
+
+const cluster = `[cluster]
+nodes = node1 node2
+[hb#1]
+type = unicast
+address@node1 = 127.0.0.1
+address@node2 = 127.0.0.2
+[fence#node2]
+command = /bin/true
+verify = exit
+`;
+const app = '[app#1]\nstart = /bin/true\n';
+const files = {
+  'cluster.conf': cluster,
+  'web.conf': `[DEFAULT]\nnodes = node1 node2\n${app}`,
+  'db.conf': `[DEFAULT]\nnodes = node1 node2\nparents = web\n${app}`,
+  'db.d/run': '#!/bin/sh\n. CONF/db.d/lib\n',
+  'old.d/run': '',
+};
+
+async function refused(
+  line: string,
+  more: Readonly<Record<string, Buffer>> = {},
+  view: DaemonView = healthy(),
+): Promise<Outcome> {
+  const place = new Place();
+  const conf = place.env['HA_CONF']!;
+  await place.ha(['init', '--nodes', 'node1,node2']);
+  for (const [name, text] of Object.entries({...files, ...more})) {
+    mkdirSync(dirname(`${conf}/${name}`), {recursive: true});
+    writeFileSync(`${conf}/${name}`, typeof text === 'string' ? text.replace('CONF', conf) : text);
+  }
+  const {requests} = await serve(place, view);
+  const outcome = await place.ha(line.split(' '));
+  expect(requests.filter(({op}) => op !== 'view')).toEqual([]);
+  return outcome;
+}
+
+test.each<readonly [string, number, string]>([
+  ['config rename web', 2, 'ha config rename web NEW'],
+  ['config rename wep shop', 5, '"web"'],
+  ['config rename web db', 78, 'db'],
+  ['config rename web old', 78, 'old.d'],
+  ['config rename db store', 78, 'db.d/run'],
+  ['config remove web', 78, 'db.conf:3'],
+  ['config remove web db', 2, '"db"'],
+  ['node rename node2', 2, '"rename"'],
+  ['node replace node2', 2, 'ha node replace OLD NEW'],
+  ['node add a/b', 2, 'uname -n'],
+  ['node add node3', 78, '--kw hb#1.address=VALUE'],
+  ['node add node3 --kw hb#7.address=127.0.0.3', 78, 'hb#7'],
+  ['node remove node1', 2, 'node1'],
+  ['node remove node7', 5, 'node2'],
+  ['node replace node2 node2', 2, 'ha invite'],
+  ['node replace node2 node3', 78, '--kw fence#node3.KEY=VALUE'],
+  ['key rotate', 2, 'change'],
+  ['witness add blue --dry-run', 2, 'ha witness use'],
+])('ha %s: exit code %i', async (line, exit, named) => {
+  expect(await refused(line)).toEqual({exit, stdout: '', stderr: naming(named)});
+});
+
+test('a file that is not UTF-8 is not rewritten', async () => {
+  const web = Buffer.from(`# caf\xe9\n${files['web.conf']}`, 'latin1');
+  const outcome = await refused('node remove node2', {'web.conf': web});
+  expect(outcome).toMatchObject({exit: 78, stderr: naming('web.conf:1', 'iconv')});
+});
+
+test.each(['silent', 'left', 'dead'] as const)(
+  'the key stays while a node is %s',
+  async (state) => {
+    const view = healthy({nodes: [node(), peerNode({state})]});
+    const {exit, stdout} = await refused('key change --yes --json', {}, view);
+    expect(exit).toBe(107);
+    expect(JSON.parse(stdout)).toMatchObject({exit, hint: naming('ha node remove node2')});
+  },
+);
