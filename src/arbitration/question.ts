@@ -114,6 +114,7 @@ const peer = fields<PeerEvidence>({
   confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text})),
   outdated: optional(flag),
   unguarded: optional(oneOf(['service', 'frozen'])),
+  frozen: optional(flag),
   twinMs: optional(number),
   hearsay: optional(
     fields<NonNullable<PeerEvidence['hearsay']>>({node: text, ageMs: number, restMs: number}),

@@ -166,6 +166,8 @@ export interface PeerEvidence {
   readonly outdated?: true;
   /** Set if the peer has said that the service may outlive its lease, or is frozen. */
   readonly unguarded?: 'service' | 'frozen';
+  /** Set if the service may run on the peer, and a freeze of that node stands. */
+  readonly frozen?: true;
   /** Set if a second machine may be using the peer's name: for how many more ms that is assumed. */
   readonly twinMs?: number;
   /**

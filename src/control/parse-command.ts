@@ -1,7 +1,7 @@
 /** Parses the command in a request. Each type of command has its own fields. */
 
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
-import type {Command, Scope} from '../engine/state/types.ts';
+import type {Command, On, Scope} from '../engine/state/types.ts';
 import {unreachable} from '../kernel/assert.ts';
 import {nodeName, serviceName} from '../kernel/ids.ts';
 import type {ServiceName} from '../kernel/ids.ts';
@@ -52,10 +52,17 @@ export function readCommand(fields: FieldReader): Command {
       return {verb, service: service(fields), to: to === null ? null : nodeName(to)};
     }
     case 'freeze':
-      return {verb, scope: scope(fields), freeze: freeze(fields)};
+      return {verb, scope: scope(fields), freeze: freeze(fields), ...on(fields)};
     case 'unfreeze':
-      return {verb, scope: scope(fields)};
+      return {verb, scope: scope(fields), ...on(fields)};
     case 'freeze-stop':
+      return {
+        verb,
+        service: service(fields),
+        freeze: freeze(fields),
+        ...force(fields),
+        ...on(fields),
+      };
     case 'freeze-start':
       return {verb, service: service(fields), freeze: freeze(fields), ...force(fields)};
     case 'clear':
@@ -63,10 +70,11 @@ export function readCommand(fields: FieldReader): Command {
     case 'declare':
       return {verb, service: service(fields), running: fields.flag('running')};
     case 'drain':
-      return {verb, freeze: freeze(fields)};
+      return {verb, freeze: freeze(fields), ...on(fields)};
     case 'undrain':
-      return {verb};
+      return {verb, ...on(fields)};
     case 'confirm-dead':
+      return {verb, node: nodeName(fields.name('node')), ...on(fields)};
     case 'fence':
       return {verb, node: nodeName(fields.name('node'))};
     case 'shutdown':
@@ -83,6 +91,14 @@ function service(fields: FieldReader): ServiceName {
 /** Reads the optional field `force`. Older clients do not send it. */
 function force(fields: FieldReader): {force?: boolean} {
   return fields.has('force') ? {force: fields.flag('force')} : {};
+}
+
+function on(fields: FieldReader): {on?: On} {
+  if (!fields.has('on')) return {};
+  return {
+    on:
+      fields.text('on', limits.cluster.nameChars.most) === '*' ? '*' : nodeName(fields.name('on')),
+  };
 }
 
 function part(fields: FieldReader): {select?: Selection} {

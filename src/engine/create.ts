@@ -29,6 +29,8 @@ import type {PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import {savedEnding} from '../ownership/endings.ts';
 import {savedSlots} from '../ownership/slot-trust.ts';
+import {enterNodeFreezes} from './orders/obey-node.ts';
+import {createStanding} from './state/standing.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -72,19 +74,16 @@ export function buildEngine(options: EngineOptions): Engine {
     drains: [],
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
+    standing: createStanding(options.facts.node.orders),
     ...notLeaving,
     watchdog: createWatchdog(),
     guard: createGuard(),
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null, reachable: null},
     arbiter: createArbiter(nowMs),
-    fenced: null,
-    storageFault: null,
-    draining: false,
-    reviewLeft: 0,
+    ...noTrouble,
     deferred: [],
     ...noStall(nowMs),
-    duplicateNode: false,
     judgedAny: false,
     alarms: new Map(),
     out: [],
@@ -95,6 +94,7 @@ export function buildEngine(options: EngineOptions): Engine {
   });
   enterLeftovers(engine, options.leftovers ?? new Map());
   recordStart(engine);
+  enterNodeFreezes(engine);
   for (const report of options.guard ?? []) onGuard(engine, report);
   markAllDirty(engine);
   return engine;
@@ -110,6 +110,14 @@ const nothingSaid = {
   rotation: 0,
   isPartial: false,
   claimsDigest: null,
+} as const;
+
+const noTrouble = {
+  fenced: null,
+  storageFault: null,
+  draining: false,
+  reviewLeft: 0,
+  duplicateNode: false,
 } as const;
 
 const notLeaving = {
@@ -214,6 +222,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     watchdogMs: 0,
     guard: null,
     guarded: new Set(),
+    hasRecord: false,
     peerPort: 0,
     load: null,
     addresses: new Map(),
@@ -411,8 +420,11 @@ function recordStart(engine: Engine): void {
 }
 
 /** What earlier daemons have heard about the service on other nodes. */
-function heardBefore(facts: ServiceFacts): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives'> {
+function heardBefore(
+  facts: ServiceFacts,
+): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives' | 'isSpared'> {
   return {
+    isSpared: facts.spared === true,
     ahead: facts.ahead ?? null,
     holder: facts.holder ?? null,
     outlives: facts.outlives ?? null,

@@ -76,7 +76,7 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
     play(copy, seen);
   }
   const lifted = liftFreeze(copy, order.command) ? play(copy, seen) : [];
-  onCommand(copy, order.command, {id, actor});
+  onCommand(copy, forThisNode(order.command), {id, actor});
   const effects = [...lifted, ...play(copy, seen)];
   const plans = effects.flatMap((effect) => (effect.type === 'run-plan' ? [effect.plan] : []));
   const isLeaving = order.command.verb === 'shutdown';
@@ -101,6 +101,13 @@ function heirOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal
   const service = engine.byName.get(name)!;
   const target = chooseTarget(engine, service, null);
   return typeof target === 'number' ? service.config.nodes[target]! : {refusal: target.text};
+}
+
+/** A stop on all nodes does here what a stop on this node does, once the others know. */
+function forThisNode(command: Command): Command {
+  if (command.verb !== 'freeze-stop') return command;
+  const {on: _, ...here} = command;
+  return here;
 }
 
 /** The real `ha start` unfreezes the service first, so the dry run does too. */

@@ -10,7 +10,8 @@ import {ordersMax, servicesPerTurnMax} from '../kernel/limits.ts';
 import {unreachable} from '../kernel/assert.ts';
 import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';
 import {refreshAlarms} from './status/alarms.ts';
-import {expireNodeFreezes} from './commands/command-freeze.ts';
+import {tendOrders} from './commands/tend-orders.ts';
+import {noteSpared, noteTold} from './proof/spared.ts';
 import {continueMoves} from './service/companions.ts';
 import {onCommand} from './commands/commands.ts';
 import {settleDrains} from './commands/drain.ts';
@@ -155,17 +156,19 @@ function act(engine: Engine): void {
     tendReach(engine);
   }
   endGraceEarly(engine);
+  noteTold(engine);
   const reading = new Reading(engine);
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.rights, {all: beat});
   }
   yieldAdopted(engine);
   if (engine.dirty.length > 0) lookAtDirty(engine, reading);
+  if (!isReviewing(engine)) tendOrders(engine);
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
   if (beat) {
     letGo(engine);
-    expireNodeFreezes(engine);
+    for (const service of engine.services) noteSpared(engine, service);
     settleDrains(engine);
     wakeOverdue(engine);
     refreshAlarms(engine);
@@ -317,7 +320,7 @@ function nextDue(engine: Engine): number {
   if (engine.draining || engine.fenced !== null) return engine.nowMs + engine.config.timing.beatMs;
   if (engine.dirty.length > 0 || engine.deferred.length > 0) return engine.nowMs;
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
-  dueMs = Math.min(dueMs, newsDueMs(engine));
+  dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);
   dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), arbiterDueMs(engine));
   if (engine.wanted) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;

@@ -23,6 +23,7 @@ import type {
   ProposalWord,
 } from './types.ts';
 import {proposalSteps} from './types.ts';
+import {readOrders} from './orders-word.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -165,6 +166,9 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     leaseMs: view.getUint32(at.lease),
     watchdogMs: view.getUint32(at.watchdog),
     ...readGuard(view.getUint16(at.flags)),
+    ...((view.getUint16(at.flags) & layout.flagBit.orders) !== 0 && {
+      orders: readOrders(view, extensionsAt, end),
+    }),
     peerPort: view.getUint16(at.peerPort),
     ...extensions.ofNode,
     heard,

@@ -14,6 +14,7 @@ import {takePiece} from './arena.ts';
 import * as layout from './layout.ts';
 import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';
 import {proposalSteps} from './types.ts';
+import {bytesOfOrders, writeOrders} from './orders-word.ts';
 
 export interface EncodeOptions {
   /**
@@ -35,6 +36,8 @@ export interface EncodedFrame {
    * `claimsFrom`. The states that did not fit must be sent in a later heartbeat.
    */
   readonly claimsWritten: number;
+  /** How many bytes of the piece of orders fitted. */
+  readonly pieceWritten: number;
 }
 
 /**
@@ -59,32 +62,32 @@ const stateNumber = Object.fromEntries(
  * A value that is out of range for its field is a bug, and crashes the process.
  */
 export function encodeFrame(frame: Frame, options: EncodeOptions): EncodedFrame {
-  const {frameBytes, claimsWritten} = writeFrame(frame, options);
+  const {frameBytes, claimsWritten, pieceWritten} = writeFrame(frame, options);
   const bytes = takePiece(frameBytes);
   bytes.set(scratch.subarray(0, frameBytes));
-  return {bytes, claimsWritten};
+  return {bytes, claimsWritten, pieceWritten};
 }
 
 /**
  * Writes the heartbeat into `target`, starting at `position`. The rest of `target` is not changed.
- * Returns the number of claims that were written.
+ * Returns how much was written.
  */
 export function encodeFrameInto(
   target: Uint8Array,
   position: number,
   frame: Frame,
   options: EncodeOptions,
-): number {
-  const {frameBytes, claimsWritten} = writeFrame(frame, options);
+): Omit<EncodedFrame, 'bytes'> {
+  const {frameBytes, ...written} = writeFrame(frame, options);
   target.set(scratch.subarray(0, frameBytes), position);
-  return claimsWritten;
+  return written;
 }
 
 /** Writes the heartbeat into the shared buffer. */
 function writeFrame(
   frame: Frame,
   options: EncodeOptions,
-): {readonly frameBytes: number; readonly claimsWritten: number} {
+): Omit<EncodedFrame, 'bytes'> & {readonly frameBytes: number} {
   const {budgetBytes, auth, claimsFrom = 0} = options;
   const bytesOfNode =
     (frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes) +
@@ -93,7 +96,7 @@ function writeFrame(
     budgetBytes >= layout.frameBytesMin + bytesOfNode && budgetBytes <= frameBytesMax,
     'frame budget out of range',
   );
-  const end = budgetBytes - layout.tagBytes - bytesOfNode;
+  const end = budgetBytes - layout.tagBytes - bytesOfNode - bytesOfOrders(frame.orders);
   const claimsLeft = Math.max(0, frame.claims.length - claimsFrom);
   const extras = {
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
@@ -118,12 +121,17 @@ function writeFrame(
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
   if (frame.proposal !== undefined) position = writeProposal(position, frame.proposal);
+  const orders = writeOrders(view, frame.orders, {
+    start: position,
+    end: budgetBytes - layout.tagBytes,
+  });
+  position = orders.position;
   writeHeader(frame, auth);
   view.setUint16(layout.at.frameBytes, position + layout.tagBytes);
   view.setUint16(layout.at.claimsCount, claimsWritten);
   view.setUint8(layout.at.heardGroups, heard.groupCount);
   auth.sign(frame, scratch, position);
-  return {frameBytes: position + layout.tagBytes, claimsWritten};
+  return {frameBytes: position + layout.tagBytes, claimsWritten, pieceWritten: orders.pieceWritten};
 }
 
 function writeHeader(frame: Frame, auth: Authenticator): void {
@@ -137,7 +145,8 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   view.setUint32(at.cluster, auth.cluster[0]);
   view.setUint32(at.cluster + 4, auth.cluster[1]);
   view.setUint16(at.keyId, auth.signingKeyId);
-  view.setUint16(at.flags, flagsToBits(frame.flags) | guardBits[frame.guard ?? 'none']);
+  const ordersBit = frame.orders === undefined ? 0 : layout.flagBit.orders;
+  view.setUint16(at.flags, flagsToBits(frame.flags) | ordersBit | guardBits[frame.guard ?? 'none']);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);
   view.setUint32(at.nonce, frame.nonce);

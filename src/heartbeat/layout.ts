@@ -76,6 +76,14 @@ export const extensionUnguarded = 0x8005;
 /** Extension `proposal`: the digest of the sender's next configuration (8 bytes), and its step. */
 export const extensionProposal = 0x8006;
 export const proposalBytes = 9;
+
+/** Extension `orders`: the digest of the record of orders. It is left out if that is empty. */
+export const extensionOrders = 0x8007;
+export const ordersDigestBytes = 4;
+
+/** Extension `parcel`: id and length of a parcel of orders, the place of a piece, and its bytes. */
+export const extensionParcel = 0x8008;
+export const pieceHeadBytes = 12;
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 
@@ -128,6 +136,7 @@ export const flagBit = {
   diskless: 0x0040,
   guard: 0x0080,
   unguarded: 0x0100,
+  orders: 0x0200,
 } as const;
 
 /** One row of the table of fields. */
@@ -150,7 +159,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
-      'diskless=64, guard=128, unguarded=256',
+      'diskless=64, guard=128, unguarded=256, orders=512',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

@@ -9,12 +9,16 @@ import {assert} from '../kernel/assert.ts';
 import {takePiece} from './arena.ts';
 import {encodeFrameInto} from './encode-frame.ts';
 import {recordBytes} from './layout.ts';
-import type {Authenticator, DropReason, Frame} from './types.ts';
+import type {Authenticator, DropReason, Frame, OrdersPiece} from './types.ts';
 
 export interface SlotOptions {
   /** The number of records in the slot, at least 1: DiskConfig.slotBlocks. */
   readonly slotBlocks: number;
   readonly auth: Authenticator;
+  /** A piece of orders for the records that the services leave free. */
+  readonly piece?: OrdersPiece;
+  /** True if the piece gets a part of the last record even if the services need it. */
+  readonly isUrgent?: boolean;
 }
 
 export interface EncodedSlot {
@@ -27,6 +31,7 @@ export interface EncodedSlot {
    * remaining states go into the later records of the slot (the pages).
    */
   readonly claimsAtOnce: number;
+  readonly pieceWritten: number;
 }
 
 /** Encodes a heartbeat as the content of a slot. */
@@ -34,14 +39,26 @@ export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
   const {slotBlocks, auth} = options;
   assert(slotBlocks >= 1, 'a slot without a record');
   const bytes = takePiece(slotBlocks * recordBytes);
-  const claimsAtOnce = encodeFrameInto(bytes, 0, frame, {budgetBytes: recordBytes, auth});
-  let claimsWritten = claimsAtOnce;
-  const page: Frame = {...frame, heard: []};
-  for (let index = 1; index < slotBlocks && claimsWritten < frame.claims.length; index += 1) {
-    const budget = {budgetBytes: recordBytes, auth, claimsFrom: claimsWritten};
-    claimsWritten += encodeFrameInto(bytes, index * recordBytes, page, budget);
+  const slot = {bytes, claimsWritten: 0, claimsAtOnce: 0, pieceWritten: 0};
+  for (let index = 0; index < slotBlocks; index += 1) {
+    const isFree = index > 0 && slot.claimsWritten === frame.claims.length;
+    const isCarrier = isFree || (options.isUrgent === true && index === slotBlocks - 1);
+    const piece = isCarrier ? restOf(options.piece, slot.pieceWritten) : undefined;
+    if (isFree && piece === undefined) break;
+    const page = index === 0 ? frame : {...frame, heard: []};
+    const record = piece && frame.orders ? {...page, orders: {...frame.orders, piece}} : page;
+    const budget = {budgetBytes: recordBytes, auth, claimsFrom: slot.claimsWritten};
+    const written = encodeFrameInto(bytes, index * recordBytes, record, budget);
+    slot.claimsWritten += written.claimsWritten;
+    slot.pieceWritten += written.pieceWritten;
+    if (index === 0) slot.claimsAtOnce = written.claimsWritten;
   }
-  return {bytes, claimsWritten, claimsAtOnce};
+  return slot;
+}
+
+function restOf(piece: OrdersPiece | undefined, written: number): OrdersPiece | undefined {
+  if (piece === undefined || written >= piece.bytes.length) return undefined;
+  return {...piece, from: piece.from + written, bytes: piece.bytes.subarray(written)};
 }
 
 const goneBack =

@@ -118,6 +118,22 @@ export interface ProposalWord {
   readonly step: (typeof proposalSteps)[number];
 }
 
+export interface OrdersWord {
+  /** 0 for an empty record. */
+  readonly digest: number;
+  readonly piece?: OrdersPiece;
+}
+
+/** A piece of a parcel with rows of the record. The encoder sends as much of `bytes` as fits. */
+export interface OrdersPiece {
+  /** The checksum of the parcel. */
+  readonly id: number;
+  /** The length of the parcel, and the place of this piece in it. */
+  readonly total: number;
+  readonly from: number;
+  readonly bytes: Uint8Array;
+}
+
 export interface Frame {
   /** hashName of the sender's node name. */
   readonly sender: number;
@@ -164,6 +180,8 @@ export interface Frame {
    * says `unguarded`. Absent if the sender promises nothing, as release 0.2.
    */
   readonly guard?: 'whole' | 'partial';
+  /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
+  readonly orders?: OrdersWord;
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */

@@ -171,6 +171,16 @@ const running = table({
     of: 'characters in a response from the daemon (the largest status needs about ten million)',
     beyond: 'The command fails.',
   },
+  standingOrders: {
+    most: 4_096,
+    of: 'freezes, stops and drains that stand at one time',
+    beyond: 'Refused with exit code 109.',
+  },
+  liftedOrders: {
+    most: 2_048,
+    of: 'lifted orders that the cluster remembers',
+    beyond: 'The oldest are forgotten. A node that has missed such a lift brings the order back.',
+  },
   whyChars: {
     most: 500,
     of: 'characters of a reason (`--why`)',

@@ -73,6 +73,7 @@ export const reasons = {
     'the other node failed to stop the service, so the service might still run there',
   'peer-state-unknown': 'the state of the service on the other node is not known yet',
   'peer-frozen': 'the service is frozen on the other node',
+  'peer-node-frozen': 'the service may run on a node that is frozen',
   'peer-maintenance':
     'the daemon of the other node was stopped for maintenance, and its services keep running',
   'auth-failing':

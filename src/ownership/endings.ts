@@ -16,6 +16,7 @@ import {isOff} from '../engine/state/peer.ts';
 import {mayAttestP3} from './rights.ts';
 import {remember} from './title.ts';
 import {slotDoubt} from './slot-trust.ts';
+import type {Confirmation} from '../engine/state/saved-state.ts';
 
 /** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */
 export function savedEnding(
@@ -27,14 +28,17 @@ export function savedEnding(
   return {state: 'dead', confirmedDead: saved, latestLife: saved.incarnation};
 }
 
-/** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
-export function confirm(engine: Engine, peer: PeerRuntime, by: string): void {
-  const {name: node, latestLife} = peer;
+/** The last incarnation of the peer that this node knows. */
+export function lastLife({facts}: Engine, {name, latestLife, heardThisLife}: PeerRuntime): number {
   // If this daemon has never heard the peer, the previous one may have.
-  const known = engine.facts.peers.find((one) => one.node === node)?.incarnation ?? 0;
-  const incarnation = peer.heardThisLife ? latestLife : Math.max(latestLife, known);
-  peer.latestLife = incarnation;
-  peer.confirmedDead = {node, by, incarnation, bootId: engine.bootId};
+  const known = facts.peers.find(({node}) => node === name)?.incarnation ?? 0;
+  return heardThisLife ? latestLife : Math.max(latestLife, known);
+}
+
+/** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
+export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirmation): void {
+  peer.latestLife = confirmation.incarnation;
+  peer.confirmedDead = confirmation;
   peer.state = 'dead';
   peer.stateSinceMs = engine.nowMs;
   saveConfirmations(engine);

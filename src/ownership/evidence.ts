@@ -29,6 +29,7 @@ import {judgedBurst} from '../kernel/limits.ts';
 import {isOutdated} from './endings.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';
+import {isFrozenThere} from './orders-rule.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's rights to
@@ -61,7 +62,8 @@ export class Reading {
   judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
     const unguarded = outlivesOn(peer, this.#engine.byName.get(service)!);
-    const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}`;
+    const frozen = isFrozenThere(this.#engine, peer, this.#engine.byName.get(service)!);
+    const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}/${frozen}`;
     this.#judged ??= new Map();
     const known = this.#judged.get(key);
     if (known !== undefined) return known;
@@ -70,7 +72,12 @@ export class Reading {
       service,
       serviceClass,
       takeover,
-      peer: {...peerEvidence(this.#engine, peer), ...outdated, ...(unguarded && {unguarded})},
+      peer: {
+        ...peerEvidence(this.#engine, peer),
+        ...outdated,
+        ...(unguarded && {unguarded}),
+        ...(frozen && {frozen}),
+      },
       own: {...this.own, configSkew: hasOtherConfig(this.#engine, peer)},
     };
     const judged = {question, verdict: judge(question)};

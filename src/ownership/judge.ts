@@ -1,6 +1,6 @@
 /**
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
- * function of the evidence, and implements rules D1-D25 of docs/safety.md. It asks these questions
+ * function of the evidence, and implements rules D1-D26 of docs/safety.md. It asks these questions
  * in turn, and the first one that applies decides:
  * - Does this node have a fault itself?
  * - Does the peer show a sign of life? Any sign vetoes every proof.
@@ -47,6 +47,7 @@ export function judge(question: JudgeQuestion): Verdict {
       signOfLife(question.peer) ??
       judgeWords(question.peer) ??
       judgeSilence(question.peer) ??
+      judgeFreeze(question.peer) ??
       sayOutdated(question.peer, judgeProof(question)),
   );
 }
@@ -89,6 +90,15 @@ function judgeWords(peer: PeerEvidence): Part | null {
     return {...refusal('wait', 'peer-maintenance', detail, 'D16'), waitMs: peer.keepingMs};
   }
   return null;
+}
+
+/** No automatic proof takes a service from a frozen node (rule D26). */
+function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
+  if (frozen !== true) return null;
+  const detail =
+    `the service may still run on ${node}, which is frozen. ` +
+    `If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`;
+  return refusal('refuse', 'peer-node-frozen', detail, 'D26');
 }
 
 /** Adds to a refusal why the peer's goodbye, fencing or confirmation did not count (rule D24). */
@@ -162,7 +172,9 @@ function judgeProof(question: JudgeQuestion): Part {
 
 /** An expired lease that nothing enforces proves nothing, unless a watchdog does (rule D25). */
 function enforced({node, unguarded}: PeerEvidence, lease: Part | null): Part | null {
-  if (unguarded === undefined || lease?.decision !== 'take' || lease.proof !== 'P2') return lease;
+  if (unguarded === undefined || lease?.decision !== 'take') return lease;
+  // A frozen node feeds its watchdog also without a lease.
+  if (lease.proof !== 'P2' && unguarded !== 'frozen') return lease;
   const why = unguarded === 'frozen' ? 'was frozen' : 'has said that its guard can not end it';
   const detail =
     `the service may still run on ${node}: its lease has expired, but ${node} ${why}. ` +

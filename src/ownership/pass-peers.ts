@@ -18,6 +18,7 @@ import {isHeldThere, renewsLease, wantMark} from './arbiter-right.ts';
 import {spentMs} from '../engine/state/fences.ts';
 import {noteJudged} from './evidence.ts';
 import {awaitedLook} from './fresh-probe.ts';
+import {unlearnedOrders} from './orders-rule.ts';
 
 /**
  * Checks that each other node of the service is either alive and not running the service, or proven
@@ -29,6 +30,8 @@ export function passPeers(
   service: ServiceRuntime,
   reading: Reading,
 ): Refusal | {readonly ok: true; readonly over: readonly Over[]} {
+  const unlearned = unlearnedOrders(engine);
+  if (unlearned !== null) return unlearned;
   const over: Over[] = [];
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);

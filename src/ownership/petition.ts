@@ -19,6 +19,7 @@ import {isAlive} from '../engine/state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';
 import {passPeers} from './pass-peers.ts';
 import {staleCopy} from './copies.ts';
+import {unlearnedOrders} from './orders-rule.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
 export type Preferences = {
@@ -30,7 +31,7 @@ type Check = (petition: Petition) => Refusal | null;
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
   allowed: ({engine, service}) => forbidden(engine, service),
-  unfrozen: ({engine, service}) => frozenBy(engine, service),
+  unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
   probed: ({service}) => owedLook(service),
   peersOut,
   alone,

@@ -55,6 +55,15 @@ export function parseCommand(text: string): Command | null {
   }
 }
 
+/** The order for all nodes that `ha` makes of a command. Null if it makes none. */
+export function forAll(command: Command): Command | null {
+  if (command.verb === 'stop')
+    return {verb: 'freeze-stop', service: command.service, freeze, on: '*'};
+  if (command.verb === 'confirm-dead') return {...command, on: '*'};
+  if (command.verb !== 'freeze' && command.verb !== 'unfreeze') return null;
+  return command.scope.kind === 'node' ? null : {...command, on: '*'};
+}
+
 function scopeOf(words: readonly string[]): Scope {
   if (words.includes('--all')) return {kind: 'cluster'};
   if (words.includes('--node')) return {kind: 'node'};

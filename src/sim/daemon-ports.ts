@@ -36,6 +36,8 @@ export interface DaemonPorts {
   readonly observer: Required<Observer>;
   /** Called for each new heartbeat that the daemon finds on a shared disk. */
   readonly onSlotHeard: (disk: DiskId, news: SlotNews) => void;
+  /** True if the daemon imitates release 0.2. */
+  readonly isOld: boolean;
   readonly step: StepFunction;
   /** Random delays for timers. Null if all timers run on time. */
   readonly lateness: Chance | null;

@@ -19,6 +19,7 @@ import {Roughness} from './rough.ts';
 import {SimShell, type ShellProcess} from './shell.ts';
 import {beginSenses} from './senses.ts';
 import {StorageWrites} from './storage-writes.ts';
+import {said02} from './other-version.ts';
 
 /** The date on which the simulated machines boot. It is only used to display dates. */
 export const wallOffsetMs = 1_767_225_600_000;
@@ -94,7 +95,7 @@ export class Daemon implements ShellProcess {
     });
     this.engine = engine;
     this.#firstReports = null;
-    this.#submit({type: 'tick'}, effects);
+    this.#submit({type: 'tick'}, ports.isOld ? effects.map((one) => said02(one, auth)) : effects);
     leftovers.begin();
     this.#arm();
     const {hasPing} = ports;

@@ -23,7 +23,7 @@ import type {MachineAction} from './machine-actions.ts';
 import {Machine} from './machine.ts';
 import type {Packet, Sender} from './network.ts';
 import type {DaemonEvent, Observer} from './observer.ts';
-import {asRead, asVersion, isReadable, withoutGuard} from './other-version.ts';
+import {asRead, asVersion, asRelease02, isReadable} from './other-version.ts';
 import type {Version} from './other-version.ts';
 import type {Behaviour} from './resource.ts';
 import {natureOf} from './shape-resources.ts';
@@ -208,7 +208,8 @@ export class SimNode {
         hasPing: () => machine.hasPing,
         observer: ports.observer(),
         onSlotHeard: (disk, news) => this.#onSlotHeard(disk, news),
-        step: this.isOld ? withoutGuard(ports.step) : ports.step,
+        isOld: this.isOld,
+        step: this.isOld ? asRelease02(ports.step) : ports.step,
         rough: ports.isRough() ? chance.fork() : null,
         lateness: ports.noise ? chance.fork() : null,
         send: (link, bytes, beside) =>

@@ -10,7 +10,7 @@ import type {Answer, Command} from '../engine/state/types.ts';
 import {assert} from '../kernel/assert.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {VirtualClock} from '../kernel/virtual-clock.ts';
-import {parseCommand} from './command-line.ts';
+import {forAll, parseCommand} from './command-line.ts';
 import type {Observer} from './observer.ts';
 
 /** What the operator can see. */
@@ -46,6 +46,10 @@ export class SimOperator {
   order(node: NodeName, text: string, onDone = (): void => undefined): void {
     const command = parseCommand(text);
     assert(command !== null, `no command: ${text}`);
+    this.#give(node, command, {text, onDone});
+  }
+
+  #give(node: NodeName, command: Command, {text, onDone}: Asked): void {
     const {clock} = this.#cluster;
     const daemon = this.#cluster.daemon(node);
     if (daemon === null) return;
@@ -58,8 +62,8 @@ export class SimOperator {
   }
 
   /**
-   * Gives the command to each node that `node` hears and reaches. A stop goes to the passive
-   * nodes first, so that none of them takes over.
+   * Gives an order to the cluster, as `ha` does without TCP. Other commands, and all if a node runs
+   * release 0.2, go to each node that `node` hears and reaches; a stop to the passive nodes first.
    */
   orderAll(node: NodeName, text: string): void {
     const command = parseCommand(text);
@@ -67,15 +71,21 @@ export class SimOperator {
     const cluster = this.#cluster;
     const daemon = cluster.daemon(node);
     if (daemon === null || daemon.paused) return;
-    const heard = view(daemon.engine, daemon.nowMs())
-      .nodes.filter(({local, state}) => local || state === 'alive' || state === 'degraded')
+    const askedMs = cluster.clock.nowMs();
+    const {nodes} = view(daemon.engine, daemon.nowMs());
+    const order = forAll(command);
+    if (order !== null && nodes.every(({takesNoOrders}) => takesNoOrders !== true)) {
+      this.#give(node, order, {text, onDone: () => this.#observer.onObeyed(command, askedMs)});
+      return;
+    }
+    const heard = nodes
+      .filter(({local, state}) => local || state === 'alive' || state === 'degraded')
       .map(({name}) => name)
       .filter((name) => name === node || cluster.connects(node, name));
     const active = heard.filter(
       (one) => command.verb === 'stop' && cluster.machine(one).isActive(command.service),
     );
     const passive = heard.filter((one) => !active.includes(one));
-    const askedMs = cluster.clock.nowMs();
     this.#orderEach(passive, text, () => {
       this.#orderEach(active, text, () => this.#observer.onObeyed(command, askedMs));
     });

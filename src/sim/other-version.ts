@@ -6,13 +6,16 @@
 
 import type {step as engineStep} from '../engine/index.ts';
 import type {Engine} from '../engine/state/state.ts';
-import {decodeFrame} from '../heartbeat/decode-frame.ts';
+import type {Effect} from '../engine/state/types.ts';
+import {decodeFrame, peekHeader, verifyTag} from '../heartbeat/decode-frame.ts';
 import {encodeFrame} from '../heartbeat/encode-frame.ts';
 import {
   at,
   extensionHeadBytes,
   extensionOptionalBit,
+  flagBit,
   frameVersion,
+  recordBytes,
   tagBytes,
 } from '../heartbeat/layout.ts';
 import type {Authenticator, Frame} from '../heartbeat/types.ts';
@@ -60,12 +63,40 @@ export function asRead(
   return encode({...decoded.value, claims}, engine.auth);
 }
 
-/** The engine of release 0.2 does not understand what the heartbeats say about a guard. */
-export function withoutGuard(step: typeof engineStep): typeof engineStep {
+/**
+ * The engine of release 0.2 does not understand what the heartbeats say about a guard, and neither
+ * announces nor hears orders.
+ */
+export function asRelease02(step: typeof engineStep): typeof engineStep {
   return (engine, input, nowMs) => {
     for (const peer of engine.peers.values()) Object.defineProperty(peer, 'guard', deaf);
-    return step(engine, input, nowMs);
+    const {auth} = engine;
+    const isHeard = input.type === 'packet' || input.type === 'slot';
+    const heard = isHeard
+      ? {...input, bytes: withoutOrders(input.bytes, auth, input.type === 'slot')}
+      : input;
+    return step(engine, heard, nowMs).map((effect) => said02(effect, auth));
   };
+}
+
+/** An effect as a daemon of release 0.2 would have it. */
+export function said02(effect: Effect, auth: Authenticator): Effect {
+  if (effect.type !== 'send' && effect.type !== 'write-slot') return effect;
+  return {...effect, bytes: withoutOrders(effect.bytes, auth, effect.type === 'write-slot')};
+}
+
+/** Clears the flag `orders` in a valid heartbeat, or in each valid record of a slot. */
+export function withoutOrders(bytes: Uint8Array, auth: Authenticator, isSlot: boolean): Uint8Array {
+  const copy = bytes.slice();
+  const size = isSlot ? recordBytes : copy.length;
+  for (let start = 0; start < copy.length; start += size) {
+    const record = copy.subarray(start, start + size);
+    const header = peekHeader(record, isSlot);
+    if (typeof header === 'string' || verifyTag(record, header, auth) !== 'ok') continue;
+    header.view.setUint16(at.flags, header.view.getUint16(at.flags) & ~flagBit.orders);
+    auth.sign(header, record, header.frameBytes - tagBytes);
+  }
+  return copy;
 }
 
 const deaf = {get: () => null, set: () => undefined};

@@ -3,7 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumPeerView, MediumView, NodeState, NodeView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
-import {freezeSentence} from './freeze.ts';
+import {freezeSentence, nodeSentences} from './freeze.ts';
 import {guardlessNodes, unguardedInstance} from './guard.ts';
 import {isFenceUnsure, isProtected} from './headline.ts';
 import type {Item} from './item.ts';
@@ -11,6 +11,7 @@ import {peerStateNotes} from './links.ts';
 import {isPresent, isRunning, movesByItself} from './model.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {unguarded} from './unguarded.ts';
+import type {FreezeInfo} from '../engine/state/saved-state.ts';
 
 export function nodeItems(view: DaemonView): readonly Item[] {
   const living = new Set<string>(
@@ -29,13 +30,23 @@ export function nodeItems(view: DaemonView): readonly Item[] {
   ];
 }
 
+/** A daemon of release 0.2 reports only its own freeze. */
+function freezeSentences(
+  view: DaemonView,
+  node: string | null,
+  own: FreezeInfo,
+): readonly string[] {
+  const said = nodeSentences(view, 'freeze', node);
+  return said.length > 0 ? said : [freezeSentence(own)];
+}
+
 function clusterItems(view: DaemonView): readonly Item[] {
   const items: Item[] = [];
   if (view.clusterFrozen !== null) {
     items.push({
       ...base('CLUSTER_FROZEN', '', 'warning'),
       title: 'the whole cluster is frozen: nothing is started, stopped or taken over',
-      sentences: [freezeSentence(view.clusterFrozen)],
+      sentences: freezeSentences(view, null, view.clusterFrozen),
       commands: ['ha unfreeze --all'],
     });
   }
@@ -43,7 +54,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
     items.push({
       ...base('NODE_FROZEN', view.node, 'warning'),
       title: `node ${view.node} is frozen: it neither starts nor stops services`,
-      sentences: [freezeSentence(view.nodeFrozen)],
+      sentences: freezeSentences(view, view.node, view.nodeFrozen),
       commands: [`ha unfreeze --node ${view.node}`],
     });
   }
@@ -134,7 +145,7 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
       ...base(`PEER_${node.state.toUpperCase()}`, node.name, 'warning'),
       title: `node ${node.name} ${said.title}`,
       ageMs: node.stateAgeMs,
-      sentences: heard,
+      sentences: [...heard, ...nodeSentences(view, 'confirm-dead', node.name)],
       commands: said.commands,
     },
   ];
@@ -200,19 +211,23 @@ function guardlessItem({name}: NodeView): Item {
 
 function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   const items: Item[] = [];
-  if (node.frozen && !node.local && view.clusterFrozen === null) {
+  const [frozen, drained] = [
+    nodeSentences(view, 'freeze', node.name),
+    nodeSentences(view, 'drain', node.name),
+  ];
+  if (!node.local && (frozen.length > 0 || (node.frozen && view.clusterFrozen === null))) {
     items.push({
       ...base('NODE_FROZEN', node.name, 'warning'),
       title: `node ${node.name} is frozen: it neither starts nor stops services`,
-      sentences: [],
+      sentences: frozen,
       commands: [`ha unfreeze --node ${node.name}`],
     });
   }
-  if (node.drained) {
+  if (node.drained || drained.length > 0) {
     items.push({
       ...base('NODE_DRAINED', node.name, 'warning'),
       title: `node ${node.name} is drained: it accepts no services`,
-      sentences: [],
+      sentences: drained,
       commands: [`ha undrain ${node.name}`],
     });
   }
@@ -220,7 +235,10 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
     items.push({
       ...base('NODE_MAINTENANCE', node.name, 'note'),
       title: `node ${node.name} is in maintenance: its services keep running without its daemon`,
-      sentences: ['They are not monitored until the daemon is started again.'],
+      sentences: [
+        'They are not monitored until the daemon is started again.',
+        ...nodeSentences(view, 'keep', node.name),
+      ],
       commands: [],
     });
   }

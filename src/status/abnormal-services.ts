@@ -10,7 +10,7 @@ import type {
 import {reasons} from '../kernel/reasons.ts';
 import type {Cause} from '../kernel/words.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
-import {freezeSentence} from './freeze.ts';
+import {freezeSentence, orderSentence} from './freeze.ts';
 import {unguardedInstance} from './guard.ts';
 import {isDown} from './headline.ts';
 import type {Item} from './item.ts';
@@ -259,7 +259,13 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
 }
 
 function frozenItem(service: ServiceView): readonly Item[] {
-  const frozen = service.instances.filter(isFrozenInstance);
+  const {orders = []} = service;
+  // An absent node reports no state, but the orders for it stand.
+  const isOrdered = ({node, state}: InstanceView): boolean =>
+    state === 'UNKNOWN' &&
+    orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+  const seen = service.instances.filter(isFrozenInstance);
+  const frozen = seen.length > 0 ? seen : service.instances.filter(isOrdered);
   if (frozen.length === 0 || runningNodes(service).length > 1) return [];
   const everywhere = frozen.length === service.instances.length;
   const where = frozen.map((instance) => instance.node).join(' and ');
@@ -283,7 +289,10 @@ function frozenItem(service: ServiceView): readonly Item[] {
       subject: service.name,
       title: `${service.name} is frozen on ${where}: ${effect}`,
       ageMs: null,
-      sentences: freeze === null ? [] : [freezeSentence(freeze)],
+      sentences:
+        orders.length > 0 || freeze === null
+          ? [...new Set(orders.map(orderSentence))]
+          : [freezeSentence(freeze)],
       commands: [`ha unfreeze ${service.name}${target}`],
     },
   ];

@@ -16,7 +16,7 @@ import {formatAge} from '../kernel/duration.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {conditionOf} from './condition.ts';
-import {freezeSentence} from './freeze.ts';
+import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong} from './lines.ts';
 import type {Line, Piece} from './lines.ts';
@@ -54,6 +54,20 @@ const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
     'confirm-dead, or an expired lease together with an armed watchdog',
 };
 
+/** The standing orders about the service, its nodes and the cluster. */
+function orderLines({view, service}: Explanation): readonly Line[] {
+  const ofNodes = (view.orders ?? []).filter(
+    ({node}) => node === null || service.nodes.includes(node),
+  );
+  return [...(service.orders ?? []), ...ofNodes].flatMap((order) => {
+    const nodes =
+      order.node ?? service.nodes.filter((one) => !order.except.includes(one)).join(', ');
+    const what =
+      order.service === null ? (order.node ?? 'the cluster') : `${order.service} on ${nodes}`;
+    return paragraph(`${what}: ${orderSentence(order)}`, 0);
+  });
+}
+
 export function explain(explanation: Explanation): readonly Line[] {
   const {service, stale} = explanation;
   const head: readonly Line[] = [
@@ -63,6 +77,7 @@ export function explain(explanation: Explanation): readonly Line[] {
     ],
     ...paragraph(`a takeover ${classNeeds[service.serviceClass]}`, 0, 'dim'),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
+    ...orderLines(explanation),
   ];
   const body = service.nodes.flatMap((node) => [blank, ...nodeLines(explanation, node)]);
   if (stale === null) return [...head, ...body];

@@ -32,6 +32,7 @@ export function statusJson(view: DaemonView, stale: Stale | null): Record<string
     arbiter: view.arbiter ?? null,
     joining: view.joining,
     frozen: view.clusterFrozen,
+    orders: [...(view.orders ?? []), ...view.services.flatMap(({orders = []}) => orders)],
     nodes: Object.fromEntries(view.nodes.map((node) => [node.name, nodeJson(view, node)])),
     links: view.media,
     services: Object.fromEntries(

@@ -10,6 +10,7 @@ import type {
   ArbiterView,
   FenceView,
   MediumView,
+  OrderView,
   PingView,
   TakeoverView,
   GuardView,
@@ -64,6 +65,21 @@ const freeze = of<FreezeInfo>()(
     until: z.string().nullable(),
   }),
 ).meta({id: 'Freeze'});
+
+const standingOrder = of<OrderView>()(
+  object({
+    kind: z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']),
+    service: z.string().nullable(),
+    node: z.string().nullable(),
+    except: texts,
+    version: z.int(),
+    by: z.string(),
+    why: z.string(),
+    since: z.string(),
+    untilMs: ms.nullable(),
+    until: z.string().nullable(),
+  }),
+).meta({id: 'StandingOrder'});
 
 const link = of<MediumView>()(
   object({
@@ -329,6 +345,7 @@ export const status = object({
   arbiter: arbiter.nullable(),
   joining: z.boolean(),
   frozen: freeze.nullable(),
+  orders: z.array(standingOrder),
   nodes: z.record(z.string(), node),
   links: z.array(link),
   services: z.record(z.string(), service),

@@ -1,5 +1,5 @@
 /**
- * D1-D25: every rule has a situation here in which it decides, or the place where it is kept. Then
+ * D1-D26: every rule has a situation here in which it decides, or the place where it is kept. Then
  * two situations at once: which of the rules goes first is a table, and each pair is tried.
  */
 
@@ -100,6 +100,7 @@ const elsewhere: Readonly<Record<string, readonly [why: string, place: string]>>
   ],
   D24: ['it only withholds a goodbye, a fencing or a confirmation', 'test/ownership/signs.test.ts'],
   D25: ['it only withholds an expired lease', 'test/ownership/signs.test.ts'],
+  D26: ['it only withholds every automatic proof', 'test/ownership/signs.test.ts'],
   D17: ['a frozen instance is a clause of may-start', 'test/scenarios/frozen-owner-dies.txt'],
   D19: ['two that are ready are ranked by may-start', 'test/scenarios/unfrozen-at-once.txt'],
   D20: [
@@ -139,7 +140,7 @@ describe('the rules', () => {
 
   it('have all a situation, or a place where they are kept', () => {
     const decided = situations.flatMap(({change}) => verdictOn(change).clauses);
-    const all = Array.from({length: 25}, (_, index) => `D${index + 1}`);
+    const all = Array.from({length: 26}, (_, index) => `D${index + 1}`);
     const missing = all.filter((rule) => !decided.includes(rule) && !(rule in elsewhere));
     expect(missing).toEqual([]);
     expect(Object.keys(elsewhere).filter((rule) => decided.includes(rule))).toEqual([]);

@@ -14,6 +14,7 @@ import {healthy, node, other, own, peerNode, service, takeoverWaiting} from '../
 import {Place, serve} from './cli.ts';
 import {writeVerdicts} from './journal.ts';
 import type {TaskView} from '../../src/kernel/schedule/types.ts';
+import {serviceName} from '../../src/kernel/ids.ts';
 
 const updating = process.env['UPDATE'] === '1';
 const pathOf = (name: string): URL => new URL(`../../docs/${name}`, import.meta.url);
@@ -37,9 +38,10 @@ function answerOf(command: Command, at: string): string {
     case 'freeze':
     case 'unfreeze': {
       const {scope} = command;
-      const what =
-        scope.kind === 'service' ? scope.service : scope.kind === 'node' ? at : 'the cluster';
-      return `${what} is ${command.verb === 'freeze' ? 'frozen' : 'unfrozen'} on ${at}`;
+      const word = command.verb === 'freeze' ? 'frozen' : 'unfrozen';
+      if (scope.kind !== 'service')
+        return `${scope.kind === 'node' ? at : 'the cluster'} is ${word}`;
+      return `${scope.service} is ${word} on ${command.on === '*' ? 'all nodes' : at}`;
     }
     case 'clear':
     case 'declare':
@@ -63,6 +65,19 @@ function answerOf(command: Command, at: string): string {
       return unreachable(command);
   }
 }
+
+const stopOrder = {
+  kind: 'stop',
+  service: serviceName('web'),
+  node: null,
+  except: [],
+  version: 1,
+  by: 'root',
+  why: '',
+  since: '',
+  untilMs: null,
+  until: null,
+} as const;
 
 const events = [
   {
@@ -118,7 +133,9 @@ const views: Readonly<Record<string, DaemonView>> = {
   'ha schedule': {...healthy(), tasks},
   'ha explain web': takeoverWaiting(),
   'ha start web': healthy({
-    services: [service('web', {instances: [own('FROZEN_STOP'), other('FROZEN_STOP')]})],
+    services: [
+      service('web', {instances: [own('FROZEN_STOP'), other('FROZEN_STOP')], orders: [stopOrder]}),
+    ],
   }),
   'ha clear web --confirm-stopped --yes': healthy({
     services: [service('web', {instances: [own('STOP_FAILED'), other('STOPPED')]})],
@@ -146,7 +163,7 @@ async function output(line: string): Promise<string> {
     writeFileSync(`${place.env['HA_CONF']!}/web.conf`, serviceConf);
   }
   if (line.startsWith('ha replay')) writeVerdicts(place, [{}, {proof: 'P2'}]);
-  await serve(place, views[line] ?? healthy(), (request: Request, exchange) => {
+  await serve(place, {...(views[line] ?? healthy()), orders: []}, (request: Request, exchange) => {
     if (request.op === 'events') {
       for (const record of events) exchange.reply({kind: 'event', record});
     }

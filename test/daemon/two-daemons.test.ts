@@ -9,6 +9,8 @@ import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';
 import {naming} from '../naming.ts';
+import {rmSync} from 'node:fs';
+import {Place} from '../cli/cli.ts';
 
 const web = serviceName('web');
 const scope = {kind: 'service', service: web} as const;
@@ -34,7 +36,7 @@ async function started(): Promise<void> {
   await node2.reaches('web', 'FROZEN_STOP', 'node1');
   expect(await node1.command(unfreeze)).toEqual({
     exit: 0,
-    text: naming(/^web \w+ unfrozen \w+ node1\nweb \w+ unfrozen \w+ node2$/),
+    text: naming(/^node1: web \w+ unfrozen .*nodes$/),
     data: null,
   });
   await node1.reaches('web', 'STARTED');
@@ -57,7 +59,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     await node1.reaches('web', 'FROZEN_STOP', 'node2');
     const [service] = (await node1.view()).services;
     const freeze = service!.instances.find((one) => one.node === 'node1')!.local!.freeze!;
-    expect(freeze.by).toBe('peer node2 (test)');
+    expect(freeze.by).toBe('test');
     expect(freeze.why).toBe('disk swap');
     const leftMs = Date.parse(freeze.until!) - Date.now();
     expect(leftMs).toBeGreaterThan(3_500_000);
@@ -119,6 +121,41 @@ describe('two daemons', {timeout: 90_000}, () => {
     expect(site.calls()).toEqual(['start by node1', 'stop by node1']);
   });
 
+  test('teach a reinstalled node the orders that ha gave while it was away', async () => {
+    await started();
+    const place = new Place();
+    const ha = async ({place: {run, node}}: TestDaemon, line: string) => {
+      const {exit, stdout} = await place.ha(line.split(' '), {env: {HA_RUN: run, HA_NODE: node}});
+      expect(exit, `${line}: ${stdout}`).toBe(0);
+      return stdout;
+    };
+    await ha(node2, 'stop web --why repair');
+    expect([await node1.stateOf('web'), await node2.stateOf('web')]).toEqual([
+      'FROZEN_STOP',
+      'FROZEN_STOP',
+    ]);
+    node2.signal('SIGTERM');
+    await node2.ended();
+    await node1.sees('node2', 'left');
+    expect(await ha(node1, 'drain node2 --why kernel')).toEqual(naming('node2', 'learns'));
+    rmSync(node2.place.state, {recursive: true});
+    await node2.up();
+    await node1.sees('node2', 'alive');
+    await eventually(async () => {
+      const {orders = [], services} = await node2.view();
+      expect(orders).toMatchObject([{kind: 'drain', node: 'node2', why: 'kernel'}]);
+      expect(services[0]!.orders).toContainEqual(
+        expect.objectContaining({kind: 'stop', why: 'repair'}),
+      );
+    });
+    expect(await ha(node2, 'explain web')).toEqual(naming('repair', 'kernel'));
+    await ha(node2, 'undrain node2');
+    await ha(node2, 'start web --node node1');
+    await node2.reaches('web', 'STOPPED');
+    expect(site.calls()).toEqual(['start by node1', 'stop by node1', 'start by node1']);
+    expect((await node1.view()).services[0]!.orders).toBeUndefined();
+  });
+
   test('name a node that was not reached', async () => {
     await started();
     await node2.kill();
@@ -126,7 +163,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     const frozen = await node1.command({verb: 'freeze', scope, freeze: hour});
     expect([frozen.exit, frozen.text]).toEqual([
       0,
-      naming(/^web \w+ frozen \w+ node1\nnode2 \w+ silent .*$/),
+      naming(/^node1: web \w+ frozen .*\nnode2 .*learns .*$/),
     ]);
     const there = await node1.command(unfreeze, nodeName('node2'));
     expect(there.exit).toBe(3);

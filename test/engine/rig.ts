@@ -164,7 +164,7 @@ export class Desk {
     options: {
       node?: NodeName;
       facts?: ReadonlyMap<ServiceName, ServiceFacts>;
-      nodeFacts?: NodeFacts;
+      nodeFacts?: Partial<NodeFacts>;
       leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
       incarnation?: number;
       fences?: readonly FenceFact[];
@@ -329,7 +329,7 @@ export function run(desks: readonly Desk[], ms: number): void {
   }
 }
 
-function takeSends({effects}: Desk): readonly (Effect & {readonly type: 'send'})[] {
+export function takeSends({effects}: Desk): readonly (Effect & {readonly type: 'send'})[] {
   const all = effects.splice(0);
   effects.push(...all.filter(({type}) => type !== 'send'));
   return all.filter((effect) => effect.type === 'send');

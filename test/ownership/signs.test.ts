@@ -74,6 +74,16 @@ describe('a confirmation', () => {
   });
 });
 
+it('no automatic proof takes a service from a frozen node', () => {
+  const watched = {...expiredDisk, watchdogMs: 5_000};
+  const refused = 'refuse peer-node-frozen P0 D26';
+  expect(ask({peer: {disks: [watched], frozen: true}})).toBe(refused);
+  expect(ask({peer: {fence: 'confirmed', frozen: true}})).toBe(refused);
+  expect(ask({peer: {disks: [watched], unguarded: 'frozen'}})).toBe(
+    'refuse lease-unguarded P0 D25',
+  );
+});
+
 describe('a lease that nothing enforces', () => {
   it.each(['service', 'frozen'] as const)('is no proof (%s)', (unguarded) => {
     expect(ask({peer: {disks: [expiredDisk], unguarded}})).toBe('refuse lease-unguarded P0 D25');

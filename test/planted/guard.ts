@@ -34,8 +34,8 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard lets go of a frozen node beside release 0.2',
-    file: 'engine/proof/guard.ts',
-    find: 'peer.guard !== null || peer.incarnation === 0',
+    file: 'engine/proof/spared.ts',
+    find: 'hasRecord || incarnation === 0',
     replace: 'true',
     by: {scenario: 'guard-beside-0.2'},
   },

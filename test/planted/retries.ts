@@ -49,7 +49,7 @@ export const retries: readonly Defect[] = [
   },
   {
     name: 'an unfreeze forgets a stop that failed on a silent node',
-    file: 'engine/commands/command-freeze.ts',
+    file: 'engine/orders/obey-service.ts',
     find: "if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;",
     replace: 'forgetSilentPeers(engine, service);',
     by: {scenario: 'unfreeze-after-failed-stop'},

@@ -56,9 +56,9 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'an unfreeze of all believes the old state',
-    file: 'engine/commands/command-freeze.ts',
+    file: 'engine/orders/obey-node.ts',
     find: 'if (isLifted) for',
-    replace: 'if (isLifted && facts.clusterFrozen !== null) for',
+    replace: 'if (isLifted && next.clusterFrozen !== null) for',
     by: {scenario: 'moved-unfreeze-all'},
     fast: true,
   },

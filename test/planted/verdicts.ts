@@ -64,7 +64,7 @@ export const verdicts: readonly Defect[] = [
   {
     name: 'the verdict for one class serves for another',
     file: 'ownership/evidence.ts',
-    find: 'const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}`;',
+    find: 'const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}/${frozen}`;',
     replace: 'const key = peer.name;',
     by: {seeds: 60},
   },

@@ -59,16 +59,6 @@ describe('a known finding', () => {
     const files = readdirSync(directory).filter((name) => name.startsWith('known-'));
     expect(files.toSorted()).toEqual(knownFindings.map(({name}) => `known-${name}.txt`).toSorted());
   });
-
-  it('does not hide what is broken later', () => {
-    const text =
-      `cluster; service web; ${up}; ha node1 freeze --node; ${isolate}; run 9s; repair-all; ` +
-      'ha node1 unfreeze --node; run 60s';
-    const hasty: StepFunction = (engine, input, nowMs) =>
-      engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < 70_000);
-    expect(play(text)).toEqual({known: ['frozen-node-stops'], broken: null});
-    expect(play(text, hasty)).toEqual({known: ['frozen-node-stops'], broken: 'S17'});
-  });
 });
 
 describe('an excuse', () => {

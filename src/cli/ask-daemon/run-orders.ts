@@ -17,8 +17,8 @@ import {whereIsIt} from './order-progress.ts';
 
 export interface Step {
   /**
-   * The node that runs the step. Null means the local node. Do not use null for `stop`, `freeze`
-   * and `unfreeze`: without a node, the daemon sends these commands to all nodes.
+   * The node that runs the step. Null means the local node. Without a node and without `on`, the
+   * daemon sends `stop`, `freeze` and `unfreeze` to all nodes.
    */
   readonly node: NodeName | null;
   readonly command: Command;
@@ -50,6 +50,11 @@ export interface Step {
    * never start it anyway.
    */
   readonly mayLack?: boolean;
+  /**
+   * For an order that `node` should carry out, because it can report the progress. If that node is
+   * not reached over TCP, this node gives the order, and the heartbeats carry it.
+   */
+  readonly orHere?: boolean;
 }
 
 interface StepEnd {
@@ -160,6 +165,9 @@ async function runStep(
   );
   line.end();
   const {title, node} = step;
+  if (answer.ok && answer.value.exit === exitCodes.unreachable && step.orHere === true) {
+    return runStep(invocation, {...step, node: null, orHere: false}, {line, patience, signal});
+  }
   if (answer.ok) {
     const lacks = step.mayLack === true && answer.value.exit === exitCodes.noSuch;
     const hints = hintsAfter(step, answer.value);

@@ -1,7 +1,4 @@
-/**
- * The commands start, stop, restart, switch, takeover and clear. A daemon acts only on its own
- * node, so a command such as `ha stop web` is split into one request for each node.
- */
+/** The commands start, stop, restart, switch, takeover and clear. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
@@ -20,6 +17,8 @@ import type {Step} from '../ask-daemon/run-orders.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
+import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
+import type {Command} from '../../engine/state/types.ts';
 
 /** The service that the command names, as this node sees it now. */
 interface Target {
@@ -68,22 +67,38 @@ export async function start(invocation: Invocation): Promise<number> {
   const frozen = service.instances.filter(isFrozenInstance).map((instance) => instance.node);
   // If the node that `--node` names does not start the service, no other node may do it instead.
   const duty = target.asked === null ? 'finally' : 'unless-failed';
+  const scope = {kind: 'service', service: service.name} as const;
   const unfreeze = (where: NodeName): Step => ({
     node: where,
-    command: {verb: 'unfreeze', scope: {kind: 'service', service: service.name}},
+    command: {verb: 'unfreeze', scope},
     title: `unfreeze ${service.name} on ${where}`,
     duty: where === node ? 'needed' : duty,
     toldByStart: true,
   });
+  // An order may stand for a node that is absent, or that has not probed the service yet.
+  const orders = service.orders ?? [];
+  const isFrozenThere =
+    frozen.includes(node) ||
+    orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+  const everywhere: Step = {
+    node: view.node,
+    command: {verb: 'unfreeze', scope, on: '*'},
+    title: `unfreeze ${service.name} on all nodes`,
+    duty,
+    toldByStart: true,
+  };
   return runSteps(invocation, [
-    ...frozen.filter((where) => where === node).map(unfreeze),
+    ...(isFrozenThere ? [unfreeze(node)] : []),
     {
       node,
       command: {verb: 'start', service: service.name, ...force},
       title: `start ${service.name} on ${node}`,
       duty: 'needed',
     },
-    ...frozen.filter((where) => where !== node).map(unfreeze),
+    ...(orders.some((one) => one.node !== node) ? [everywhere] : []),
+    ...olderNodes(view, frozen)
+      .filter((where) => where !== node)
+      .map(unfreeze),
   ]);
 }
 
@@ -102,10 +117,7 @@ export function bestNode(view: DaemonView, service: ServiceView): NodeName {
   return able.find((name) => name === last) ?? able[0] ?? view.node;
 }
 
-/**
- * Stops the service. The other nodes freeze it first, so that none of them takes it over during the
- * stop.
- */
+/** Stops the service, and freezes it on all nodes, or on the one that `--node` names. */
 export async function stop(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;
@@ -118,16 +130,8 @@ export async function stop(invocation: Invocation): Promise<number> {
     return actOnPart(invocation, {verb: 'stop', service, node: owner, select});
   }
   const force = invocation.flags['force'] === true ? {force: true} : {};
-  const others = asked === null ? service.nodes.filter((name) => name !== owner) : [];
-  const reachable = new Set(view.nodes.filter(isPresent).map((node) => node.name));
-  const steps = [...others, owner].map((node): Step => ({
-    node,
-    command: {verb: 'freeze-stop', service: service.name, freeze, ...force},
-    title: `${node === owner ? 'stop' : 'freeze'} ${service.name} on ${node}`,
-    duty: node === owner || reachable.has(node) ? 'needed' : 'wanted',
-    mayLack: node !== owner,
-  }));
-  return runSteps(invocation, steps, (failed) => {
+  const command = {verb: 'freeze-stop', service: service.name, freeze, ...force} as const;
+  return runSteps(invocation, stopSteps(target, command), (failed) => {
     const nodes = failed.flatMap((step) => step.node ?? []);
     if (asked !== null) return afterStopOn(asked, view, service);
     if (nodes.length === 0)
@@ -138,6 +142,34 @@ export async function stop(invocation: Invocation): Promise<number> {
       `the daemon comes back. As soon as the daemon is back, type: ${later.join('; ')}`
     );
   });
+}
+
+/**
+ * The node that runs the service gives the order, because it can refuse it and report the progress.
+ * Passive nodes of release 0.2 freeze the service first, so that none of them takes it over.
+ */
+function stopSteps(
+  {view, service, asked}: Target,
+  command: Command & {readonly verb: 'freeze-stop'},
+): readonly Step[] {
+  const owner = asked ?? service.owner ?? view.node;
+  const present = new Set(view.nodes.filter(isPresent).map((node) => node.name));
+  const stepOn = (node: NodeName): Step => ({
+    node,
+    command,
+    title: `${node === owner ? 'stop' : 'freeze'} ${service.name} on ${node}`,
+    duty: node === owner || present.has(node) ? 'needed' : 'wanted',
+    mayLack: node !== owner,
+  });
+  const others = asked === null ? service.nodes.filter((name) => name !== owner) : [];
+  const passive = olderNodes(view, others).map(stepOn);
+  const order = {...command, on: asked ?? '*'} as const;
+  if (olderNodes(view, [owner]).length === 0) {
+    const node = present.has(owner) ? owner : view.node;
+    return [...passive, {...stepOn(owner), node, command: order, orHere: true}];
+  }
+  const here = takesOrders(view) && asked === null ? [{...stepOn(view.node), command: order}] : [];
+  return [...passive, ...here, stepOn(owner)];
 }
 
 export async function restart(invocation: Invocation): Promise<number> {

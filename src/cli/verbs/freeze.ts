@@ -1,7 +1,5 @@
 /**
- * Freezes a service, a node or the cluster. A service can also be frozen on one node only. Each
- * daemon stores its own freeze, so the request is sent to each of them. The output names the nodes
- * that did not answer, because they may not be frozen.
+ * Freezes a service, a node or the cluster. A service can also be frozen on one node only.
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
@@ -19,6 +17,7 @@ import {runSteps} from '../ask-daemon/run-orders.ts';
 import type {Step} from '../ask-daemon/run-orders.ts';
 import {downWhileFrozen, untilSettled} from '../ask-daemon/settled-freeze.ts';
 import {misuse} from '../command-line/usage.ts';
+import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 
 /** The service, node or cluster to freeze or unfreeze, and the nodes that get the request. */
 interface Reach {
@@ -58,18 +57,22 @@ export async function unfreeze(invocation: Invocation): Promise<number> {
 function carryOut(
   invocation: Invocation,
   reach: Reach,
-  command: Command,
+  command: Command & {readonly verb: 'freeze' | 'unfreeze'},
   note: string,
 ): Promise<number> {
-  const {what} = reach;
-  const steps = reach.nodes.map((node): Step => ({
-    // Name the node in each request. If a request named no node, the daemon that receives it would
-    // forward it to all nodes.
+  const {what, view, nodes, scope} = reach;
+  const older = olderNodes(view, nodes);
+  const each = older.map((node): Step => ({
     node,
     command,
     title: `${command.verb} ${what} on ${node}`,
     duty: 'each',
   }));
+  const on = nodeFlag(invocation) ?? '*';
+  const where = scope.kind === 'service' && on !== '*' ? ` on ${on}` : '';
+  const title = `${command.verb} ${what}${where}`;
+  const order: Step = {node: view.node, command: {...command, on}, title, duty: 'each'};
+  const steps = takesOrders(view) ? [order, ...each] : each;
   const back = wordsFor(invocation, reach);
   if (command.verb !== 'freeze') return runSteps(invocation, steps);
   const lift = `Frozen ${note}. To end the freeze, type: ha unfreeze ${back}`;

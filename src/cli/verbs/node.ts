@@ -10,8 +10,10 @@ import {confirm} from '../ask-daemon/confirm.ts';
 import {freezeInfo} from '../ask-daemon/freeze-info.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
-import {runSteps} from '../ask-daemon/run-orders.ts';
+import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {misuse} from '../command-line/usage.ts';
+import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
+import type {Command} from '../../engine/state/types.ts';
 
 interface NodeTarget {
   readonly view: DaemonView;
@@ -42,15 +44,9 @@ export async function drain(invocation: Invocation): Promise<number> {
   const target = await nodeTarget(invocation);
   if (typeof target === 'number') return target;
   const {node} = target;
-  const step = {
-    node,
-    command: {verb: 'drain', freeze},
-    title: `drain ${node}`,
-    duty: 'needed',
-  } as const;
   return runSteps(
     invocation,
-    [step],
+    drainSteps(target, {verb: 'drain', freeze}),
     () => `To let ${node} run services again, type: ha undrain ${node}`,
   );
 }
@@ -58,20 +54,23 @@ export async function drain(invocation: Invocation): Promise<number> {
 export async function undrain(invocation: Invocation): Promise<number> {
   const target = await nodeTarget(invocation);
   if (typeof target === 'number') return target;
-  const {node} = target;
-  const step = {
-    node,
-    command: {verb: 'undrain'},
-    title: `undrain ${node}`,
-    duty: 'needed',
-  } as const;
-  return runSteps(invocation, [step]);
+  return runSteps(invocation, drainSteps(target, {verb: 'undrain'}));
 }
 
-/**
- * Sends the operator's confirmation that a node is off to every live node, because each of them
- * decides for itself whether a silent node is dead.
- */
+function drainSteps(
+  {view, node}: NodeTarget,
+  command: Command & {readonly verb: 'drain' | 'undrain'},
+): readonly Step[] {
+  const step = {node, command, title: `${command.verb} ${node}`, duty: 'needed'} as const;
+  if (!takesOrders(view)) return [step];
+  const order = {...step, command: {...command, on: node}};
+  const isThere = view.nodes.some((one) => one.name === node && isPresent(one));
+  const isOlder = olderNodes(view, [node]).length > 0;
+  if (command.verb === 'drain' && isThere) return [isOlder ? step : {...order, orHere: true}];
+  return [{...order, node: view.node}, ...(isOlder ? [step] : [])];
+}
+
+/** The confirmation is an order of the cluster. Each node still looks for signs of life. */
 export async function confirmDead(invocation: Invocation): Promise<number> {
   const name = invocation.operands[0]! as NodeName;
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
@@ -90,15 +89,18 @@ export async function confirmDead(invocation: Invocation): Promise<number> {
     (node) => node.name !== name && (node.local || isPresent(node)),
   );
   const nodes = asked === null ? witnesses.map((node) => node.name) : [asked];
-  return runSteps(
-    invocation,
-    nodes.map((node) => ({
+  const command = {verb: 'confirm-dead', node: name} as const;
+  const first = asked ?? view.node;
+  const older = olderNodes(view, nodes);
+  const steps = nodes
+    .filter((node) => node === first || older.includes(node))
+    .map((node): Step => ({
       node,
-      command: {verb: 'confirm-dead', node: name},
+      command: older.includes(node) ? command : {...command, on: '*'},
       title: `tell ${node} that ${name} is dead`,
-      duty: node === view.node || asked !== null ? 'needed' : 'wanted',
-    })),
-  );
+      duty: node === first ? 'needed' : 'wanted',
+    }));
+  return runSteps(invocation, steps);
 }
 
 /**

@@ -148,7 +148,10 @@ export class CommandRequests {
       onGone: (listener) => exchange.onGone(listener),
     };
     if (node === this.#ports.node) {
-      const {exit, text} = await this.#run(request, part, request.actor);
+      const {command} = request;
+      const isOrder = command.verb === 'freeze' || command.verb === 'unfreeze';
+      const own = isOrder ? {...request, command: {...command, on: '*' as const}} : request;
+      const {exit, text} = await this.#run(own, part, request.actor);
       return {node, exit, text};
     }
     const end = await this.#others.endOf(node, request, part);

@@ -1,7 +1,6 @@
 /**
- * Handles commands for a service or the whole cluster. If an operator freezes `web`, it must be
- * frozen on every node that could start it. The engine only decides for its own node, so the daemon
- * sends the command to each node.
+ * Handles a `stop`, `freeze` or `unfreeze` that names no node. A stop goes to each node of the
+ * service. A freeze is an order of the cluster, and goes only to the nodes that take no orders.
  */
 
 import {activeStates, type Command} from '../../engine/state/types.ts';
@@ -21,13 +20,16 @@ export interface FanOut {
 
 /** Finds the nodes that a command concerns. Returns null if the command is only for this node. */
 export function fanOutOf(command: Command, view: EngineView): FanOut | null {
+  if ('on' in command) return null;
   const service = serviceOf(command, view);
   const nodes = service?.nodes ?? (isClusterWide(command) ? view.nodes.map((one) => one.name) : []);
   if (nodes.every((node) => node === view.node)) return null;
-  const present: NodeName[] = [];
+  const isOrder = command.verb !== 'stop' && view.orders !== undefined;
+  const present: NodeName[] = isOrder && !nodes.includes(view.node) ? [view.node] : [];
   const missed: {node: NodeName; state: NodeState}[] = [];
   for (const node of nodes) {
-    const state = view.nodes.find((one) => one.name === node)?.state ?? 'joining';
+    const {state = 'joining', takesNoOrders} = view.nodes.find((one) => one.name === node) ?? {};
+    if (isOrder && node !== view.node && takesNoOrders !== true) continue;
     if (node === view.node || state === 'alive' || state === 'degraded') present.push(node);
     else missed.push({node, state});
   }

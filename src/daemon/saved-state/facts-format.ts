@@ -21,6 +21,7 @@ import {nodesMax} from '../../kernel/limits.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Result} from '../../kernel/result.ts';
 import type {OwnLink} from '../../config/own-link.ts';
+import {readOrders} from './saved-orders.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {
@@ -161,6 +162,7 @@ export function readNodeFacts(
     fences: readFences(value['fences']),
     peers: readPeers(value['peers']),
     ...(Array.isArray(confirmed) ? {confirmed: readConfirmed(confirmed)} : {}),
+    ...('orders' in value && {orders: readOrders(value['orders'], clocks)}),
     ...(Array.isArray(stillSlots) ? {stillSlots: readStillSlots(stillSlots)} : {}),
     ...(typeof configDigest === 'string' ? {configDigest} : {}),
     ...(Array.isArray(skewed) ? {skewed: skewed.map((name) => nodeName(String(name)))} : {}),
@@ -219,8 +221,21 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   const underWay = begun === 'start' || begun === 'stop' ? begun : null;
   const nodes = {...readNode('ahead', value), ...readNode('holder', value), ...readOutlives(value)};
   const unlooked = value['unlooked'] === true ? {unlooked: true as const} : {};
+  const spared = value['spared'] === true ? {spared: true as const} : {};
   const later = {...readHeld(value['held']), ...nodes, ...unlooked, ...readTries(value['tries'])};
-  return {...later, epoch, owner, frozen, freeze, failed, lastAction, bootId, peerLatch, underWay};
+  return {
+    ...later,
+    ...spared,
+    epoch,
+    owner,
+    frozen,
+    freeze,
+    failed,
+    lastAction,
+    bootId,
+    peerLatch,
+    underWay,
+  };
 }
 
 /** Reads the node name that is saved under `key`. Returns an empty object if the key is missing. */

@@ -16,11 +16,14 @@ import type {ServiceName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {isObject, readNodeFacts, readServices} from './facts-format.ts';
 import type {BothClocks, StoredFacts} from './facts-format.ts';
+import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';
 
 /** The changes of one write. `nodeFacts` is null if the facts of the node itself did not change. */
 export interface FactsChange {
   readonly services: readonly (readonly [ServiceName, ServiceFacts])[];
   readonly nodeFacts: NodeFacts | null;
+  /** Absent if the record of orders did not change. `nodeFacts` is written without it. */
+  readonly orders?: OrdersChange;
 }
 
 /**
@@ -36,7 +39,8 @@ const linePattern = /^\{"hash":"([0-9a-f]{16})","change":(\{.*\})\}$/;
 
 export function formatChange(before: string, change: FactsChange): ChangeLine {
   const services = Object.fromEntries(change.services);
-  const body = JSON.stringify({services, nodeFacts: change.nodeFacts});
+  const nodeFacts = change.nodeFacts && {...change.nodeFacts, orders: undefined};
+  const body = JSON.stringify({services, nodeFacts, orders: change.orders});
   const hash = sha256Text(before + body);
   return {text: `{"hash":"${hash}","change":${body}}\n`, hash};
 }
@@ -55,6 +59,7 @@ export function applyLog(
   lines.pop();
   const services = new Map(snapshot.facts.services);
   let {nodeFacts} = snapshot.facts;
+  const rows = new Map(nodeFacts.orders?.map((row) => [row.id, row]));
   let hash = snapshot.checksum;
   for (const [index, line] of lines.entries()) {
     // After a crash, some file systems leave zero bytes where the last write should be. So ignore
@@ -65,11 +70,14 @@ export function applyLog(
     hash = read.value.hash;
     for (const [name, facts] of read.value.services) services.set(name, facts);
     nodeFacts = read.value.nodeFacts ?? nodeFacts;
+    if (isObject(read.value.orders)) applyOrdersChange(rows, read.value.orders, clocks);
   }
+  if (rows.size > 0) nodeFacts = {...nodeFacts, orders: [...rows.values()]};
   return ok({...snapshot.facts, services, nodeFacts});
 }
 
 interface ReadLine {
+  readonly orders: unknown;
   readonly hash: string;
   readonly services: ReadonlyMap<ServiceName, ServiceFacts>;
   readonly nodeFacts: NodeFacts | null;
@@ -86,6 +94,7 @@ function readLine(line: string, before: string, clocks: BothClocks): Result<Read
   return ok({
     hash,
     services: services.value,
+    orders: change['orders'],
     nodeFacts: isObject(nodeFacts) ? readNodeFacts(nodeFacts, clocks) : null,
   });
 }

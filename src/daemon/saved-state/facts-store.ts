@@ -23,6 +23,7 @@ import {formatFacts, parseFacts} from './facts-format.ts';
 import type {BothClocks, FactsSnapshot, StoredFacts} from './facts-format.ts';
 import {applyLog, formatChange} from './facts-log.ts';
 import type {FactsChange} from './facts-log.ts';
+import {changeOfOrders} from './saved-orders.ts';
 
 export const factsFileName = 'facts.json';
 /**
@@ -165,6 +166,8 @@ export class FactsStore {
   readonly #logBytesMax: number;
   readonly #changed = new Set<ServiceName>();
   #nodeChanged = false;
+  /** The orders as of the last write. After a failed one, the next writes a snapshot. */
+  #orders: NodeFacts['orders'];
   #facts: StoredFacts;
   #generation: number;
   /**
@@ -237,7 +240,9 @@ export class FactsStore {
     const nodeFacts = this.#nodeChanged ? this.#facts.nodeFacts : null;
     this.#changed.clear();
     this.#nodeChanged = false;
-    return {services, nodeFacts};
+    const orders = changeOfOrders(this.#orders, this.#facts.nodeFacts.orders);
+    this.#orders = this.#facts.nodeFacts.orders;
+    return {services, nodeFacts, ...(orders && {orders})};
   }
 
   async #append(log: OpenLog, change: FactsChange): Promise<void> {

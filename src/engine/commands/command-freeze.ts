@@ -1,158 +1,178 @@
 /**
- * Handles the freeze and drain commands. A freeze by itself neither starts nor stops a service.
- * Each freeze is saved to disk BEFORE the operator gets the response. The record says who froze
- * what, why, and for how long.
+ * Handles the commands that give or lift a freeze, a stop or a drain. Each one changes the record
+ * of orders, which is saved BEFORE the operator gets the response. A freeze by itself neither
+ * starts nor stops a service.
  */
 
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ServiceState} from '../../kernel/words.ts';
-import {keepClaim} from '../state/claims.ts';
-import {answer, cause, notice, persistChanged, reply} from '../state/emit.ts';
-import {drainRefusal, drainServices} from './drain.ts';
-import {noteLift} from '../service/probe-freshness.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {standingOrdersMax} from '../../kernel/limits.ts';
+import {setFreeze} from '../../ownership/title.ts';
+import {unlearnedOrders} from '../../ownership/orders-rule.ts';
+import {awaitNodes, patienceMs} from '../orders/awaited.ts';
+import {obeyNodeOrders} from '../orders/obey-node.ts';
+import {
+  enterFreeze,
+  obeyOrders,
+  stopHere,
+  thawSilentPeers,
+  unfreezeHere,
+} from '../orders/obey-service.ts';
+import {giveOrder, liftOrders, makeRoom, type Subject} from '../orders/write.ts';
 import {sendEvent} from '../service/machine.ts';
-import {isAlive} from '../state/peer.ts';
-import {openOrder, withdrawStart} from '../service/orders.ts';
-import {abortPlan} from '../service/plans.ts';
-import {forceStandby} from '../resources/standby.ts';
-import {claimOf, markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {openOrder} from '../service/orders.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
-import {frozenOf} from '../state/facts.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import {answer, cause, persistChanged, reply} from '../state/emit.ts';
 import type {FreezeInfo} from '../state/saved-state.ts';
-import type {Command, Scope, Asked} from '../state/types.ts';
-import type {NodeFreezes} from '../../ownership/title.ts';
-import {setFreeze, setNodeFreezes} from '../../ownership/title.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
+import type {Answer, Asked, Command, On} from '../state/types.ts';
+import {drainRefusal, drainServices} from './drain.ts';
+
+type Of<Verb> = Command & {readonly verb: Verb};
 
 export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
+  if (isPremature(engine, command)) {
+    engine.standing.early.push({command, asked, untilMs: engine.nowMs + patienceMs(engine)});
+  } else carryOut(engine, command, asked);
+}
+
+/** Carries out the lifts that have waited. Called once per turn. */
+export function resumeLifts(engine: Engine): void {
+  for (const one of engine.standing.early.splice(0)) {
+    if (engine.nowMs < one.untilMs && isPremature(engine, one.command))
+      engine.standing.early.push(one);
+    else carryOut(engine, one.command, one.asked);
+  }
+}
+
+/** A lift ends only the orders that this node knows, so it waits for those that are on the way. */
+function isPremature(engine: Engine, command: Command): boolean {
+  if ((command.verb !== 'unfreeze' && command.verb !== 'undrain') || !('on' in command))
+    return false;
+  const {peers, nowMs, startedMs, config} = engine;
+  const isNew = nowMs < startedMs + 2 * config.timing.beatMs;
+  const isJoining = isNew && [...peers.values()].some(({state}) => state === 'joining');
+  return isJoining || unlearnedOrders(engine) !== null;
+}
+
+function carryOut(engine: Engine, command: Command, asked: Asked): void {
+  const refused = refusalOf(engine, command);
+  if (refused !== null) return reply(engine, asked.id, refused);
   switch (command.verb) {
     case 'freeze':
-      freezeScope(engine, command.scope, command.freeze, asked);
-      return;
     case 'unfreeze':
-      freezeScope(engine, command.scope, null, asked);
-      return;
+      return onFreeze(engine, command, asked);
     case 'freeze-stop':
-    case 'freeze-start': {
-      const service = engine.byName.get(command.service);
-      if (service === undefined) return;
-      const unmet = command.verb === 'freeze-stop' ? stopRefusal(service, command.force) : null;
-      if (unmet !== null && service.state === 'STARTED') reply(engine, asked.id, unmet);
-      else if (command.verb === 'freeze-stop') {
-        if (command.force === true) forceStandby(engine, service);
-        freezeStop(engine, service, command.freeze, asked);
-      } else freezeStart(engine, service, command.freeze, asked);
-      return;
-    }
+      return freezeStop(engine, command, asked);
+    case 'freeze-start':
+      return freezeStart(engine, engine.byName.get(command.service)!, command.freeze, asked);
     case 'drain':
-      drainNode(engine, command.freeze, asked);
-      return;
     case 'undrain':
-      liftFromNode(engine, {drained: null});
-      reply(engine, asked.id, answer(exitCodes.done, `${engine.node} accepts services again`));
-      return;
+      return onDrain(engine, command, asked);
     default:
       reply(engine, asked.id, answer(exitCodes.usage, `the command ${command.verb} is unknown`));
   }
 }
 
-function drainNode(engine: Engine, drained: FreezeInfo, asked: Asked): void {
-  const refusal = drainRefusal(engine);
-  if (refusal !== null) {
-    reply(engine, asked.id, refusal);
-    return;
+function refusalOf(engine: Engine, command: Command): Answer | null {
+  const on = 'on' in command ? command.on : undefined;
+  const scope = 'scope' in command ? command.scope : undefined;
+  const isOfNode = scope?.kind === 'node' || command.verb === 'drain' || command.verb === 'undrain';
+  if (on === '*' ? isOfNode : on !== undefined && !engine.config.nodes.includes(on)) {
+    return answer(exitCodes.noSuch, `no node is called ${on}`);
   }
-  setNodeFreezes(engine, {drained});
-  drainServices(engine, asked);
+  if (scope?.kind === 'service' && !engine.byName.has(scope.service)) {
+    return answer(exitCodes.noSuch, `no service is called ${scope.service}`);
+  }
+  if ('freeze' in command && !makeRoom(engine)) {
+    return answer(exitCodes.busy, `${standingOrdersMax} orders stand already: lift some first`);
+  }
+  return command.verb === 'drain' ? drainRefusal(engine) : null;
 }
 
-function freezeScope(engine: Engine, scope: Scope, freeze: FreezeInfo | null, asked: Asked): void {
-  const word = freeze === null ? 'unfrozen' : 'frozen';
-  if (scope.kind === 'node') {
-    if (freeze === null) liftFromNode(engine, {frozen: null});
-    else setNodeFreezes(engine, {frozen: freeze});
-    reply(engine, asked.id, answer(exitCodes.done, `${engine.node} is ${word}`));
-    return;
-  }
-  if (scope.kind === 'cluster') {
-    if (freeze === null) liftFromNode(engine, {clusterFrozen: null});
-    else setNodeFreezes(engine, {clusterFrozen: freeze});
-    reply(
-      engine,
-      asked.id,
-      answer(exitCodes.done, `${engine.node} now treats the cluster as ${word}`),
-    );
-    return;
-  }
-  const service = engine.byName.get(scope.service);
-  if (service === undefined) {
-    reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${scope.service}`));
-    return;
-  }
-  if (freeze === null) unfreezeService(engine, service, asked);
-  else freezeService(engine, service, freeze, asked);
+/** The node that a command is for. Undefined for all nodes. */
+function nodeOf({node}: Engine, on: On | undefined): NodeName | undefined {
+  return on === '*' ? undefined : (on ?? node);
 }
 
-function freezeService(
-  engine: Engine,
-  service: ServiceRuntime,
-  freeze: FreezeInfo,
-  asked: Asked,
-): void {
-  setFreeze(service, freeze);
-  withdrawStart(service);
-  const why = cause(
-    'frozen-by-operator',
-    `frozen by ${freeze.by}: ${freeze.why || 'no reason given'}`,
-  );
-  sendEvent(engine, service, {type: 'freeze', cause: why});
-  persistChanged(engine, service);
-  markDirty(engine, service);
-  reply(
-    engine,
-    asked.id,
-    answer(exitCodes.done, `${service.config.name} is frozen on ${engine.node}`),
-  );
+function finish(engine: Engine, {on}: {readonly on?: On}, asked: Asked, text: string): void {
+  if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
+  else awaitNodes(engine, asked, answer(exitCodes.done, text));
 }
 
-/**
- * Ends the freeze of a service. The state becomes UNKNOWN, and a new probe finds out whether the
- * service runs.
- */
-function unfreezeService(engine: Engine, service: ServiceRuntime, asked: Asked): void {
-  const why = cause('unfrozen', `unfrozen by ${asked.actor}`);
-  if (frozenOf(service) !== null) noteLift(engine, service);
-  setFreeze(service, null);
-  service.dual = false;
-  thawSilentPeers(engine, service);
-  service.freezeAfterStart = null;
-  const frozen = service.state === 'FROZEN_START' || service.state === 'FROZEN_STOP';
-  if (frozen) service.probe = null;
-  sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});
-  persistChanged(engine, service);
-  markDirty(engine, service);
-  reply(
-    engine,
-    asked.id,
-    answer(exitCodes.done, `${service.config.name} is unfrozen on ${engine.node}`),
-  );
+/** Gives the order of a command that has one, or else lifts the orders about the subject. */
+function write(engine: Engine, subject: Subject, command: Command): void {
+  if ('freeze' in command) giveOrder(engine, {...subject, info: command.freeze});
+  else liftOrders(engine, subject);
+}
+
+function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked): void {
+  const node = nodeOf(engine, command.on)!;
+  write(engine, {kind: 'drain', node}, command);
+  obeyNodeOrders(engine);
+
+  if (command.verb === 'undrain') finish(engine, command, asked, `${node} accepts services again`);
+  else if (node === engine.node) drainServices(engine, asked);
+  else awaitNodes(engine, asked, unwatched(engine, node, `${node} is drained`));
+}
+
+/** The answer to an order that another node carries out. It is done only if that node is off. */
+function unwatched({peers}: Engine, node: NodeName, text: string): Answer {
+  const {state} = peers.get(node)!;
+  if (state === 'left' || state === 'dead') return answer(exitCodes.done, text);
+  return answer(exitCodes.running, `${text}, but services may still run there. See: ha status`);
+}
+
+function onFreeze(engine: Engine, command: Of<'freeze' | 'unfreeze'>, asked: Asked): void {
+  const {scope, verb} = command;
+  const word = verb === 'freeze' ? 'frozen' : 'unfrozen';
+  const node = scope.kind === 'cluster' ? undefined : nodeOf(engine, command.on);
+  const where = node === undefined ? {} : {node};
+  if (scope.kind !== 'service') {
+    write(engine, {kind: 'freeze', ...where}, command);
+    obeyNodeOrders(engine);
+    markAllDirty(engine);
+    return finish(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
+  }
+  const service = engine.byName.get(scope.service)!;
+  // A freeze that has not entered the record yet must not outlive this command.
+  obeyOrders(engine, service);
+  write(engine, {kind: 'freeze', service: scope.service, ...where}, command);
+  if (verb === 'freeze') obeyOrders(engine, service);
+  else if ((node ?? engine.node) === engine.node) {
+    unfreezeHere(engine, service, cause('unfrozen', `unfrozen by ${asked.actor}`));
+  } else {
+    thawSilentPeers(engine, service);
+    persistChanged(engine, service);
+    markDirty(engine, service);
+  }
+  finish(engine, command, asked, `${scope.service} is ${word} on ${node ?? 'all nodes'}`);
 }
 
 function freezeStop(
   engine: Engine,
-  service: ServiceRuntime,
-  freeze: FreezeInfo,
+  command: Of<'freeze-stop' | 'freeze-start'>,
   asked: Asked,
 ): void {
-  const why = cause('frozen-by-operator', `freeze-stop by ${asked.actor}`);
-  setFreeze(service, freeze);
-  withdrawStart(service);
-  if (service.plan?.kind === 'start') abortPlan(engine, service);
-  sendEvent(engine, service, {type: 'freeze.stop', cause: why});
-  persistChanged(engine, service);
-  openOrder(engine, service, {...asked, verb: 'freeze-stop', target: null});
+  const {service: name, freeze: info, force, on} = command;
+  const service = engine.byName.get(name)!;
+  const node = nodeOf(engine, on);
+  const isHere = (node ?? engine.node) === engine.node;
+  const unmet = isHere && service.state === 'STARTED' ? stopRefusal(service, force) : null;
+  if (unmet !== null) return reply(engine, asked.id, unmet);
+  if (node === engine.node) {
+    enterFreeze(engine, service, info, 'stop');
+    setFreeze(service, info);
+    stopHere(engine, service, {by: asked.actor, force});
+    return openOrder(engine, service, {...asked, verb: 'freeze-stop', target: null});
+  }
+  const more = {...(node !== undefined && {node}), ...(force === true && {force})};
+  giveOrder(engine, {kind: 'stop', service: name, info, isOwed: true, ...more});
+  obeyOrders(engine, service);
+  if (node === undefined)
+    awaitNodes(engine, asked, answer(exitCodes.done, `${name} is stopped`), name);
+  else awaitNodes(engine, asked, unwatched(engine, node, `${name} must stop on ${node}`));
 }
 
 /**
@@ -166,7 +186,11 @@ function freezeStart(
 ): void {
   const {state} = service;
   if (state === 'STARTED' || state === 'STARTING' || state === 'FROZEN_START') {
-    freezeService(engine, service, freeze, asked);
+    onFreeze(
+      engine,
+      {verb: 'freeze', scope: {kind: 'service', service: service.config.name}, freeze},
+      asked,
+    );
     return;
   }
   if (state !== 'STOPPED' && state !== 'START_READY' && state !== 'START_FAILED') {
@@ -184,85 +208,4 @@ function freezeStart(
   service.ordered = 'start';
   service.freezeAfterStart = freeze;
   openOrder(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
-}
-
-/** Stores an operator's confirmation that the service does not run on the silent nodes. */
-export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
-  service.peerLatch = null;
-  tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
-}
-
-/**
- * Updates what we assume about silent nodes when a service is unfrozen here.
- * A silent node has not received the unfreeze. If it was running the frozen service, it keeps doing
- * so even after its lease has expired. A takeover could then run the service twice, so we block it
- * by recording the state STOP_FAILED for the silent node. If the service's class tolerates running
- * twice, we record STOPPED instead.
- */
-function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
-  const {serviceClass} = service.config;
-  const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
-  const {peerLatch} = service;
-  if (mayRunTwice) {
-    // Forget only that the peer had the service frozen. If the peer had a failed stop, keep that
-    // record, because an unfreeze does not resolve a failed stop.
-    if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;
-    tellOfSilent(engine, service, ['FROZEN_START'], 'STOPPED');
-    return;
-  }
-  if (peerLatch !== null) service.peerLatch = {...peerLatch, state: 'STOP_FAILED'};
-  tellOfSilent(engine, service, ['FROZEN_START'], 'STOP_FAILED');
-}
-
-function tellOfSilent(
-  engine: Engine,
-  service: ServiceRuntime,
-  from: readonly ServiceState[],
-  state: ServiceState,
-): void {
-  for (const peer of engine.peers.values()) {
-    const claim = claimOf(service, peer);
-    if (claim === undefined || isAlive(peer) || !from.includes(claim.state)) continue;
-    keepClaim(peer, service, {...claim, state});
-  }
-}
-
-/**
- * Lifts this node's freeze, this node's drain and the cluster's freeze, each one when its time
- * limit has passed. Called at each heartbeat.
- */
-export function expireNodeFreezes(engine: Engine): void {
-  const live = (freeze: FreezeInfo | null): FreezeInfo | null =>
-    freeze?.untilMs != null && engine.nowMs >= freeze.untilMs ? null : freeze;
-  const {frozen, drained, clusterFrozen} = engine.facts;
-  const next = {
-    frozen: live(frozen),
-    drained: live(drained),
-    clusterFrozen: live(clusterFrozen),
-  };
-  const same = next.frozen === frozen && next.drained === drained;
-  if (same && next.clusterFrozen === clusterFrozen) return;
-  notice(
-    engine,
-    'info',
-    null,
-    cause('unfrozen', 'a temporary freeze or drain has expired on this node'),
-  );
-  liftFromNode(engine, next);
-}
-
-/**
- * Applies a `change` that ends a freeze or drain of this node. During the freeze or drain, an
- * operator could have moved services by hand, so all nodes must probe all services again.
- * `noteLift` first records on disk that these probes are due, so that they are not forgotten if the
- * daemon restarts.
- */
-function liftFromNode(engine: Engine, change: Partial<NodeFreezes>): void {
-  const {frozen, drained, clusterFrozen} = engine.facts;
-  const isLifted =
-    (frozen !== null && change.frozen === null) ||
-    (drained !== null && change.drained === null) ||
-    (clusterFrozen !== null && change.clusterFrozen === null);
-  if (isLifted) for (const service of engine.services) noteLift(engine, service);
-  setNodeFreezes(engine, change);
 }

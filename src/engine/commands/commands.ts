@@ -7,7 +7,8 @@ import {isDisasterNode} from '../../config/sites.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {announceService} from '../state/claims.ts';
-import {forgetSilentPeers, onFreezeCommand} from './command-freeze.ts';
+import {onFreezeCommand} from './command-freeze.ts';
+import {forgetSilentPeers} from '../orders/obey-service.ts';
 import {answer, cause, persistChanged, record, reply} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {orderFence} from '../proof/fencing.ts';
@@ -71,13 +72,13 @@ function orderText(command: Command): string {
   if (!('scope' in command)) return verb;
   const {scope} = command;
   if (scope.kind === 'service') return `${verb} of ${scope.service}`;
-  return `${verb} of ${scope.kind === 'node' ? 'this node' : 'the whole cluster'}`;
+  return `${verb} of ${scope.kind === 'node' ? (command.on ?? 'this node') : 'the whole cluster'}`;
 }
 
 function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
   switch (command.verb) {
     case 'confirm-dead':
-      confirmDead(engine, command.node, asked);
+      confirmDead(engine, command, asked);
       return;
     case 'fence':
       orderFence(engine, command.node, asked);

@@ -3,19 +3,27 @@
  * a takeover (rule D23 in docs/safety.md). The command is refused if the node shows a sign of life.
  */
 
-import type {Asked} from '../state/types.ts';
-import type {Engine} from '../state/state.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {Asked, Command} from '../state/types.ts';
+import {dateOf, heardAgeMs, type Engine} from '../state/state.ts';
+import type {Confirmation, StandingOrder} from '../state/saved-state.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {answer, reply} from '../state/emit.ts';
-import {confirm} from '../../ownership/endings.ts';
+import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {isAlive} from '../state/peer.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../ownership/signs-of-life.ts';
+import {isCountedOut} from '../../ownership/quorum.ts';
+import {awaitNodes, patienceMs} from '../orders/awaited.ts';
+import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';
+import {nodeOrders, ordersAbout} from '../state/order-record.ts';
 
-export function confirmDead(engine: Engine, node: NodeName, asked: Asked): void {
+export function confirmDead(
+  engine: Engine,
+  {node, on}: Command & {readonly verb: 'confirm-dead'},
+  asked: Asked,
+): void {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
     reply(engine, asked.id, answer(exitCodes.noSuch, `${node} is not one of the other nodes`));
@@ -28,14 +36,77 @@ export function confirmDead(engine: Engine, node: NodeName, asked: Asked): void 
   }
   const rights = new Rights(engine);
   const lacksLease = engine.services.some((service) => rights.isOver(service));
-  confirm(engine, peer, asked.actor);
-  // The operator has explained the lost contact, so no start waits for it to be stable.
-  for (const service of engine.services) service.rightlessMs = null;
+  const incarnation = lastLife(engine, peer);
+  const since = dateOf(engine, engine.nowMs);
+  const info = {by: asked.actor, why: '', since, untilMs: null, until: null};
+  giveOrder(engine, {kind: 'confirm-dead', node, incarnation, info});
+  countOut(engine, {node, by: asked.actor, incarnation, bootId: engine.bootId});
   const caution = lacksLease
     ? `. This node has no lease, so do not start ${node} again before its heartbeat links work`
     : '';
   const text = `${node} counts as dead until it is heard again${caution}`;
-  reply(engine, asked.id, answer(exitCodes.done, text));
+  if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
+  else awaitNodes(engine, asked, answer(exitCodes.done, text));
+}
+
+function countOut(engine: Engine, confirmation: Confirmation): void {
+  confirm(engine, engine.peers.get(confirmation.node)!, confirmation);
+  // The operator has explained the lost contact, so no start waits for it to be stable.
+  for (const service of engine.services) service.rightlessMs = null;
+}
+
+/**
+ * Applies the confirmations that were typed on other nodes, and lifts for all nodes those that a
+ * sign of life has contradicted here. Called once per turn.
+ */
+export function obeyConfirmations(engine: Engine): void {
+  for (const order of ordersAbout(engine.standing.record, null)) {
+    const peer = order.kind === 'confirm-dead' ? engine.peers.get(order.node!) : undefined;
+    if (peer === undefined) continue;
+    const holds = order.isOwed === true ? heed(engine, peer, order) : peer.confirmedDead !== null;
+    if (holds) continue;
+    engine.standing.learned.delete(order.id);
+    writeRows(engine, [liftOf(engine, order)]);
+  }
+}
+
+/**
+ * Returns false if the node lives. This node may have heard it a moment later than the one that
+ * took the confirmation, so an earlier sign of life only makes it wait.
+ */
+function heed(engine: Engine, peer: PeerRuntime, order: StandingOrder): boolean {
+  const {standing, nowMs} = engine;
+  const {id, incarnation = 0, info} = order;
+  const learned = standing.learned.get(id) ?? {atMs: nowMs, isVouched: false};
+  standing.learned.set(id, learned);
+  if (refusalOf(engine, peer, info.by) !== null) {
+    const ageMs = nowMs - learned.atMs;
+    return ageMs <= Math.min(heardAgeMs(engine, peer) ?? Infinity, patienceMs(engine));
+  }
+  // It says nothing about a later daemon.
+  if (incarnation < lastLife(engine, peer)) return true;
+  // It replaces the lease only if it came from a node that has watched for a return ever since.
+  const isWhole = learned.isVouched || isCountedOut(engine, peer);
+  standing.learned.delete(id);
+  saveObeyed(engine, order);
+  noteIncarnation(engine, peer, incarnation);
+  countOut(engine, {
+    node: peer.name,
+    by: info.by,
+    incarnation,
+    bootId: isWhole ? engine.bootId : '',
+  });
+  return true;
+}
+
+/** Another node has seen a sign of life, unless a new confirmation has replaced this one. */
+export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder): void {
+  const peer = engine.peers.get(node!);
+  engine.standing.learned.delete(id);
+  if (peer === undefined || nodeOrders(engine.standing.record, 'confirm-dead', node).length > 0)
+    return;
+  unconfirm(engine, peer);
+  engine.peerDueMs = engine.nowMs;
 }
 
 function refusalOf(engine: Engine, peer: PeerRuntime, by: string): string | null {

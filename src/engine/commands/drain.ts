@@ -29,7 +29,10 @@ export function drainRefusal(engine: Engine): Answer | null {
 }
 
 /** Moves the services that another node can take. The others continue to run here. */
-export function drainServices(engine: Engine, asked: Asked): void {
+export function drainServices(
+  engine: Engine,
+  asked: Pick<Drain, 'id'> & Pick<Asked, 'actor'>,
+): void {
   const why = cause('node-drained', `drained by ${asked.actor}`);
   const staying: string[] = [];
   const moving: ServiceRuntime[] = [];
@@ -79,6 +82,7 @@ export function settleDrains(engine: Engine): void {
  * replied.
  */
 function settle(engine: Engine, drain: Drain): boolean {
+  if (drain.id === null) return true;
   const {nowMs, node, config} = engine;
   const services = drain.moving.flatMap((name) => engine.byName.get(name) ?? []);
   const head = `${node} is drained`;

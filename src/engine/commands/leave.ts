@@ -12,7 +12,8 @@ import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
 import {stopStandby} from '../resources/standby.ts';
-import {markAllDirty} from '../state/state.ts';
+import {giveOrder} from '../orders/write.ts';
+import {dateOf, markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
 import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';
@@ -45,6 +46,7 @@ export function beginLeave(
   engine.keepMs = command.keepMs;
   engine.keepSequence = command.keep ? engine.sequence + 1 : 0;
   engine.goodbyesLeft = goodbyeCount;
+  if (command.keep) orderKeep(engine, asked.actor);
   engine.announce = true;
   if (!command.keep) for (const service of engine.services) stopForLeave(engine, service);
   const configs = engine.services.map(({config}) => config);
@@ -55,6 +57,14 @@ export function beginLeave(
     idleSinceMs: null,
   };
   markAllDirty(engine);
+}
+
+/** A node that is away now learns of the maintenance from any node that has heard of it. */
+function orderKeep(engine: Engine, by: string): void {
+  const {node, incarnation, nowMs, keepMs} = engine;
+  const untilMs = nowMs + keepMs;
+  const info = {by, why: '', since: dateOf(engine, nowMs), untilMs, until: dateOf(engine, untilMs)};
+  giveOrder(engine, {kind: 'keep', node, incarnation, info});
 }
 
 /**

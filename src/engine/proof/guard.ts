@@ -9,15 +9,15 @@ import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
-import {addressesEndMs, deadlineOf, isWritten, type BothRights} from '../../ownership/deadline.ts';
+import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {Rights} from '../../ownership/rights.ts';
-import {announceService, hasHeard, isDown} from '../state/claims.ts';
+import {announceService, isDown} from '../state/claims.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {dateOf, markDirty, type Engine} from '../state/state.ts';
-import {isMemberWritten} from './arbiter.ts';
+import {allHeedFreeze, isKnown, isOnMedium, noteTold} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 
 /** Why the guard would not reset this node, or null if it would. */
@@ -159,15 +159,6 @@ function forgetRemoved({guard, byName}: Engine): void {
   }
 }
 
-function noteTold(engine: Engine): void {
-  const {guard, facts} = engine;
-  const isKeep = engine.leaving === 'keeping';
-  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.told = null;
-  else if (guard.told?.isKeep !== isKeep) {
-    guard.told = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
-  }
-}
-
 /**
  * True if the service may run here, and another node could take it over. A freeze, a failed stop
  * and `--keep` forbid that, but only to nodes that know of them. Once they do, the service is not
@@ -188,26 +179,9 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
     const said = {sequence: service.toldSequence, atMs: service.sinceMs};
     return wasHeld && !isKnown(engine, service, said);
   }
-  // Release 0.2 takes services over from a frozen node.
-  const understands = (peer: PeerRuntime): boolean => peer.guard !== null || peer.incarnation === 0;
-  if (told?.isKeep !== false || ![...engine.peers.values()].every(understands)) return true;
+
+  if (told?.isKeep !== false || !allHeedFreeze(engine)) return true;
   return (wasHeld || state === 'STARTING') && !isKnown(engine, service, told);
-}
-
-/** True if every other node has heard what we began to say then, or must read it to take over. */
-function isKnown(
-  engine: Engine,
-  {config}: ServiceRuntime,
-  {sequence, atMs}: {readonly sequence: number; readonly atMs: number},
-): boolean {
-  const others = [...engine.peers.values()].filter(({name}) => config.nodes.includes(name));
-  const knows = (peer: PeerRuntime): boolean =>
-    hasHeard(engine, peer, sequence) || isCountedOut(engine, peer);
-  return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
-}
-
-function isOnMedium(engine: Engine, sinceMs: number): boolean {
-  return isWritten(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine));
 }
 
 /**

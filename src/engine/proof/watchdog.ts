@@ -222,7 +222,7 @@ function feedOrFence(engine: Engine, rights: Rights): void {
   let untilMs = nowMs + watchdog.timeoutMs;
   watchdog.rightEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!rights.bind(service)) continue;
+    if (!rights.bind(service) || isSpared(service)) continue;
     const isGuarded = needsP3(service) && mayRun(engine, service);
     if (!isGuarded && !isBusy(service.state)) continue;
     const endMs = rights.untilMs(service);
@@ -308,7 +308,7 @@ export function holdsLeave(engine: Engine): boolean {
   if (state !== 'armed' || !mayRelease) return false;
   const left = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
   if (engine.leaving === 'keeping') return left.length > 0 && !isKeepKnown(engine);
-  return left.length > 0 && left.every(({state: one}) => one === 'FROZEN_START');
+  return left.length > 0 && left.every((one) => one.state === 'FROZEN_START' || isSpared(one));
 }
 
 /**
@@ -349,6 +349,11 @@ function isLeftRunning({state}: ServiceRuntime): boolean {
   return state === 'FROZEN_START' || isBusy(state);
 }
 
+/** True if the service runs under a freeze of this node that the other nodes know of. */
+function isSpared(service: ServiceRuntime): boolean {
+  return service.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
+}
+
 function isBusy(state: ServiceState): boolean {
   return (
     state === 'STARTING' || state === 'STARTED' || state === 'STOPPING' || state === 'STOP_FAILED'
@@ -358,6 +363,7 @@ function isBusy(state: ServiceState): boolean {
 export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
   if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
+  if (isSpared(service)) return false;
   // A service in the state UNKNOWN counts as running only if a daemon has started it here since the
   // last boot.
   if (state === 'UNKNOWN') {

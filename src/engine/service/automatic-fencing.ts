@@ -30,6 +30,7 @@ import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
 import {fencesOf, isSpent} from '../state/fences.ts';
 import {noteJudged} from '../../ownership/evidence.ts';
+import {isFrozenPeer} from '../../ownership/orders-rule.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services
@@ -88,7 +89,7 @@ function isFit(engine: Engine): boolean {
 function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): string | null {
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
-  if (fencesOf(engine, peer.name).length === 0) return null;
+  if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return null;
   const isOpen = fence.state === 'none' || (fence.state === 'failed' && hasRounds(fence));
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   if (!isOpen || !isKnown || fence.lied || isSpent(engine, peer)) return null;

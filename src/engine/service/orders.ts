@@ -45,8 +45,9 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
 ]);
 
 /** True if the command would exceed `ordersMax`. Ask this before the command changes anything. */
-export function isOneTooMany(engine: Engine, {verb}: Command): boolean {
-  return waitingVerbs.has(verb) && engine.orders.size >= ordersMax;
+export function isOneTooMany({orders, standing}: Engine, command: Command): boolean {
+  const waits = waitingVerbs.has(command.verb) || 'on' in command;
+  return waits && orders.size + standing.awaited.length + standing.early.length >= ordersMax;
 }
 
 export function openOrder(
@@ -181,7 +182,10 @@ function refusalExit(reason: ReasonCode): number {
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
 
-function stopOutcome(service: ServiceRuntime, order: Order): Answer | null {
+export function stopOutcome(
+  service: ServiceRuntime,
+  order: Pick<Order, 'service' | 'startedMs'>,
+): Answer | null {
   const {state} = service;
   if (service.side?.kind === 'stop') return null;
   if (state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED') {

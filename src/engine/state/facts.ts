@@ -19,6 +19,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...holder,
     ...unlooked,
     ...triesOf(service),
+    ...(service.isSpared && {spared: true as const}),
     epoch: service.epoch,
     owner: service.owner,
     frozen: frozenOf(service),

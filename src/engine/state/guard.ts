@@ -74,7 +74,7 @@ export function createGuard(): GuardRuntime {
  * lease.
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
-  if (peer.guard === null) return null;
+  if (peer.guard === null && !peer.hasRecord) return null;
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
   const state = peer.claims.get(name)?.state;
   const rests = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';

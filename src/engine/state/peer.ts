@@ -67,6 +67,8 @@ export interface PeerRuntime {
   watchdogMs: number;
   /** What its last heartbeat said about its guard. Null if nothing. */
   guard: 'whole' | 'partial' | null;
+  /** True if its last heartbeat said that it keeps a record of orders. Release 0.2 keeps none. */
+  hasRecord: boolean;
   /** While `guard` is `partial`: the services that it has since reported as guarded. */
   readonly guarded: Set<ServiceName>;
   peerPort: number;

@@ -68,6 +68,8 @@ export interface ServiceFacts {
   readonly unlooked?: true;
   /** How many starts in a row have failed here. Absent if none. */
   readonly tries?: TriesFacts;
+  /** True if the service runs under a freeze of the node that the other nodes know of. */
+  readonly spared?: true;
 }
 
 export interface TriesFacts {
@@ -123,6 +125,8 @@ export interface NodeFacts {
   readonly skewed?: readonly NodeName[];
   /** The links of earlier configurations, which those nodes may still use. May be absent. */
   readonly formerLinks?: readonly OwnLink[];
+  /** The record of orders. The three freezes above repeat what it says about this node. */
+  readonly orders?: readonly OrderRow[];
 }
 
 /**
@@ -172,3 +176,33 @@ export interface Confirmation {
 
 /** `service`: the guard of its node can not end it. `frozen`: its node is frozen. */
 export type Outliving = 'service' | 'frozen';
+
+export type OrderKind = 'freeze' | 'stop' | 'drain' | 'keep' | 'confirm-dead';
+
+/** What is left of an order that was lifted. */
+export interface LiftedOrder {
+  readonly id: string;
+  /** Higher than every version that the node knew when it gave or lifted the order. */
+  readonly version: number;
+}
+
+export interface StandingOrder extends LiftedOrder {
+  readonly kind: OrderKind;
+  /** Absent if the order is about a node or the cluster. */
+  readonly service?: ServiceName;
+  /** Absent if the order is for all nodes, also for those that join later. */
+  readonly node?: NodeName;
+  /** The nodes on which an order for all nodes was lifted. */
+  readonly except?: readonly NodeName[];
+  /** For `keep` and `confirm-dead`: the daemon that is meant. */
+  readonly incarnation?: number;
+  /** For `stop`: `--force`. */
+  readonly force?: true;
+  readonly info: FreezeInfo;
+  /** Local: `info.untilMs` by the wall clock of this node. */
+  readonly endsAt?: string;
+  /** Local: this node has not carried out the stop or the confirmation yet. */
+  readonly isOwed?: true;
+}
+
+export type OrderRow = StandingOrder | LiftedOrder;

@@ -41,6 +41,8 @@ export interface ServiceRuntime {
    * lease has been renewed since.
    */
   rightLost: boolean;
+  /** True if the service outlives the lease, because the others know that this node is frozen. */
+  isSpared: boolean;
   waiting: Cause | null;
   waitUntilMs: number | null;
   /** The last verdict on each other node, for the journal and `ha explain`. */

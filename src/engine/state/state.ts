@@ -18,6 +18,7 @@ import type {Effect, Input} from './types.ts';
 import type {Alarm} from './alarm.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
+import type {Standing} from './standing.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -158,6 +159,7 @@ export interface Engine {
   drains: readonly Drain[];
   /** Only ownership/title.ts changes this. */
   readonly facts: NodeFacts;
+  readonly standing: Standing;
   /**
    * The saved data of each service, including services that are no longer configured. A service
    * that is removed and later added again gets its data back from here.
@@ -279,7 +281,8 @@ export interface GroupMove {
 
 /** A drain whose services are being moved. */
 export interface Drain {
-  readonly id: number;
+  /** Null if it was ordered on another node. */
+  readonly id: number | null;
   readonly moving: readonly ServiceName[];
   /** One message for each service that stays here, with the reason. */
   readonly staying: readonly string[];

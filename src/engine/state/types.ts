@@ -45,10 +45,12 @@ export type Command =
    */
   | {readonly verb: 'switch'; readonly service: ServiceName; readonly to: NodeName | null}
   | {readonly verb: 'takeover'; readonly service: ServiceName}
-  | {readonly verb: 'freeze'; readonly scope: Scope; readonly freeze: FreezeInfo}
-  | {readonly verb: 'unfreeze'; readonly scope: Scope}
+  | {readonly verb: 'freeze'; readonly scope: Scope; readonly freeze: FreezeInfo; readonly on?: On}
+  | {readonly verb: 'unfreeze'; readonly scope: Scope; readonly on?: On}
   | {
       readonly verb: 'freeze-stop' | 'freeze-start';
+      /** Only for `freeze-stop`. */
+      readonly on?: On;
       readonly service: ServiceName;
       readonly freeze: FreezeInfo;
       /** For a stop: ignores `stop_requires`, and also stops the standby resources. */
@@ -56,9 +58,9 @@ export type Command =
     }
   | {readonly verb: 'clear'; readonly service: ServiceName; readonly confirmStopped: boolean}
   | {readonly verb: 'declare'; readonly service: ServiceName; readonly running: boolean}
-  | {readonly verb: 'drain'; readonly freeze: FreezeInfo}
-  | {readonly verb: 'undrain'}
-  | {readonly verb: 'confirm-dead'; readonly node: NodeName}
+  | {readonly verb: 'drain'; readonly freeze: FreezeInfo; readonly on?: On}
+  | {readonly verb: 'undrain'; readonly on?: On}
+  | {readonly verb: 'confirm-dead'; readonly node: NodeName; readonly on?: On}
   /** Switches `node` off now. */
   | {readonly verb: 'fence'; readonly node: NodeName}
   | {readonly verb: 'probe'; readonly service: ServiceName}
@@ -80,6 +82,12 @@ export type Command =
    * `keepMs`.
    */
   | {readonly verb: 'shutdown'; readonly keep: boolean; readonly keepMs: number};
+
+/**
+ * The node that an order is for, or `*` for all. The command is then answered when the living nodes
+ * have the order. Without it, the order is for the node that gets the command, as in release 0.2.
+ */
+export type On = NodeName | '*';
 
 export type Scope =
   | {readonly kind: 'service'; readonly service: ServiceName}

@@ -10,7 +10,7 @@ import type {GuardNews} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FaultKind} from './service.ts';
-import type {FreezeInfo} from './saved-state.ts';
+import type {FreezeInfo, OrderKind} from './saved-state.ts';
 
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**
@@ -60,6 +60,8 @@ export interface NodeView {
   readonly drained: boolean;
   readonly leaving: boolean;
   readonly keeping: boolean;
+  /** Set if the node runs release 0.2, and so gets an order only by a request of its own. */
+  readonly takesNoOrders?: true;
   readonly configSkew: boolean;
   readonly decisionAgeMs: number;
   /** For each link, the address from which the last heartbeat of the node came. */
@@ -161,7 +163,19 @@ export interface VerdictView {
   readonly ageMs: number;
 }
 
+export interface OrderView extends FreezeInfo {
+  readonly kind: OrderKind;
+  /** Null if the order is about a node or the cluster. */
+  readonly service: ServiceName | null;
+  /** Null if it is for all nodes but those in `except`. */
+  readonly node: NodeName | null;
+  readonly except: readonly NodeName[];
+  readonly version: number;
+}
+
 export interface ServiceView {
+  /** The standing orders about the service. Absent if there are none. */
+  readonly orders?: readonly OrderView[];
   readonly name: ServiceName;
   readonly serviceClass: ServiceClass;
   /** True if the service is in OpenHA's services file. Absent if it is not. */
@@ -242,6 +256,8 @@ export interface EngineView {
   readonly arbiter?: ArbiterView;
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
+  /** The standing orders about nodes and the cluster. Absent from a daemon of release 0.2. */
+  readonly orders?: readonly OrderView[];
   readonly joining: boolean;
 }
 

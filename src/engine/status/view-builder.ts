@@ -21,12 +21,14 @@ import type {
   LocalInstanceView,
   MediumView,
   NodeView,
+  OrderView,
   ResourceFaultView,
   ServiceView,
   WatchdogView,
 } from '../state/view.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
+import {ordersAbout} from '../state/order-record.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -56,8 +58,22 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     ...(arbiter === null ? {} : {arbiter}),
     clusterFrozen: engine.facts.clusterFrozen,
     nodeFrozen: engine.facts.frozen,
+    orders: orderViews(engine, null),
     joining: [...engine.peers.values()].some((peer) => peer.state === 'joining'),
   };
+}
+
+function orderViews({standing, config}: Engine, service: ServiceName | null): readonly OrderView[] {
+  return ordersAbout(standing.record, service)
+    .filter(({node}) => node === undefined || config.nodes.includes(node))
+    .map(({kind, node = null, except = [], version, info}) => ({
+      kind,
+      service,
+      node,
+      except,
+      version,
+      ...info,
+    }));
 }
 
 function guardView(engine: Engine): Pick<EngineView, 'guard'> {
@@ -134,6 +150,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     addresses: Object.fromEntries(peer.addresses),
     peerPort: peer.peerPort,
     fence: fenceView(engine, peer),
+    ...(peer.incarnation !== 0 && !peer.hasRecord && {takesNoOrders: true}),
     ...(peer.guard !== null && {guard: peer.guard}),
   };
 }
@@ -178,9 +195,11 @@ export function serviceView(engine: Engine, service: ServiceRuntime): ServiceVie
   const instances = service.config.nodes.map((node) => instanceView(engine, service, node));
   const running = instances.find((instance) => isRunning(instance.state));
   const placement = placementSummary(engine, service);
+  const orders = orderViews(engine, service.config.name);
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
+    ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,
     ...(service.config.origin === 'openha' ? {openha: true} : {}),
     ...(isDropped(engine, service) ? {dropped: true} : {}),

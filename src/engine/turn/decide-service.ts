@@ -8,13 +8,13 @@ import {isAcross} from '../../config/sites.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
 import {resolveConflict} from '../service/conflict.ts';
-import {cause, notice, persistChanged} from '../state/emit.ts';
+import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {waitsForLeftover} from '../service/leftovers.ts';
 import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
-import {lookDueMs, noteLift, tendLook} from '../service/probe-freshness.ts';
+import {lookDueMs, tendLook} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
@@ -25,13 +25,15 @@ import {keepRest} from '../resources/passive-copies.ts';
 import {hiddenByRemoved} from '../service/removed.ts';
 import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
-import {claimOf, dateOf, markDirty} from '../state/state.ts';
+import {claimOf, markDirty} from '../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive, isShut} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {setFreeze} from '../../ownership/title.ts';
 import {proposeStart} from '../service/propose-start.ts';
+import {obeyOrders} from '../orders/obey-service.ts';
+import {noteSpared} from '../proof/spared.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {rightLost} = service;
@@ -41,11 +43,13 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   // The wait for clients only exists while `followClients` renews it.
   service.reach.waiting = service.reach.dueMs = null;
+  obeyOrders(engine, service);
+  noteSpared(engine, service);
   keepHolders(engine, service);
   tendLook(engine, service);
   leaveMoved(engine, service);
   if (resolveConflict(engine, service)) return;
-  expireFreeze(engine, service);
+
   expireHandOver(engine, service);
   switch (service.state) {
     case 'UNKNOWN':
@@ -67,7 +71,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
         giveUp(engine, service, {rightLost, reading});
       break;
     case 'STARTED':
-      if (rightLost || reading.rights.isOver(service))
+      if (!service.isSpared && (rightLost || reading.rights.isOver(service)))
         giveUp(engine, service, {rightLost, reading});
       else freezeOnceStarted(engine, service);
       keepAffinity(engine, service);
@@ -170,17 +174,6 @@ function giveUp(
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
 
-function expireFreeze(engine: Engine, service: ServiceRuntime): void {
-  const untilMs = service.freeze?.untilMs ?? null;
-  if (untilMs === null || engine.nowMs < untilMs) return;
-  noteLift(engine, service);
-  setFreeze(service, null);
-  service.probe = null;
-  const why = cause('unfrozen', `the freeze expired at ${dateOf(engine, engine.nowMs)}`);
-  sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});
-  persistChanged(engine, service);
-}
-
 /**
  * Ends a planned move of the service to another node. The move is over once the target node runs
  * the service, turns out to be unable to run it, or has not started it in time. It is also over if
@@ -220,10 +213,10 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
     service.nextProbeMs ?? Infinity,
     service.handUntilMs ?? Infinity,
     service.reach.dueMs ?? Infinity,
-    service.freeze?.untilMs ?? Infinity,
+
     lookDueMs(service),
   );
-  const holds = service.state === 'STARTED' || service.state === 'STARTING';
+  const holds = (service.state === 'STARTED' && !service.isSpared) || service.state === 'STARTING';
   if (!holds || service.plan?.aborted === true || !rights.bind(service)) return due;
   return Math.min(due, rights.stopBeginsMs(service));
 }

@@ -7,7 +7,7 @@
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
 import {claimsMax, recordBytes} from '../../heartbeat/layout.ts';
 import {encodeSlot} from '../../heartbeat/slot.ts';
-import type {Frame, ServiceClaim} from '../../heartbeat/types.ts';
+import type {Frame, OrdersPiece, OrdersWord, ServiceClaim} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../kernel/ids.ts';
 import {frameBytesMax} from '../../kernel/limits.ts';
 import {ownClaim, ownDigest} from '../state/claims.ts';
@@ -19,6 +19,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalWord} from '../change/change.ts';
 import {hashName} from '../../kernel/hash.ts';
+import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -117,25 +118,40 @@ function sendBeside(engine: Engine): void {
 
 function sendOnLinks(engine: Engine, all: boolean): void {
   const count = all ? Math.min(fullFramesMax, Math.ceil(engine.services.length / 70) + 1) : 1;
-  for (let round = 0; round < count; round += 1) {
-    const services = nextToSay(engine, claimsMax(frameBytesMax));
+  const due = engine.config.links.length === 0 ? null : parcelDue(engine);
+  const parcel = due?.isUrgent === true ? due.parcel : null;
+  for (let round = 1; round <= count + fullFramesMax; round += 1) {
+    const orders = ordersWord(engine, parcel === null ? null : nextPiece(parcel, 'links'));
+    let pieceSent = 0;
+    // Once a heartbeat has left services out, the peers know that one may lack them.
+    const isBare = round > count && engine.isPartial;
+    const services = isBare ? [] : nextToSay(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
     let written = 0;
     for (const medium of engine.media) {
       if (medium.kind !== 'link') continue;
       const frame = frameOf(engine, medium, claims);
-      const {bytes, claimsWritten} = encodeFrame(frame, {
-        budgetBytes: frameBytesMax,
-        auth: engine.auth,
-      });
+      const {bytes, claimsWritten, pieceWritten} = encodeFrame(
+        {...frame, orders},
+        {
+          budgetBytes: frameBytesMax,
+          auth: engine.auth,
+        },
+      );
       written = claimsWritten;
+      pieceSent = pieceWritten;
       engine.isPartial ||= claimsWritten < engine.services.length;
       engine.out.push({type: 'send', link: medium.id as LinkId, bytes});
       medium.sentMs = engine.nowMs;
     }
     noteClaimsSent(engine, services, written);
-    if (written >= engine.services.length) break;
+    const hasMore = parcel !== null && notePieceSent(parcel, 'links', pieceSent) && all;
+    if (!hasMore && (round >= count || written >= engine.services.length)) break;
   }
+}
+
+function ordersWord({standing}: Engine, piece: OrdersPiece | null): OrdersWord {
+  return {digest: standing.record.digest, ...(piece !== null && {piece})};
 }
 
 /**
@@ -155,7 +171,10 @@ function writeSlots(engine: Engine, now: boolean): void {
     const services = nextToSay(engine, slotBlocks * claimsMax(recordBytes));
     const claims = services.map((service) => ownClaim(engine, service));
     const frame = frameOf(engine, medium, claims);
-    const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth});
+    const due = parcelDue(engine);
+    const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
+    const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
+    if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
     const {bytes, claimsWritten, claimsAtOnce} = slot;
     engine.isPartial ||= claimsAtOnce < engine.services.length;
     if (isAlone) noteClaimsSent(engine, services, claimsWritten);
@@ -201,6 +220,7 @@ function frameOf(
         : config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
     watchdogMs: attestedMs(engine),
     ...guardWord(engine),
+    orders: ordersWord(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),

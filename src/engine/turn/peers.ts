@@ -29,6 +29,7 @@ import {cedeTitle} from '../../ownership/title.ts';
 import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
 import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
+import {hearOrders} from '../orders/exchange.ts';
 
 export function onPacket(
   engine: Engine,
@@ -121,6 +122,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (frame.incarnation !== peer.incarnation || frame.sequence < peer.appliedSequence) return;
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isNow(word)});
+  hearOrders(engine, peer, {frame, isCurrent: isNow(word)});
   applyFlags(engine, peer, word);
   applyClaims(engine, peer, word);
 }

@@ -3,17 +3,20 @@
  * The rule applies as soon as the freeze is saved. The exceptions are:
  * - The commands `stop` and `freeze-stop` still stop the service.
  * - If a daemon exits in the middle of a stop, the restarted daemon completes the stop.
- * Nor does a frozen node start or stop a service by itself. And a node that has heard of a freeze
- * does not take the service over, unless an operator orders that.
+ * Nor does a frozen node start a service by itself, or stop one once the others have answered its
+ * freeze. And a node that has heard of a freeze does not take the service over, unless an operator
+ * orders that or lifts the freeze.
  */
 
 import type {Command, RecordEntry} from '../../engine/state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
-import {findingOf} from './known-findings.ts';
+
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
+import {binds, stands} from '../../engine/state/order-row.ts';
+import type {OrderRow} from '../../engine/state/saved-state.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
 const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);
@@ -36,11 +39,15 @@ export class FrozenSilence implements Observer {
   readonly #overruled = new Map<string, number>();
   /** The services that were running when their daemon last told, as `node/service`. */
   readonly #running = new Set<string>();
+  /** The record of orders that each node saved last. */
+  readonly #orders = new Map<NodeName, readonly OrderRow[]>();
   /**
    * Services that were being stopped when the daemon exited. The restarted daemon completes the
    * stop, even if the service is frozen.
    */
   readonly #unfinished = new Set<string>();
+  /** For `node/other`: `Ledger.turn` when `other` had first heard the node's freeze. */
+  readonly #told = new Map<string, number>();
 
   constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
@@ -64,12 +71,14 @@ export class FrozenSilence implements Observer {
   }
 
   onEffects({node, effects}: Turn): void {
+    this.#noteTold(node);
     for (const effect of effects) {
       if (effect.type === 'persist-service') {
         this.#mark(`${node}/${effect.service}`, effect.facts.frozen !== null);
       } else if (effect.type === 'persist-node') {
         const {frozen, clusterFrozen} = effect.facts;
         this.#mark(node, frozen !== null || clusterFrozen !== null);
+        this.#noteLifts(node, effect.facts.orders);
       } else if (effect.type === 'record' && effect.entry.kind === 'command') {
         const command = effect.entry.data['command'] as Command;
         if ('service' in command) this.#lastVerb.set(`${node}/${command.service}`, command.verb);
@@ -88,9 +97,9 @@ export class FrozenSilence implements Observer {
       else this.#running.delete(key);
       const {reason} = cause;
       const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
-      if (!stops || !this.#frozen.has(node) || !automaticStops.has(reason)) return;
+      if (!stops || !automaticStops.has(reason) || !this.#isAnswered(node)) return;
       const text = `the service is stopped (${reason}) although the node is frozen`;
-      this.#report({rule: 'S6', node, service, text, known: findingOf({frozenStop: {reason}})});
+      this.#report({rule: 'S6', node, service, text});
     } else if (kind === 'verdict' && data['decision'] === 'take') {
       const over = String(data['over']) as NodeName;
       if (orderedReasons.has(cause.reason) || takeVerbs.has(this.#lastVerb.get(key))) return;
@@ -102,13 +111,54 @@ export class FrozenSilence implements Observer {
       const frozen = isHeard(`${over}/${service}`) ? 'service' : isHeard(over) ? 'node' : null;
       // Release 0.2 heeds only the freeze of a service, and others judge it as it judges them.
       const isOld = [node, over].some((one) => this.#ledger.isLikeOld(one));
-      if (frozen === 'node' && isOld) return;
+      if (frozen === 'node' && (isOld || this.#isLifted(node, over))) return;
       if (frozen === null || !this.#running.has(`${over}/${service}`)) return;
       const text = `the service is taken over from ${over} although the ${frozen} is frozen`;
-      const frozenTakeover = {proof: String(data['proof'])};
-      const known = frozen === 'node' ? findingOf({frozenTakeover}) : undefined;
-      this.#report({rule: 'S6', node, service, text, known});
+      this.#report({rule: 'S6', node, service, text});
     }
+  }
+
+  #noteTold(other: NodeName): void {
+    for (const node of this.#ledger.world.nodes) {
+      const key = `${node}/${other}`;
+      const since = this.#frozen.get(node);
+      if (since === undefined || (this.#told.get(key) ?? -1) >= since) continue;
+      if (this.#ledger.heardMade(other, node).turn > since) this.#told.set(key, this.#ledger.turn);
+    }
+  }
+
+  /** True if the node is frozen, and has heard each other node after that one had heard of it. */
+  #isAnswered(node: NodeName): boolean {
+    const ledger = this.#ledger;
+    const since = this.#frozen.get(node) ?? Infinity;
+    return ledger.world.nodes.every((other) => {
+      const told = this.#told.get(`${node}/${other}`) ?? -1;
+      const isAnswered = told >= since && ledger.heardMade(node, other).turn > told;
+      return !ledger.isLikeOld(other) && (other === node || isAnswered);
+    });
+  }
+
+  /** An unfreeze counts on a node that knows of it, wherever it was typed. */
+  #noteLifts(node: NodeName, rows: readonly OrderRow[] = []): void {
+    const before = this.#orders.get(node) ?? [];
+    this.#orders.set(node, rows);
+    for (const row of before) {
+      if (!stands(row) || row.service === undefined || rows.some((one) => one === row)) continue;
+      this.#overruled.set(`${node}/${row.service}`, this.#ledger.turn);
+    }
+  }
+
+  /** True if `node` knows that each freeze of `over` that it has heard of was lifted. */
+  #isLifted(node: NodeName, over: NodeName): boolean {
+    const lifted = new Set(this.#orders.get(node)?.flatMap((row) => (stands(row) ? [] : row.id)));
+    return (this.#orders.get(over) ?? []).every(
+      (row) =>
+        !stands(row) ||
+        row.kind !== 'freeze' ||
+        row.service !== undefined ||
+        !binds(row, over) ||
+        lifted.has(row.id),
+    );
   }
 
   #checkPlan(node: NodeName, {id, service, kind}: ActionPlan): void {

@@ -1,12 +1,13 @@
 /**
  * Checks rule S15: after `ha stop` has succeeded, no node starts the service until an operator
- * gives another command that may start it.
+ * gives another command that may start it. A node can not know of the stop if it has not saved it,
+ * and hears no node that has, or if one of the two runs release 0.2.
  */
 
 import type {Command} from '../../engine/state/types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
-import {findingOf} from './known-findings.ts';
+import {view} from '../../engine/index.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -53,15 +54,30 @@ export class StopOrder implements Observer {
 
   onEffects({node, effects}: Turn): void {
     for (const effect of effects) {
+      if (effect.type === 'persist-service' && effect.facts.frozen !== null)
+        this.#holders.get(effect.service)?.add(node);
       if (effect.type !== 'run-plan' || effect.plan.kind !== 'start') continue;
       const {service} = effect.plan;
       const holders = this.#holders.get(service);
       if (holders === undefined) continue;
       // The service is running again, so the other nodes no longer regard it as stopped.
       this.#holders.delete(service);
-      const known = findingOf({orderIgnored: {hasOrder: holders.has(node)}});
+      if (!holders.has(node) && !this.#hearsAny(node, holders)) continue;
       const text = 'the service was started although an operator has stopped it';
-      this.#report({rule: 'S15', node, service, text, known});
+      this.#report({rule: 'S15', node, service, text});
     }
+  }
+
+  #hearsAny(node: NodeName, holders: ReadonlySet<NodeName>): boolean {
+    const daemon = this.#ledger.world.daemon(node);
+    return (
+      daemon !== null &&
+      view(daemon.engine, daemon.nowMs()).nodes.some(
+        ({name, state, takesNoOrders}) =>
+          holders.has(name) &&
+          takesNoOrders !== true &&
+          (state === 'alive' || state === 'degraded'),
+      )
+    );
   }
 }

@@ -36,6 +36,30 @@ function openStore(where: string, known: StoredFacts, options = {}): FactsStore 
   return store;
 }
 
+test('the log has only the orders that have changed, and all are read back', async () => {
+  const until = new Date(clocks.wallMs + 60_000).toISOString();
+  const info = {by: 'ann', why: 'disk', since: '', untilMs: clocks.nowMs + 60_000, until};
+  const orders = ['a', 'b', 'c'].map(
+    (id) => ({id, version: 1, kind: 'stop', service: serviceName(id), info}) as const,
+  );
+  const nodeFacts = {...noNodeFacts, orders};
+  const store = openStore(directory, {...here, incarnation: 1, services: new Map(), nodeFacts});
+  await store.flush();
+  const next = [orders[0]!, {id: 'b', version: 2}];
+  store.setNode({...noNodeFacts, orders: next});
+  await store.flush();
+  store.setNode({...noNodeFacts, orders: next, life: 7});
+  await store.flush();
+  const log = readdirSync(directory).find((name) => name.endsWith('.log'))!;
+  expect(readFileSync(join(directory, log), 'utf8').match(/"id"/g)).toHaveLength(1);
+  const reading = await readFacts(directory, here);
+  expect(reading.kind === 'read' && reading.facts.nodeFacts).toEqual({
+    ...noNodeFacts,
+    orders: next,
+    life: 7,
+  });
+});
+
 /** Web runs with epoch 3, then 4, then 5, and the node is drained: a snapshot and three lines. */
 async function snapshotAndLog(): Promise<{readonly log: string; readonly text: string}> {
   const store = openStore(directory, facts);

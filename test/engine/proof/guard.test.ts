@@ -5,7 +5,19 @@ import type {ClusterConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import type {FoundHold, GuardNews, GuardReport, Term} from '../../../src/guard/types.ts';
 import {lastStepsMs} from '../../../src/kernel/ending.ts';
-import {clusterConfig, Desk, disk, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
+import {
+  clusterConfig,
+  Desk,
+  disk,
+  freeze,
+  node1,
+  node2,
+  run,
+  startedHere,
+  takeSends,
+  web,
+} from '../rig.ts';
+import {withoutOrders} from '../../../src/sim/other-version.ts';
 
 const leased = clusterConfig({serviceClass: 'exclusive', disk: true});
 const facts = new Map([[web, startedHere]]);
@@ -130,10 +142,16 @@ it('releases a service of unknown state too when --keep is known', () => {
 });
 
 describe('a frozen node', () => {
-  it('stays guarded beside a node without a guard, which would take over', () => {
+  it('stays guarded beside release 0.2, which would take over', () => {
     const [one, two] = pair(leased, []);
-    one.command({verb: 'freeze', scope: {kind: 'node'}, freeze});
-    run([one, two], 2_500);
+    const as02 = (bytes: Uint8Array) => withoutOrders(bytes, one.engine.auth, false);
+    for (let round = 0; round < 70; round += 1) {
+      if (round === 20) one.command({verb: 'freeze', scope: {kind: 'node'}, freeze});
+      for (const desk of [one, two]) desk.runUntil(desk.nowMs + 50);
+      const said = takeSends(two).map((frame) => ({...frame, bytes: as02(frame.bytes)}));
+      for (const frame of takeSends(one)) two.give({...frame, type: 'packet', from: '::1'});
+      for (const frame of said) one.give({...frame, type: 'packet', from: '::1'});
+    }
     expect(termOf(one)).not.toBeNull();
   });
 });

@@ -4,14 +4,14 @@ import {describe, expect, it} from 'vitest';
 import {asVersion} from '../../../src/sim/other-version.ts';
 import {clusterConfig, cross, Desk, freeze, node2, run, web} from '../rig.ts';
 
-const cluster = {kind: 'cluster'} as const;
+const itself = {kind: 'node'} as const;
 const older = (desk: Desk) => (bytes: Uint8Array) => asVersion(bytes, 'older', desk.engine.auth);
 
-/** Both stopped and frozen with the cluster, and heard by each other. */
+/** Both stopped and frozen, and heard by each other. */
 function frozenPair(): readonly [Desk, Desk] {
   const config = clusterConfig({serviceClass: 'data'});
   const desks = [new Desk(config), new Desk(config, {node: node2})] as const;
-  for (const desk of desks) desk.command({verb: 'freeze', scope: cluster, freeze});
+  for (const desk of desks) desk.command({verb: 'freeze', scope: itself, freeze});
   for (const desk of desks) desk.probe('down');
   run(desks, 3_000);
   for (const desk of desks) desk.take();
@@ -31,7 +31,7 @@ const asked = (desk: Desk): number => desk.take().filter((line) => line === 'pro
 describe('a node that is unfrozen', () => {
   it('waits until the other one has looked, frozen as that is, and looks itself', () => {
     const [one, two] = frozenPair();
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     one.probe('down');
     run([one, two], 100);
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'waiting-for-probe']);
@@ -47,7 +47,7 @@ describe('a node that is unfrozen', () => {
 
   it('leaves what it finds to the node where it runs by now', () => {
     const [one, two] = frozenPair();
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     run([one, two], 100);
     two.probe('up');
     one.probe('down');
@@ -60,7 +60,7 @@ describe('a node that is unfrozen', () => {
 
   it('believes no answer that is not clear', () => {
     const [one, two] = frozenPair();
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     one.probe('down');
     run([one, two], 100);
     one.probe('down');
@@ -74,10 +74,15 @@ describe('a node that is unfrozen', () => {
 
   it('asks again after a restart of its daemon', () => {
     const [one, two] = frozenPair();
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     const facts = one.engine.storedFacts;
     expect(facts.get(web)?.unlooked).toBe(true);
-    const next = new Desk(one.engine.config, {facts, incarnation: 2, nowMs: one.nowMs});
+    const next = new Desk(one.engine.config, {
+      facts,
+      nodeFacts: one.engine.facts,
+      incarnation: 2,
+      nowMs: one.nowMs,
+    });
     next.probe('down');
     run([next, two], 3_000);
     expect(next.state()).toBe('STOPPED');
@@ -94,10 +99,10 @@ describe('a node that is unfrozen', () => {
   it('believes a node of the version before this one once it has stopped it', () => {
     const [one, two] = frozenPair();
     const change = older(one);
-    two.command({verb: 'unfreeze', scope: cluster});
+    two.command({verb: 'unfreeze', scope: itself});
     two.probe('down');
     talk(one, two, 3_000, change);
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     one.probe('down');
     talk(one, two, 100, change);
     two.probe('up');
@@ -114,7 +119,7 @@ describe('a node that is unfrozen', () => {
   it('believes a node of the version before this one after its next start', () => {
     const [one, two] = frozenPair();
     const change = older(one);
-    one.command({verb: 'unfreeze', scope: cluster});
+    one.command({verb: 'unfreeze', scope: itself});
     one.probe('down');
     talk(one, two, 30_000, change);
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'peer-state-unknown']);

@@ -23,11 +23,12 @@ import {parseSchedule} from '../../../src/kernel/schedule/parse.ts';
 import type {Schedule} from '../../../src/kernel/schedule/types.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 import {scriptResource, serviceOf} from '../../drivers/scripts.ts';
-import {clusterConfig, Desk, web} from '../../engine/rig.ts';
+import {clusterConfig, Desk, freeze, node2, web} from '../../engine/rig.ts';
 import {driverOf, makeRig} from '../../failover/io/rig.ts';
 import {inFolder, repeat, type Edge} from '../edge.ts';
 import {alertEdges} from './alerts.ts';
 import {webEdges} from './web.ts';
+import {createRecord, mergeRows} from '../../../src/engine/state/order-record.ts';
 
 const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const numbers = (count: number): readonly number[] =>
@@ -112,6 +113,28 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
       .filter((line) => /^reply [^0]/.test(line))
       .map((line) => line.replace('reply', 'exit code'))
       .join('\n');
+  },
+  standingOrders(count) {
+    const desk = new Desk(clusterConfig({}));
+    const order = {version: 1, kind: 'freeze', service: web, node: node2, info: freeze} as const;
+    const rows = numbers(count - 1).map((number) => ({
+      ...order,
+      id: String(number),
+      service: serviceName(`s${number % 64}`),
+    }));
+    for (const {service} of rows) desk.engine.byName.set(service, desk.engine.services[0]!);
+    mergeRows(desk.engine.standing.record, rows);
+    desk.take();
+    desk.command({verb: 'freeze', scope: {kind: 'cluster'}, freeze});
+    return desk
+      .take()
+      .filter((line) => /^reply [^0]/.test(line))
+      .map((line) => line.replace('reply', 'exit code'))
+      .join('\n');
+  },
+  liftedOrders(count) {
+    const {rows} = createRecord(numbers(count).map((version) => ({id: String(version), version})));
+    return rows.size === count ? '' : `${count - rows.size} forgotten`;
   },
   clients: (count) =>
     socketSays(

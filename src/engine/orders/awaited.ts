@@ -1,0 +1,92 @@
+/**
+ * Answers a command for the cluster when the living nodes have its order, and names the nodes that
+ * learn it later. A stop is answered when the service has also stopped on the living nodes.
+ */
+
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {orderBudgetMs, stopOutcome} from '../service/orders.ts';
+import {isDown} from '../state/claims.ts';
+import {answer, reply} from '../state/emit.ts';
+import {ordersAbout} from '../state/order-record.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Awaited} from '../state/standing.ts';
+import {claimOf, type Engine} from '../state/state.ts';
+import type {Answer, Asked} from '../state/types.ts';
+import {lacking} from './exchange.ts';
+import {keepOffMs} from './obey-service.ts';
+
+export function awaitNodes(
+  {standing, nowMs}: Engine,
+  {id}: Asked,
+  done: Answer,
+  stops: ServiceName | null = null,
+): void {
+  const {mark} = standing.record;
+  standing.awaited = [...standing.awaited, {id, mark, startedMs: nowMs, answer: done, stops}];
+}
+
+/** Called once per turn. */
+export function settleAwaited(engine: Engine): void {
+  if (engine.standing.awaited.length === 0) return;
+  engine.standing.awaited = engine.standing.awaited.filter((awaited) => {
+    const ended = outcomeOf(engine, awaited);
+    if (ended !== null) reply(engine, awaited.id, ended);
+    return ended === null;
+  });
+}
+
+/** Long enough for a node that has just failed to count as silent. */
+export function patienceMs({config}: Engine): number {
+  return 2 * Math.max(config.timing.deadMs, ...config.disks.map(({deadMs}) => deadMs));
+}
+
+function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
+  const late = lacking(engine, awaited.mark);
+  if (late.length > 0 && engine.nowMs < awaited.startedMs + patienceMs(engine)) return null;
+  const service = awaited.stops === null ? undefined : engine.byName.get(awaited.stops);
+
+  const ended =
+    service === undefined ? awaited.answer : stopEnded(engine, service, {awaited, late});
+  if (ended === null) return null;
+  const isOld = ({hasRecord, incarnation}: PeerRuntime): boolean => incarnation !== 0 && !hasRecord;
+  const absent = [...engine.peers.values()].filter((peer) => !isAlive(peer) && !isOld(peer));
+  const text = [
+    ended.text,
+    ...late.map(({name}) => `${name} is alive, but has not confirmed the order yet`),
+    ...absent.map(({name}) => `${name} is not heard now, and learns the order when it is back`),
+  ].join('\n');
+  const isOpen = ended.exit === exitCodes.done && late.length > 0;
+  return answer(isOpen ? exitCodes.running : ended.exit, text);
+}
+
+function stopEnded(
+  engine: Engine,
+  service: ServiceRuntime,
+  {awaited, late}: {readonly awaited: Awaited; readonly late: readonly PeerRuntime[]},
+): Answer | null {
+  const {name, nodes} = service.config;
+  const ageMs = engine.nowMs - awaited.startedMs;
+  if (ageMs >= 2 * orderBudgetMs(service)) {
+    return answer(exitCodes.running, `stop ${name} is still in progress`);
+  }
+  const orders = ordersAbout(engine.standing.record, name);
+  const here = stopOutcome(service, {service: name, startedMs: awaited.startedMs});
+  if (here === null && orders.length === 0) {
+    return answer(exitCodes.failed, `the order to stop ${name} was lifted meanwhile`);
+  }
+  if (here !== null && here.exit !== exitCodes.done) return here;
+  const states = [...engine.peers.values()]
+    .filter((peer) => isAlive(peer) && peer.hasRecord)
+    .filter((peer) => nodes.includes(peer.name) && !late.includes(peer))
+    .map((peer) => ({node: peer.name, state: claimOf(service, peer)?.state}));
+  const open = [{node: engine.node, state: service.state}, ...states].find(
+    ({state}) => state !== undefined && !isDown(state),
+  );
+  if (open === undefined) return here;
+  const isStuck = open.state === 'FROZEN_START' && ageMs > keepOffMs + patienceMs(engine);
+  if (open.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
+  const text = `${name} is ${open.state} on ${open.node}. To see why: ha explain ${name}`;
+  return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);
+}

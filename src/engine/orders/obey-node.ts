@@ -1,0 +1,71 @@
+/** Applies the orders about nodes: freeze, drain, and the maintenance of `--keep`. */
+
+import {setNodeFreezes, type NodeFreezes} from '../../ownership/title.ts';
+import {noteLift} from '../service/probe-freshness.ts';
+import {longestOf, nodeOrders, ordersAbout} from '../state/order-record.ts';
+import type {StandingOrder} from '../state/saved-state.ts';
+import {markAllDirty, type Engine} from '../state/state.ts';
+import {giveOrder, liftOf, writeRows, type Subject} from './write.ts';
+
+const fields = ['frozen', 'drained', 'clusterFrozen'] as const;
+
+function subjectOf({node}: Engine, field: keyof NodeFreezes): Subject {
+  if (field === 'clusterFrozen') return {kind: 'freeze'};
+  return {kind: field === 'frozen' ? 'freeze' : 'drain', node};
+}
+
+function orderFor(engine: Engine, field: keyof NodeFreezes): StandingOrder | null {
+  const {kind, node} = subjectOf(engine, field);
+  return longestOf(nodeOrders(engine.standing.record, kind, node));
+}
+
+/** Enters the freezes and the drain that an earlier release has saved. Called at the start. */
+export function enterNodeFreezes(engine: Engine): void {
+  for (const field of fields) {
+    const info = engine.facts[field];
+    if (info === null || orderFor(engine, field) !== null) continue;
+    giveOrder(engine, {...subjectOf(engine, field), info});
+  }
+}
+
+/**
+ * Freezes and drains this node as the record says. During a freeze or drain, an operator could have
+ * moved services by hand, so at its end all nodes must probe all services again. `noteLift` first
+ * saves that these probes are due, so that they are not forgotten if the daemon restarts.
+ */
+export function obeyNodeOrders(engine: Engine): void {
+  const {facts} = engine;
+  const infoOf = (field: keyof NodeFreezes) => orderFor(engine, field)?.info ?? null;
+  const next = {
+    frozen: infoOf('frozen'),
+    drained: infoOf('drained'),
+    clusterFrozen: infoOf('clusterFrozen'),
+  };
+  if (fields.every((field) => facts[field] === next[field])) return;
+  if (next.frozen === null && next.clusterFrozen === null) {
+    for (const service of engine.services) service.isSpared = false;
+    if (engine.guard.told?.isKeep === false) engine.guard.told = null;
+  }
+  const isLifted = fields.some((field) => facts[field] !== null && next[field] === null);
+  if (isLifted) for (const service of engine.services) noteLift(engine, service);
+  setNodeFreezes(engine, next);
+  engine.guard.isStale = true;
+}
+
+/**
+ * Heeds the maintenance of a node whose own announcement did not arrive here. A daemon lifts what
+ * says that an earlier one of its node is kept, or that its node is dead.
+ */
+export function obeyKeeps(engine: Engine): void {
+  for (const order of ordersAbout(engine.standing.record, null)) {
+    const {kind, node, incarnation = 0, info} = order;
+    if (node === undefined || (kind !== 'keep' && kind !== 'confirm-dead')) continue;
+    const isOurKeep = kind === 'keep' && engine.leaving === 'keeping';
+    if (node === engine.node && !isOurKeep) writeRows(engine, [liftOf(engine, order)]);
+    const peer = kind === 'keep' ? engine.peers.get(node) : undefined;
+    if (peer === undefined || peer.keepingUntilMs !== null || incarnation < peer.latestLife)
+      continue;
+    peer.keepingUntilMs = info.untilMs;
+    markAllDirty(engine);
+  }
+}

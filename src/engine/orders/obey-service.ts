@@ -1,0 +1,167 @@
+/**
+ * Keeps the freeze of a service on this node in step with the record of orders. A freeze that comes
+ * from no order enters the record: one of the daemon itself, or one that release 0.2 has saved.
+ */
+
+import {proofNeeded, proofRank} from '../../arbitration/types.ts';
+import type {Cause, ServiceState} from '../../kernel/words.ts';
+import {setFreeze} from '../../ownership/title.ts';
+import {forceStandby} from '../resources/standby.ts';
+import {sendEvent} from '../service/machine.ts';
+import {withdrawStart} from '../service/orders.ts';
+import {abortPlan} from '../service/plans.ts';
+import {noteLift} from '../service/probe-freshness.ts';
+import {stopRefusal} from '../service/stop-conditions.ts';
+import {keepClaim} from '../state/claims.ts';
+import {cause, notice, persistChanged} from '../state/emit.ts';
+import {frozenOf} from '../state/facts.ts';
+import {longestOf, ordersAbout} from '../state/order-record.ts';
+import {binds} from '../state/order-row.ts';
+import {isAlive} from '../state/peer.ts';
+import type {FreezeInfo, StandingOrder} from '../state/saved-state.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, markDirty, type Engine} from '../state/state.ts';
+import {lacking} from './exchange.ts';
+import {giveOrder, saveObeyed} from './write.ts';
+
+/** How long an ordered stop waits for the other nodes to have the order, ms. */
+export const keepOffMs = 2_000;
+
+/** Called before each decision about the service, and when its orders have changed. */
+export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cause): void {
+  const {record, applied, stopsMs} = engine.standing;
+  const {name} = service.config;
+  if (service.freeze === null && !record.bySubject.has(name)) return;
+  const orders = ordersAbout(record, name).filter((order) => binds(order, engine.node));
+  const order = longestOf(orders);
+  const owed = orders.filter(({isOwed}) => isOwed);
+  const wasStopping = owed.length === 0 && stopsMs.delete(name);
+  if (order === null) {
+    if (applied.has(name)) unfreezeHere(engine, service, lifted ?? unfrozenElsewhere);
+    else if (service.freeze !== null) enterFreeze(engine, service, service.freeze);
+    return;
+  }
+  const isNew = applied.get(name) !== order.id;
+  const isSaved = !applied.has(name) && service.freeze?.since === order.info.since;
+  applied.set(name, order.id);
+  if (isNew) setFreeze(service, order.info);
+  if (owed.length > 0) obeyStop(engine, service, owed);
+  else if (wasStopping || (isNew && !isSaved)) freezeHere(engine, service, order.info);
+}
+
+const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
+
+/** Enters a freeze that is already set on this node into the record. */
+export function enterFreeze(
+  engine: Engine,
+  {config: {name: service}}: ServiceRuntime,
+  info: FreezeInfo,
+  kind: 'freeze' | 'stop' = 'freeze',
+): void {
+  giveOrder(engine, {kind, service, node: engine.node, info});
+  const {record, applied} = engine.standing;
+  applied.set(service, ordersAbout(record, service).at(-1)!.id);
+}
+
+export function freezeHere(engine: Engine, service: ServiceRuntime, freeze: FreezeInfo): void {
+  setFreeze(service, freeze);
+  withdrawStart(service);
+  const why = `frozen by ${freeze.by}: ${freeze.why || 'no reason given'}`;
+  sendEvent(engine, service, {type: 'freeze', cause: cause('frozen-by-operator', why)});
+  persistChanged(engine, service);
+  markDirty(engine, service);
+}
+
+/** Stops a service whose freeze is set. */
+export function stopHere(
+  engine: Engine,
+  service: ServiceRuntime,
+  {by, force}: {readonly by: string; readonly force: boolean | undefined},
+): void {
+  if (force === true) forceStandby(engine, service);
+  withdrawStart(service);
+  if (service.plan?.kind === 'start') abortPlan(engine, service);
+  const why = cause('frozen-by-operator', `freeze-stop by ${by}`);
+  sendEvent(engine, service, {type: 'freeze.stop', cause: why});
+  persistChanged(engine, service);
+}
+
+/**
+ * Carries out a stop, once. A service that runs here stops only when the living nodes have the
+ * order, so that none of them takes over even if this node fails next.
+ */
+function obeyStop(engine: Engine, service: ServiceRuntime, owed: readonly StandingOrder[]): void {
+  const {stopsMs, record} = engine.standing;
+  const {name} = service.config;
+  const {state, freeze} = service;
+  if (state === 'UNKNOWN' && service.probe === null) {
+    if (frozenOf(service) === null) freezeHere(engine, service, freeze!);
+    return;
+  }
+  if (state === 'STARTED' || state === 'FROZEN_START') {
+    if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + keepOffMs);
+    if (engine.nowMs < stopsMs.get(name)! && lacking(engine, record.mark).length > 0) return;
+  }
+  stopsMs.delete(name);
+  for (const order of owed) saveObeyed(engine, order);
+  const force = owed.some((order) => order.force);
+  const unmet = state === 'STARTED' ? stopRefusal(service, force) : null;
+  if (unmet === null) return stopHere(engine, service, {by: owed.at(-1)!.info.by, force});
+  notice(engine, 'alarm', service, cause('operator-order', `not stopped: ${unmet.text}`));
+  freezeHere(engine, service, freeze!);
+}
+
+/** Ends the freeze. The state becomes UNKNOWN, and a probe shows whether the service runs. */
+export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause): void {
+  engine.standing.applied.delete(service.config.name);
+  if (frozenOf(service) !== null) noteLift(engine, service);
+  setFreeze(service, null);
+  service.dual = false;
+  thawSilentPeers(engine, service);
+  service.freezeAfterStart = null;
+  if (service.state === 'FROZEN_START' || service.state === 'FROZEN_STOP') service.probe = null;
+  sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});
+  persistChanged(engine, service);
+  markDirty(engine, service);
+}
+
+/** Stores an operator's confirmation that the service does not run on the silent nodes. */
+export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
+  service.peerLatch = null;
+  tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
+}
+
+/**
+ * Updates what we assume about silent nodes when a service is unfrozen here.
+ * A silent node has not received the unfreeze. If it was running the frozen service, it keeps doing
+ * so even after its lease has expired. A takeover could then run the service twice, so we block it
+ * by recording the state STOP_FAILED for the silent node. If the service's class tolerates running
+ * twice, we record STOPPED instead.
+ */
+export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
+  const {serviceClass} = service.config;
+  const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
+  const {peerLatch} = service;
+  if (mayRunTwice) {
+    // Forget only that the peer had the service frozen. If the peer had a failed stop, keep that
+    // record, because an unfreeze does not resolve a failed stop.
+    if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;
+    tellOfSilent(engine, service, ['FROZEN_START'], 'STOPPED');
+    return;
+  }
+  if (peerLatch !== null) service.peerLatch = {...peerLatch, state: 'STOP_FAILED'};
+  tellOfSilent(engine, service, ['FROZEN_START'], 'STOP_FAILED');
+}
+
+function tellOfSilent(
+  engine: Engine,
+  service: ServiceRuntime,
+  from: readonly ServiceState[],
+  state: ServiceState,
+): void {
+  for (const peer of engine.peers.values()) {
+    const claim = claimOf(service, peer);
+    if (claim === undefined || isAlive(peer) || !from.includes(claim.state)) continue;
+    keepClaim(peer, service, {...claim, state});
+  }
+}

@@ -1,0 +1,90 @@
+/** Gives and lifts orders. Each change of the record is saved BEFORE anything is done about it. */
+
+import {hex32, mix32} from '../../kernel/hash.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {standingOrdersMax} from '../../kernel/limits.ts';
+import {remember} from '../../ownership/title.ts';
+import {
+  mergeRows,
+  nodeOrders,
+  noteObeyed,
+  ordersAbout,
+  rowsSince,
+  standingOrders,
+  type OrderChange,
+} from '../state/order-record.ts';
+import {binds} from '../state/order-row.ts';
+import type {OrderRow, StandingOrder} from '../state/saved-state.ts';
+import type {Engine} from '../state/state.ts';
+
+/** What an order is about. Without `node` it is about all nodes. */
+export type Subject = Pick<StandingOrder, 'kind' | 'service' | 'node'>;
+
+/** Gives an order. It replaces those about its subject that this node knows. */
+export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'version'>): void {
+  const {standing, hash, nonce, incarnation} = engine;
+  standing.count += 1;
+  const id = `${hex32(mix32(hash, nonce))}.${incarnation.toString(36)}.${standing.count}`;
+  const version = standing.record.version + 1;
+  writeRows(engine, [...liftsOf(engine, order), {id, version, ...order}]);
+}
+
+/** Lifts the orders about a subject that this node knows. */
+export function liftOrders(engine: Engine, subject: Subject): void {
+  writeRows(engine, liftsOf(engine, subject));
+}
+
+export function liftOf({standing}: Engine, {id}: StandingOrder): OrderRow {
+  return {id, version: standing.record.version + 1};
+}
+
+function liftsOf(engine: Engine, {kind, service, node}: Subject): readonly OrderRow[] {
+  const {record} = engine.standing;
+  const lift = (order: StandingOrder): OrderRow => liftOf(engine, order);
+  if (service === undefined) return nodeOrders(record, kind, node).map(lift);
+  if (node === undefined) return ordersAbout(record, service).map(lift);
+  return ordersAbout(record, service)
+    .filter((order) => binds(order, node))
+    .map((order) => (order.node === node ? lift(order) : without(engine, order, node)));
+}
+
+/** Takes one node out of an order for all nodes. With the last node the order is lifted. */
+function without(engine: Engine, order: StandingOrder, node: NodeName): OrderRow {
+  const except = [...(order.except ?? []), node];
+  const nodes = engine.byName.get(order.service!)?.config.nodes ?? engine.config.nodes;
+  return nodes.every((one) => except.includes(one)) ? liftOf(engine, order) : {...order, except};
+}
+
+/** Merges rows into the record, saves it, and tells the other nodes. */
+export function writeRows(engine: Engine, rows: readonly OrderRow[]): readonly OrderChange[] {
+  const {standing} = engine;
+  const {mark} = standing.record;
+  const changes = mergeRows(standing.record, rows);
+  if (standing.record.mark === mark) return changes;
+  save(engine);
+  standing.dueMs = engine.nowMs;
+  engine.announce = true;
+  return changes;
+}
+
+/** Saves that this node has carried out a stop or a confirmation, so that it does so only once. */
+export function saveObeyed(engine: Engine, order: StandingOrder): void {
+  noteObeyed(engine.standing.record, order);
+  save(engine);
+}
+
+function save(engine: Engine): void {
+  remember(engine, {orders: rowsSince(engine.standing.record, 0)});
+}
+
+/** False if no further order may be given. Orders about removed services make room first. */
+export function makeRoom(engine: Engine): boolean {
+  const {record} = engine.standing;
+  if (record.rows.size < standingOrdersMax) return true;
+  const all = standingOrders(record);
+  if (all.length < standingOrdersMax) return true;
+  const idle = all.filter(({service}) => service !== undefined && !engine.byName.has(service));
+  const lifts = idle.map((order) => liftOf(engine, order));
+  writeRows(engine, lifts);
+  return all.length - idle.length < standingOrdersMax;
+}

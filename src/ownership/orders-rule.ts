@@ -1,0 +1,33 @@
+/** What the orders of the cluster forbid: a start before they are known, and a takeover. */
+
+import {isDown} from '../engine/state/claims.ts';
+import {isNodeFrozen} from '../engine/state/order-record.ts';
+import {isAlive, type PeerRuntime} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../engine/state/service.ts';
+import {hasOrdersOf} from '../engine/state/standing.ts';
+import {claimOf, type Engine} from '../engine/state/state.ts';
+import {no, type Refusal} from './refusal.ts';
+
+/** Refuses while a living node, of whichever service, has orders that are not merged here. */
+export function unlearnedOrders({peers, standing}: Engine): Refusal | null {
+  for (const peer of peers.values()) {
+    if (!isAlive(peer) || hasOrdersOf(standing, peer.name)) continue;
+    return no('peer-state-unknown', `${peer.name} has orders that this node has not received yet`);
+  }
+  return null;
+}
+
+/** True if the peer is frozen by an order, or has said so and its orders have not arrived. */
+export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): boolean {
+  return isNodeFrozen(standing.record, name) || (frozen && !hasOrdersOf(standing, name));
+}
+
+/** True if the service may run on a frozen peer, and no operator has ordered its start here. */
+export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
+  if (!isFrozenPeer(engine, peer)) return false;
+  const {ordered, holder, owner} = service;
+  if (ordered === 'start' || ordered === 'takeover') return false;
+  const state = claimOf(service, peer)?.state;
+  if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
+  return holder === null ? !owner : holder === peer.name;
+}
