@@ -341,6 +341,7 @@ export class Daemon {
       reload: (actor) => this.reload(actor),
       log,
       keys: () => this.#keys,
+      proposed: () => this.#files.proposed?.config ?? null,
       registry: this.#services.registry,
       news: this.#services.news.copies,
       look: (service) => this.#services.runner.probe(service),
@@ -359,6 +360,7 @@ export class Daemon {
       engine: () => this.#live(),
       peer: (node) => this.#peers.get(node),
       reload: (actor) => this.reload(actor),
+      files: () => this.#files,
       note: (cause, data) => this.#note(cause, data),
       changed: () => this.#viewFile?.changed(),
     });
@@ -376,6 +378,7 @@ export class Daemon {
       propose: (config, keys) => {
         if (!this.#loop.give({type: 'propose', config})) return false;
         apart('loading the cluster keys', () => this.#useKeys(keys));
+        apart('noting the loaded files', () => this.#copies.noteLoaded());
         return true;
       },
       proposal: () => proposalView(this.#live()).proposal,

@@ -165,7 +165,10 @@ describe('ha config set and unset', () => {
       exchange.reply({kind: 'end', exit: 0, text, data: null}),
     );
     const {stdout} = await ha('set', 'web', '--kw', 'env.port=1');
-    expect(stdout).toBe(`/tmp/ha/conf/web.conf: changed\n${text}\n`);
+    expect(stdout.split(`web.conf: changed\n${text}\n`)).toEqual([
+      '/tmp/ha/conf/',
+      expect.stringMatching(/^.* ha apply\n$/),
+    ]);
   });
 
   test('leave a link a link', async () => {

@@ -77,7 +77,7 @@ export async function installAccepted(
     return null;
   }
   world.stdout.write(`${printable(opened.path)}: changed\n`);
-  return reload(invocation);
+  return reload(invocation, (opened.loaded.config?.nodes.length ?? 1) > 1);
 }
 
 /**
@@ -120,15 +120,18 @@ function isNotMissing(error: NodeJS.ErrnoException): boolean {
 
 /**
  * Tells the daemon to reload. If the daemon rejects the new files, it keeps its old configuration
- * and reports why.
+ * and reports why. `isShared` is true if other nodes need the change too.
  */
-export async function reload(invocation: Invocation): Promise<number> {
+export async function reload(invocation: Invocation, isShared = false): Promise<number> {
   const {world} = invocation;
   const answer = await ask(invocation, {op: 'reload', node: null});
   if (answer.ok) {
     const {exit, text} = answer.value;
     const said = text === '' ? 'the daemon has read the new configuration' : text;
     (exit === exitCodes.done ? world.stdout : world.stderr).write(`${printableLines(said)}\n`);
+    if (isShared && exit === exitCodes.done && !said.includes('ha apply')) {
+      world.stdout.write('To bring the files to every node, type: ha apply\n');
+    }
     return exit;
   }
   if (answer.error.code === 'HA_DAEMON_UNREACHABLE') {

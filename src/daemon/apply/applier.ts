@@ -10,7 +10,7 @@ import {limits} from '../../kernel/limit-table.ts';
 import type {End} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
 import {betweenGenerations, ofNodes} from './comparisons.ts';
-import {newId, viewOf} from './history.ts';
+import {lastApplied, newId, viewOf} from './history.ts';
 import {lead, type Order} from './lead.ts';
 import {Member} from './member.ts';
 import {OwnFiles} from './own-files.ts';
@@ -183,7 +183,14 @@ export class Applier {
       old === undefined ? await editedFiles(parts, order.edits) : formerFiles(history, old);
     const claim = {change: leading.change, author: leading.author, node: parts.ports.node};
     const offer = (next: Offer): void => void (leading.offer = next);
-    const {exit, report} = await lead({parts, claim, order, wish, offer});
+    const {exit, report} = await lead({
+      parts,
+      claim,
+      order,
+      wish,
+      seen: lastApplied(history),
+      offer,
+    });
     if (report.result === 'applied') this.#survey.forgetFiles();
     const outside = [...parts.files.scripts.keys()].sort();
     const why = 'it is outside of the configuration directory, and only compared';

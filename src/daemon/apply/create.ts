@@ -3,7 +3,7 @@
 import {performance} from 'node:perf_hooks';
 import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
 import {activeStates} from '../../engine/state/types.ts';
-import type {ConfFilesPorts} from '../config-files/conf-files.ts';
+import type {ConfFiles, ConfFilesPorts} from '../config-files/conf-files.ts';
 import type {Log} from '../log/log.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from './ports.ts';
@@ -13,14 +13,16 @@ export interface ApplierSetup extends Pick<
   'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed'
 > {
   readonly log: Pick<Log, 'warn'>;
+  readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed'>;
   readonly engine: () => Engine;
   readonly note: ConfFilesPorts['note'];
 }
 
-export function createApplier({log, engine, note, ...ports}: ApplierSetup): Applier {
+export function createApplier({log, engine, files, note, ...ports}: ApplierSetup): Applier {
   return new Applier({
     ...ports,
-    isProposing: () => false,
+    inForce: () => files().inForce,
+    isProposing: () => files().proposed !== null,
     peers: () => new Map([...engine().peers.values()].map(({name, state}) => [name, state])),
     running: () =>
       new Map(

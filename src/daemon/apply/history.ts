@@ -34,6 +34,10 @@ export const newId = (): string => randomBytes(8).toString('hex');
 
 export const headOf = ({generations}: History): Generation | null => generations.at(-1) ?? null;
 
+/** The number of the last generation that `ha apply` has made; 0 if there is none. */
+export const lastApplied = ({generations}: History): number =>
+  generations.findLast(({kind}) => kind === 'apply')?.number ?? 0;
+
 const folded = new WeakMap<Generation, Marks>();
 
 /** Returns the files of a generation; by default those of the head. */

@@ -12,7 +12,14 @@ import type {NodeName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {adopt, nodeAhead, record, withLoaded, type Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';
-import {continues, filesOf, headOf, withGeneration, type Overwrite} from './history.ts';
+import {
+  continues,
+  filesOf,
+  headOf,
+  lastApplied,
+  withGeneration,
+  type Overwrite,
+} from './history.ts';
 import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from './marks.ts';
 import {withFolders, type Change} from './marks.ts';
 import type {Accepted, Claim, StageRefusal} from './member.ts';
@@ -30,6 +37,8 @@ export interface Lead {
   readonly claim: Claim;
   readonly order: Order;
   readonly wish: Wish;
+  /** The last generation that `ha apply` had made when the files of the wish were read. */
+  readonly seen: number;
   /** Called with what the other nodes are to fetch. */
   readonly offer: (offer: Offer) => void;
 }
@@ -57,7 +66,9 @@ export async function lead(run: Lead): Promise<Outcome> {
   const {parts, claim, wish} = run;
   const {asked, absent, refusals} = castOf(run);
   const notCarried = [
-    ...[...wish.files.spared].map(([path, why]) => ({path, why})),
+    ...[...wish.files.spared].flatMap(([path, why]) =>
+      parts.files.tree.has(path) ? [{path, why}] : [],
+    ),
     ...wish.files.unnamed.map((path) => ({path, why: 'the configuration does not name it'})),
   ];
   const empty = {generation: null, files: [], services: [], warnings: [], notCarried};
@@ -71,6 +82,10 @@ export async function lead(run: Lead): Promise<Outcome> {
       const locked = await stepOn(parts, node, claim, 'lock');
       if (!locked.ok) return refused(report, new Map([[node, locked.error]]));
       if (node !== parts.ports.node) states.set(node, locked.value);
+    }
+    if (lastApplied(parts.files.history) !== run.seen) {
+      const text = 'another change has just been applied. Look at it, and try again';
+      return refused(report, new Map([[parts.ports.node, refusal('HA_APPLY_BUSY', text)]]));
     }
     return await leadLocked(run, states, report);
   } finally {
@@ -133,7 +148,8 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
   if (!isAgreed && report.services.some((one) => one.isDangerous)) {
     return end('unconfirmed', exitCodes.unsafe);
   }
-  const failed = await installAll(run, [...states.keys()]);
+  const {isDecided, failed} = await installAll(run, [...states.keys()]);
+  if (!isDecided) return refused(report, failed);
   return failed.size === 0
     ? end('applied', exitCodes.done)
     : end('incomplete', exitCodes.failed, failed);
@@ -299,15 +315,23 @@ function warningsOf({accepted}: Staging): readonly string[] {
   );
 }
 
-/** Returns the nodes on which the change is not in force. */
-async function installAll({parts, claim}: Lead, others: readonly NodeName[]): Promise<Refusals> {
+/** `failed` has the nodes on which the change is not in force. */
+async function installAll(
+  {parts, claim}: Lead,
+  others: readonly NodeName[],
+): Promise<{readonly isDecided: boolean; readonly failed: Refusals}> {
   const failed = new Map<NodeName, Refusal>();
   const install = async (node: NodeName): Promise<void> => {
     const installed = await stepOn(parts, node, claim, 'install');
     if (!installed.ok) failed.set(node, installed.error);
   };
   await Promise.all(others.map(install));
+  // A node that has not answered, or has failed half way, may have the change all the same.
+  const isUntouched = (node: NodeName): boolean =>
+    ['HA_APPLY_CHANGED', 'HA_APPLY_BUSY'].includes(failed.get(node)?.code ?? '');
+  if (others.length > 0 && others.every(isUntouched)) return {isDecided: false, failed};
   await install(parts.ports.node);
+  if (others.length === 0 && isUntouched(parts.ports.node)) return {isDecided: false, failed};
   const waitFor = async (node: NodeName): Promise<void> => {
     const untilMs = performance.now() + reconnectMs;
     for (;;) {
@@ -328,7 +352,7 @@ async function installAll({parts, claim}: Lead, others: readonly NodeName[]): Pr
     for (const node of [parts.ports.node, ...others])
       if (!failed.has(node)) failed.set(node, waits);
   }
-  return failed;
+  return {isDecided: true, failed};
 }
 
 function refused(report: ApplyReport, refusals: Refusals): Outcome {

@@ -213,7 +213,10 @@ export class Member {
     this.#staged = {history: isKnown ? own : history, changes, held, digest};
     const isLoaded = this.#files.loaded?.files.digest === disk.digest;
     const isInForce = this.#ports.config().digest === digest && !this.#ports.isProposing();
-    return ok({...checked.value, isDone: changes.length === 0 && isKnown && isLoaded && isInForce});
+    // A node takes a generation that reloads have made by itself.
+    const isRecorded = isKnown || head.kind === 'reload';
+    const isDone = changes.length === 0 && isRecorded && isLoaded && isInForce;
+    return ok({...checked.value, isDone});
   }
 
   /** Returns the paths that somebody has changed since they were staged. */

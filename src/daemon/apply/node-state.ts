@@ -2,7 +2,7 @@
 
 import type {AlarmView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import {filesOf, headOf, type Generation} from './history.ts';
+import {filesOf, headOf, lastApplied, type Generation} from './history.ts';
 import {changesBetween, digestOf, pathsOf, somePaths, sumOf, type Marks} from './marks.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, type ApplyPorts} from './ports.ts';
@@ -42,7 +42,7 @@ export function ownState(ports: ApplyPorts, files: OwnFiles, change: string | nu
   const head = headOf(history);
   return {
     head: head && {id: head.id, number: head.number, digest: head.digest, at: head.at},
-    applied: history.generations.findLast(({kind}) => kind === 'apply')?.number ?? 0,
+    applied: lastApplied(history),
     loaded:
       loaded === null || ports.isProposing()
         ? null
@@ -102,7 +102,8 @@ function filesFinding(
   answers: readonly (PeerFiles & {readonly node: NodeName})[],
 ): string | null {
   const {disk, history, loaded} = files;
-  if (disk === null) return `the configuration files on ${ports.node} can not be read`;
+  if (disk === null)
+    return `the configuration files on ${ports.node} can not be compared: ${files.fault}`;
   const head = headOf(history);
   const isLoaded = loaded?.files.digest === disk.digest;
   const states = ports.peers();

@@ -1,7 +1,6 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
 import {decidingFiles} from '../../config/deciding-files.ts';
-import {unknownHost} from '../../config/host-facts.ts';
 import {mapBounded, within} from '../../config/io/bounded.ts';
 import {inSlices} from '../../config/io/in-slices.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
@@ -10,7 +9,7 @@ import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.t
 import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './history.ts';
 import {readHistory, useNext, writeNext} from './history-file.ts';
 import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
-import type {ApplyPorts} from './ports.ts';
+import {messageOf, type ApplyPorts} from './ports.ts';
 import {contentOf, itemAt, listTree, parallelMax, type Item, type Tree} from './tree.ts';
 
 export interface Loaded {
@@ -28,6 +27,8 @@ export class OwnFiles {
   tree: Tree = new Map();
   /** Null until the directory was read, and after a failed attempt. */
   disk: Snapshot | null = null;
+  /** Why the last attempt has failed. */
+  fault = '';
   /** The files at the last reload that the daemon has accepted, and at its start. */
   loaded: Loaded | null = null;
   first: Loaded | null = null;
@@ -59,6 +60,7 @@ export class OwnFiles {
       return this.disk;
     } catch (error) {
       this.disk = null;
+      this.fault = messageOf(error);
       throw error;
     }
   }
@@ -136,10 +138,9 @@ export class OwnFiles {
   }
 
   async #namedScripts(): Promise<readonly string[]> {
-    const {node, place} = this.#ports;
-    const config = this.#ports.config();
+    const {node} = this.#ports;
+    const {config, files} = this.#ports.inForce();
     if (this.#named?.config === config) return this.#named.paths;
-    const files = {texts: new Map(), directory: place.conf, facts: unknownHost(node)};
     const deciding = await inSlices(decidingFiles(config, node, files));
     const paths = deciding.filter(({kind}) => kind === 'script').map(({path}) => path);
     this.#named = {config, paths};

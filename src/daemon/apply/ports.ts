@@ -5,6 +5,7 @@ import type {ApplyCode} from '../../control/apply-types.ts';
 import type {NodeState} from '../../engine/state/view.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {Conf} from '../config-files/read-conf.ts';
 import type {SyncPorts} from '../sync/ports.ts';
 import type {Place} from './stage.ts';
 
@@ -12,6 +13,8 @@ export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' |
   readonly place: Place;
   /** The configuration in force. */
   readonly config: () => ClusterConfig;
+  /** The same, with the files that it was read from. */
+  readonly inForce: () => Conf;
   /** True while this node has proposed another configuration than the one in force. */
   readonly isProposing: () => boolean;
   /** The other nodes of the configuration in force. */

@@ -7,7 +7,7 @@
 import {readBundle} from '../../config/io/service-bundle.ts';
 import {dayMs} from '../../config/spans.ts';
 import {isDataCopy} from '../../config/resources/table.ts';
-import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../control/io/session.ts';
 import type {Request} from '../../control/types.ts';
 import type {AlarmView} from '../../engine/state/view.ts';
@@ -62,7 +62,11 @@ export type CopyRequest = Extract<
   }
 >;
 
-export type CopiesPorts = ComparePorts & DataPorts;
+export type CopiesPorts = ComparePorts &
+  DataPorts & {
+    /** The configuration that this daemon has loaded, if that is not in force yet. */
+    readonly proposed?: () => ClusterConfig | null;
+  };
 
 type SyncOrder = Extract<Request, {readonly op: 'sync'}>;
 
@@ -144,14 +148,19 @@ export class Copies {
 
   /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
+    await this.noteLoaded();
+    this.#timetable.changed();
+    await this.#data.noteUse();
+  }
+
+  /** Call this when the daemon has accepted the files, also if they are only proposed. */
+  async noteLoaded(): Promise<void> {
     // Computing the checksums of the new files takes a moment. Drop the old checksums first, so
     // that they are not taken for those of the new configuration meanwhile.
     this.#loaded.clear();
+    this.#compare.look();
     const {files} = await this.#compare.own();
     for (const [service, {sum}] of Object.entries(files)) this.#loaded.set(service, sum);
-    this.#compare.look();
-    this.#timetable.changed();
-    await this.#data.noteUse();
   }
 
   /** Call this after a change that the engine reports. */
@@ -292,7 +301,9 @@ export class Copies {
     order: SyncOrder,
     {actor, exchange}: {readonly actor: string; readonly exchange: Exchange},
   ): Promise<End> {
-    const service = this.#ports.config().services.find(({name}) => name === order.service);
+    const service =
+      this.#ports.config().services.find(({name}) => name === order.service) ??
+      this.#proposed(order.service);
     if (service === undefined) {
       return {exit: exitCodes.noSuch, text: `no service is called ${order.service}`};
     }
@@ -314,6 +325,11 @@ export class Copies {
     const {verb, dryRun} = order;
     const runAll = (): Promise<End> => this.#runAll(service, meant);
     return dryRun ? runAll() : this.#between(service, verb, runAll);
+  }
+
+  /** The files on disk are those of the proposal. Sending them is how it comes into force. */
+  #proposed(service: ServiceName): ServiceConfig | undefined {
+    return this.#ports.proposed?.()?.services.find(({name}) => name === service);
   }
 
   /** Runs the configured commands before and after the work. */
@@ -354,7 +370,8 @@ export class Copies {
   /** Returns the parts of a service that can be copied, in the order of copying. */
   #actors(service: ServiceConfig, order: ActorOrder): readonly SyncActor[] {
     const {verb, rid, progress} = order;
-    const {filesCopy} = service;
+    const loaded = this.#proposed(service.name) ?? service;
+    const {filesCopy} = loaded;
     const hasFiles = filesCopy !== null && !filesCopy.disabled;
     const scheduled = false;
     const files: SyncActor = {
@@ -362,8 +379,9 @@ export class Copies {
       isMeant:
         hasFiles &&
         isSelected(namedFiles, rid) &&
-        filesTargets(service, verb, this.#ports.node) !== null,
-      run: () => this.#turns.run(() => this.#send({...order, service, scheduled}, progress)),
+        filesTargets(loaded, verb, this.#ports.node) !== null,
+      run: () =>
+        this.#turns.run(() => this.#send({...order, service: loaded, scheduled}, progress)),
     };
     const groups = {...order, service, scheduled};
     const arrays: SyncActor = {

@@ -24,7 +24,7 @@ import {hider} from './entries.ts';
 
 export interface CopiesSetup extends Pick<
   CopiesPorts,
-  'node' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed' | 'look' | 'news'
+  'node' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed' | 'look' | 'news' | 'proposed'
 > {
   readonly options: DaemonOptions;
   readonly log: Log;

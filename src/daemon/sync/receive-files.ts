@@ -189,6 +189,9 @@ async function install(
   await records.note(name, sum);
   ports.log(name, filesRid, `installed the configuration files from ${from}: ${lines.join('; ')}`);
   const said = [`updated (${lines.length} changed)`, ...lines.map((line) => `  ${line}`)];
+  if (ports.config().digest !== judged.config.digest) {
+    said.push('  not in force before every node has the same files. For that, type: ha apply');
+  }
   const postsync = await runPostsync(judged.service, ports);
   if (postsync !== null) said.push(`  ${postsync.text}`);
   return {exit: postsync?.exit ?? exitCodes.done, text: said.join('\n')};

@@ -1,6 +1,7 @@
 /** `ha apply` and the generations, on two daemons that run. Each test goes on from the last. */
 
-import {chmodSync, readdirSync, renameSync, rmSync, statSync, writeFileSync} from 'node:fs';
+import {chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
+import {statSync, symlinkSync, watch, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {ApplyReport} from '../../../src/control/apply-types.ts';
@@ -221,6 +222,59 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect([one.read('secret.key'), two.read('secret.key')]).toEqual([`# ours\n${secret}`, secret]);
   });
 
+  test('carries the key if an edit names it, and no rollback brings the old one back', async () => {
+    one.write('secret.key', secret);
+    const text = `${secret}2 93ab41cc0d52e87f6619f0a2b83d7e5c14ff20865ad9c37be1426f80d5b79c3e\n`;
+    const number = await head();
+    expect((await one.edit({write: [['secret.key', {text}]]})).exit).toBe(0);
+    expect((await two.report(`config rollback ${number - 1}`)).exit).toBe(0);
+    expect([one.read('secret.key'), two.read('secret.key')]).toEqual([text, text]);
+    const stored = readFileSync(join(two.daemon.place.state, 'generations.json'), 'utf8');
+    expect(stored).not.toContain(Buffer.from(text).toString('base64'));
+  });
+
+  test('writes an edit to no node unless all accept it', async () => {
+    const write = [['bad.conf', {text: '[app#1]\nstart = /bin/true\ntimeout = soon\n'}]] as const;
+    expect((await one.edit({write})).exit).toBe(78);
+    expect([one.read('bad.conf'), two.read('bad.conf'), hidden(one)]).toEqual([null, null, []]);
+    expect((await one.edit({write: [['../out', {text: ''}]]})).exit).toBe(1);
+    const {data} = await two.edit({move: [['idle.conf', 'lazy.conf']]});
+    expect(data).toMatchObject({
+      result: 'applied',
+      services: [{service: 'idle', change: 'renamed'}],
+    });
+    expect([one.read('idle.conf'), one.read('lazy.conf')]).toEqual([null, two.read('lazy.conf')]);
+  });
+
+  test('leaves ha sync able to send a service that is only proposed', async () => {
+    const created = await one.ha('config create late --kw app#1.start=/bin/true --kw class=none');
+    expect(created).toMatchObject({exit: 0, stdout: naming('ha apply')});
+    expect((await one.ha('sync nodes late')).exit).toBe(0);
+    await two.daemon.reaches('late', 'STARTED', 'node1');
+    expect((await one.report()).result).toBe('unchanged');
+  });
+
+  test('compares scripts that it does not carry', async () => {
+    for (const {daemon} of [one, two]) {
+      const folder = join(site.path, daemon.place.node);
+      mkdirSync(folder);
+      writeFileSync(join(folder, 'S10far'), `#!/bin/sh\n# ${folder}\n`, {mode: 0o755});
+    }
+    // The same link leads to another place on each node, as the same path does on two machines.
+    const links = [one, two].map((machine) => machine.path('.far'));
+    links.forEach((link, at) => symlinkSync(join(site.path, `node${at + 1}`), link));
+    symlinkSync('.far', one.path('far.d'));
+    one.write('far.conf', '[DEFAULT]\nclass = none\norchestrate = no\n');
+    const report = await one.report();
+    expect(report.exit).toBe(0);
+    expect(await one.alarms('SCRIPTS_DIFFER')).toEqual(naming('far.d/S10far', 'node2'));
+    expect((await one.ha('status')).stdout).not.toMatch(/: OK /);
+    for (const name of ['far.d', 'far.conf']) one.remove(name);
+    expect((await one.report()).exit).toBe(0);
+    for (const link of links) rmSync(link);
+    await one.alarms();
+  });
+
   test('asks before it removes a service that runs', async () => {
     renameSync(one.path('app.conf'), one.path('app.conf.old'));
     one.remove('app.d');
@@ -230,5 +284,32 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect((await one.ha('apply', {terminal: true, answer: 'yes'})).exit).toBe(0);
     expect([two.read('app.conf'), two.read('app.d/run')]).toEqual([null, null]);
     expect(site.calls('app')).toEqual(['start']);
+  });
+
+  test.each([
+    ['node1', 'has staged'],
+    ['node2', 'has staged'],
+    ['node1', 'has installed'],
+    ['node2', 'has installed'],
+  ])('ends with all or nothing if %s dies when node2 %s', async (node, moment) => {
+    const victim = node === 'node1' ? one : two;
+    const before = one.read('lazy.conf')!;
+    const text = `${before}[app#${await head()}]\nstart = /bin/true\n`;
+    const sign = moment === 'has staged' ? '.apply-node2' : 'lazy.conf';
+    const watcher = watch(two.path(''), (_event, name) => {
+      if (name === sign) victim.daemon.signal('SIGKILL');
+    });
+    const applying = one.edit({write: [['lazy.conf', {text}]]}).catch(() => null);
+    await victim.daemon.ended();
+    watcher.close();
+    await applying;
+    await victim.daemon.up();
+    await eventually(async () => {
+      expect(moment === 'has staged' ? [before, text] : [text]).toContain(one.read('lazy.conf'));
+      expect(two.read('lazy.conf')).toBe(one.read('lazy.conf'));
+      expect([hidden(one), hidden(two)]).toEqual([[], []]);
+      expect(await two.history()).toEqual(await one.history());
+      expect((await two.report('apply --dry-run')).result).toBe('unchanged');
+    }, 60_000);
   });
 });

@@ -3,7 +3,8 @@
 import {cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import {expect} from 'vitest';
-import type {ApplyReport, GenerationView} from '../../../src/control/apply-types.ts';
+import type {ApplyReport, Edits, GenerationView} from '../../../src/control/apply-types.ts';
+import type {CallEnd} from '../../../src/control/io/client.ts';
 import {Place, type Circumstances, type Outcome} from '../../cli/cli.ts';
 import {eventually} from '../../eventually.ts';
 import {Site, type TestDaemon} from '../harness.ts';
@@ -44,6 +45,15 @@ export class Machine {
     const {exit, stdout, stderr} = await this.ha(`${line} --json`);
     if (stdout === '') throw new Error(stderr);
     return {exit, ...(JSON.parse(stdout) as ApplyReport)};
+  }
+
+  /** Does what `applyChange` does for a command that edits files. */
+  async edit(edits: Partial<Edits>): Promise<CallEnd> {
+    const piece = Buffer.from(JSON.stringify({move: [], write: [], ...edits})).toString('base64');
+    const base = {node: null, actor: 'test', change: 'one'};
+    await this.daemon.ask({...base, op: 'apply-edits', piece});
+    const manner = {what: null, back: null, dryRun: false, force: false, agreed: null};
+    return this.daemon.ask({...base, op: 'apply', pieces: 1, ...manner});
   }
 
   async history(): Promise<readonly GenerationView[]> {
