@@ -6,7 +6,6 @@
  *   EPOCHS     the number of each start
  *   HAND_OVER  the planned move, and stops that fail
  *   RELOAD     a change of configuration, node by node
- *   TWO_STEPS  with RELOAD: the change is made by a rule that the daemon does not have
  *   NO_LEASE   the cluster has neither a disk nor an arbiter
  *
  * There is no clock. A frame that is lost and a lease that is not renewed are steps that do not
@@ -29,6 +28,8 @@
 #define OLD 0
 #define NEW 1
 #define PROPOSED 2 /* the node has the new configuration, and the old one is in force */
+#define DECIDED 3  /* it has heard that the other one has it too */
+#define AGREED 4   /* it has heard that the other one has decided: `ready` in the frames */
 
 /* What the new configuration changes. */
 #define MEDIA 1      /* other links and another disk */
@@ -58,7 +59,6 @@ typedef Node {
   byte claim;
   bit handed;
   byte announced; /* its configuration */
-  bit skewed;     /* that was not the own one when it was heard */
   bit told;       /* it has heard this READY */
   bit agreed;     /* and has said so */
 
@@ -116,14 +116,12 @@ bit twoOwners, epochSinks, epochNotHigher;
 #define expiredUnder(c) \
   (needsLease(c) && holdsUnder(me, c) && it.slot[diskOf(c)] > 0 && !it.lease[diskOf(c)])
 
+#define isSameInForce ((me.announced == NEW) == (me.conf == NEW))
+
 #ifdef OWN_CONFIGURATION /* planted: a lease is judged by the files of the contender */
 #define leaseExpired expiredUnder(inForce(me))
-#elif defined(TWO_STEPS)
-/* Under the one that its owner announced, and under one that it may have put in force since. */
-#define leaseExpired \
-  ((me.announced == NEW || expiredUnder(OLD)) && (me.conf == OLD || expiredUnder(NEW)))
 #else
-#define leaseExpired (!me.skewed && expiredUnder(me.conf))
+#define leaseExpired (isSameInForce && me.announced < DECIDED && expiredUnder(inForce(me)))
 #endif
 
 #define byLease (!signOfLife && !me.listens && leaseExpired)
@@ -187,11 +185,7 @@ inline arrive() {
 
 /* ---- A living node that gives way: src/ownership/pass-peers.ts ---- */
 
-#ifdef TWO_STEPS
-#define isAlive (isHeard && me.promised)
-#else
-#define isAlive (isHeard && me.promised && me.announced == me.conf)
-#endif
+#define isAlive (isHeard && me.promised && isSameInForce)
 #define givesWay (me.claim == STOPPED || me.claim == READY && n == 0)
 #define byAgreement (isAlive && me.agreed && !me.handed && givesWay)
 
@@ -243,9 +237,6 @@ inline start(leap, isTakeover) {
 inline hear() {
   me.listens = 1; me.latest = it.life; me.claim = it.st; me.handed = it.hands;
   me.announced = it.conf;
-#ifndef TWO_STEPS
-  me.skewed = (it.conf != me.conf);
-#endif
   me.agreed = me.told;
   it.told = (it.st == READY);
   me.promised = me.promised || it.claim != OFF && it.latest == me.life;
@@ -267,7 +258,7 @@ inline powerOff() {
   become(OFF);
   silence();
   me.runs = 0; me.hands = 0; me.promised = 0;
-  me.seesLease = 0; me.latest = 0; me.announced = OLD; me.skewed = 0;
+  me.seesLease = 0; me.latest = 0; me.announced = OLD;
   it.told = 0;
 #ifdef EPOCH_NOT_SAVED /* planted: the epoch ends with the daemon */
   setEpoch(0);
@@ -286,8 +277,8 @@ inline boot() {
 #endif
 }
 
-#define mayUse(c) (me.conf == PROPOSED || diskOf(me.conf) == c)
-#define shareLinks (change != MEDIA || me.conf == it.conf || me.conf + it.conf >= PROPOSED)
+#define mayUse(c) (diskOf(inForce(me)) == c)
+#define shareLinks (change != MEDIA || me.conf + it.conf != OLD + NEW)
 #define mayLose(disk) (!me.runs || me.promised || isCountedOut(me) || !needsLease(inForce(me)) || \
   diskOf(inForce(me)) != disk && holds(me))
 
@@ -308,10 +299,12 @@ inline boot() {
     me.promised = 0) \
   step(me.listens && !it.promised && (!it.runs || hasRight(it)) && hasListened, silence())
 
-#ifdef ONE_SIDED /* planted: a change is in force without the acknowledgement of the other node */
+#ifdef EARLY_USE /* planted: a node does not wait until the other knows of its decision */
+#define hasDecided true
 #define isAcknowledged true
 #else
-#define isAcknowledged (me.announced != OLD)
+#define hasDecided (me.announced >= DECIDED || me.announced == NEW)
+#define isAcknowledged (me.announced == AGREED || me.announced == NEW)
 #endif
 #define keepsRight (!me.runs || !needsLease(NEW) || holdsUnder(me, NEW) || me.promised)
 
@@ -373,20 +366,18 @@ end:
 #endif
 
 #ifdef RELOAD
-#ifdef TWO_STEPS
-  step(isOn(me) && me.conf == OLD, me.conf = PROPOSED)
-  step(isOn(me) && me.conf == PROPOSED && isAcknowledged && keepsRight, me.conf = NEW)
-  step(mayStart && byLease && me.conf == PROPOSED, start(LEAP, true))
-#elif defined(HEARD) /* The nodes hear each other just after each reload. */
-  step(isOn(me) && isOn(it) && me.conf == OLD, me.conf = NEW; exchangeFrames())
-#else
+#ifdef AT_ONCE /* planted: a reload puts the files in force, as release 0.2 does */
   step(isOn(me) && me.conf == OLD, me.conf = NEW)
+#else
+  step(isOn(me) && me.conf == OLD, me.conf = PROPOSED)
+  step(isOn(me) && me.conf == PROPOSED && me.announced != OLD, me.conf = DECIDED)
+  step(isOn(me) && me.conf == DECIDED && hasDecided, me.conf = AGREED)
+  step(isOn(me) && me.conf == AGREED && isAcknowledged && keepsRight, me.conf = NEW)
+  step(mayStart && byLease && me.conf >= PROPOSED, start(LEAP, true))
 #endif
   step(mayStart && byLease && me.conf == NEW, start(LEAP, true))
-#ifndef HEARD
   step(change == MEDIA && isOn(me) && mayUse(NEW), me.lease[NEW] = 1; me.slot[NEW] = me.life)
   step(me.lease[NEW] && mayLose(NEW), me.lease[NEW] = 0)
-#endif
 #endif
   od
 }
@@ -395,8 +386,6 @@ init {
   atomic {
 #ifdef CHANGE
     change = CHANGE;
-#elif defined(HEARD) /* Nodes with different links can not hear each other. */
-    if :: change = TO_LEASE :: change = FROM_LEASE fi;
 #elif defined(RELOAD)
     if :: change = MEDIA :: change = TO_LEASE :: change = FROM_LEASE fi;
 #endif

@@ -110,7 +110,7 @@ export interface LookNumber {
 }
 
 /** The steps by which a proposed configuration goes in force, in their order (docs/safety.md). */
-export const proposalSteps = ['proposed', 'decided', 'ready'] as const;
+export const proposalSteps = ['loaded', 'proposed', 'decided', 'ready'] as const;
 
 /** A configuration that a node has loaded, but that is not in force there yet. */
 export interface ProposalWord {

@@ -12,7 +12,6 @@ const endingsAlone = [...noLease, 'BOOTS=4'];
 const epochs = ['EPOCHS', 'BOOTS=1'];
 const handOver = ['HAND_OVER', 'BOOTS=1'];
 const reload = ['RELOAD', 'BOOTS=0'];
-const twoSteps = [...reload, 'TWO_STEPS'];
 
 const sound: readonly (readonly [string, readonly string[]])[] = [
   ['endings beside a lease', endings],
@@ -20,8 +19,7 @@ const sound: readonly (readonly [string, readonly string[]])[] = [
   ['epochs with a lease', epochs],
   ['epochs with endings', [...noLease, 'EPOCHS', 'BOOTS=1']],
   ['a hand-over', handOver],
-  ['a reload that the other node hears of', [...reload, 'HEARD']],
-  ['any change of configuration in two steps', twoSteps],
+  ['any change of configuration', reload],
 ];
 
 /** The search in which each planted change is found, and what it breaks. */
@@ -39,16 +37,14 @@ const planted: readonly (readonly [string, readonly string[], string])[] = [
   ['EPOCH_NOT_SAVED', epochs, 'epochSinks'],
   ['EARLY_HAND_OVER', handOver, 'twoOwners'],
   ['UNCONFIRMED_STOP', handOver, 'twoOwners'],
-  ['OWN_CONFIGURATION', [...reload, 'HEARD'], 'twoOwners'],
-  ['OWN_CONFIGURATION', twoSteps, 'twoOwners'],
-  ['ONE_SIDED', twoSteps, 'twoOwners'],
+  ['OWN_CONFIGURATION', reload, 'twoOwners'],
+  ['EARLY_USE', reload, 'twoOwners'],
+  ['AT_ONCE', [...reload, 'CHANGE=MEDIA'], 'twoOwners'],
+  ['AT_ONCE', [...reload, 'CHANGE=FROM_LEASE'], 'twoOwners'],
 ];
 
 /** What the rules of the daemon do not prevent. */
 const limits: readonly (readonly [string, readonly string[], string])[] = [
-  ['other links and another disk, node by node', [...reload, 'CHANGE=MEDIA'], 'twoOwners'],
-  ['a class that needs a lease, in a split', [...reload, 'CHANGE=TO_LEASE'], 'twoOwners'],
-  ['a class that needs none, in a split', [...reload, 'CHANGE=FROM_LEASE'], 'twoOwners'],
   ['a confirmed node that comes back unheard', [...endings, 'COMES_BACK_UNHEARD'], 'twoOwners'],
   ['a takeover that was never heard of', [...epochs, 'ALL_EPOCHS'], 'epochNotHigher'],
 ];

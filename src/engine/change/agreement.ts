@@ -1,9 +1,10 @@
 /**
  * Says when a proposed configuration may go in force on this node (docs/safety.md). Every other
  * node must be off, or have taken each of these steps:
- * 1. `proposed`: it has loaded the same files. The old configuration still proves a takeover.
- * 2. `decided`: it has heard that of all nodes. From now on its old lease proves nothing.
- * 3. `ready`: it has heard that all nodes have decided, so it relies on no old lease of theirs.
+ * 1. `loaded`: it has the same files.
+ * 2. `proposed`: the new links work for it. The old configuration still proves a takeover.
+ * 3. `decided`: it has heard that of all nodes. From now on its old lease proves nothing.
+ * 4. `ready`: it has heard that all nodes have decided, so it relies on no old lease of theirs.
  */
 
 import {overlaps, ownLinks} from '../../config/own-link.ts';
@@ -22,8 +23,8 @@ import {claimOf, type Engine} from '../state/state.ts';
 import type {Awaited} from '../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
-export function stepOf({decidedMs, isReady}: Proposal): ProposalWord['step'] {
-  if (decidedMs === null) return 'proposed';
+export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalWord['step'] {
+  if (decidedMs === null) return isTried ? 'proposed' : 'loaded';
   return isReady ? 'ready' : 'decided';
 }
 
@@ -58,7 +59,11 @@ function lackOf(
   if (word.atMs < newsMs) return 'answer';
   if (word.proposal === null) return null;
   const isReached = word.besideMs >= sinceMs || keepsLink(engine.config, config, engine.node, peer);
-  if (!isReached && step === 'proposed') return 'links';
+  if (!isReached && proposal.decidedMs === null) return 'links';
+  if (word.proposal.step === 'loaded' && step !== 'loaded') {
+    if (peer.unfit) return 'storage';
+    return engine.nowMs - newsMs > engine.config.timing.beatMs ? 'links' : 'answer';
+  }
   return proposalSteps.indexOf(word.proposal.step) < proposalSteps.indexOf(step) ? 'answer' : null;
 }
 

@@ -28,7 +28,8 @@ export function onPropose(engine: Engine, config: ClusterConfig): void {
     change.proposal.config = config;
     return;
   }
-  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, decidedMs: null, isReady: false};
+  const steps = {isTried: false, decidedMs: null, isReady: false};
+  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, ...steps};
   change.askedMs = -Infinity;
   engine.announce = true;
   keepDigest(engine);
@@ -68,6 +69,7 @@ export function tendChange(engine: Engine): void {
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
+  proposal.isTried = haveAll('loaded');
   if (proposal.decidedMs === null && haveAll('proposed')) proposal.decidedMs = engine.nowMs;
   proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
   if (stepOf(proposal) !== before) engine.announce = true;
@@ -111,9 +113,9 @@ function keepDigest(engine: Engine): void {
   if ((engine.facts.configDigest ?? digest) !== digest) remember(engine, {configDigest: digest});
 }
 
-/** What our heartbeats say of a change. A node that could not save it lets no other decide. */
-export function proposalWord({change: {proposal}, storageFault}: Engine): Pick<Frame, 'proposal'> {
-  if (proposal === null || (storageFault !== null && proposal.decidedMs === null)) return {};
+/** What our heartbeats say of a change. */
+export function proposalWord({change: {proposal}}: Engine): Pick<Frame, 'proposal'> {
+  if (proposal === null) return {};
   return {proposal: {digest: proposal.config.digest, step: stepOf(proposal)}};
 }
 
@@ -134,8 +136,8 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   if (old?.incarnation === incarnation && old.sequence >= sequence) return;
   const isNews = isConfigNews(peer, frame);
   const isSameProposal = old?.proposal?.digest === proposal?.digest;
-  const hasDecided =
-    proposal !== null && (proposal.step !== 'proposed' || (isSameProposal && old!.hasDecided));
+  const isDecided = proposal?.step === 'decided' || proposal?.step === 'ready';
+  const hasDecided = isDecided || (proposal !== null && isSameProposal && old!.hasDecided);
   const besideMs = old?.besideMs ?? -Infinity;
   peer.configWord = {incarnation, sequence, atMs, besideMs, digest, proposal, hasDecided};
   if (!isNews) return;

@@ -25,6 +25,8 @@ export interface Proposal {
   readonly sinceMs: number;
   /** When this or another node last loaded other files. A word from before then does not count. */
   newsMs: number;
+  /** True if this node hears each other one on a new link, and can save the change. */
+  isTried: boolean;
   /** Since when the other nodes must expect that this node uses it. */
   decidedMs: number | null;
   /** True if every other node has decided too, or is off. */

@@ -359,7 +359,7 @@ export interface Awaited {
   /**
    * - `files`: it has not loaded the same files.
    * - `silent`: it is silent, but not proved to be off.
-   * - `links`: it is not heard on any link of the new configuration.
+   * - `links`: it is not heard, or hears no other, on the links of the new configuration.
    * - `storage`: it can not save the change, or can not announce it on the shared disks or in etcd.
    * - `answer`: its next heartbeat is awaited.
    */

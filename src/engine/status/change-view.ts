@@ -36,7 +36,7 @@ export function waitText(nodes: readonly Awaited[]): string {
   const lacks: Readonly<Record<Awaited['why'], string>> = {
     files: 'has not loaded the same files',
     silent: 'is silent and not known to be off',
-    links: 'is not heard on any of the new links',
+    links: 'has no contact over the new links',
     storage: 'can not write to its state directory, or to the shared disk or etcd',
     answer: 'has not confirmed it yet',
   };
