@@ -50,7 +50,7 @@ export function edited(files: Files, edit: Edit): Files {
 
 const firstPort = 12_000;
 
-/** The `ports` of the files that have this link. A node receives only on the links that it opens. */
+/** The `ports` of the files that have this link. A node receives only on its open links. */
 export function portsOf({end: {listen}}: OwnLink): number {
   return listen[0] === undefined ? 0 : listen[0].port - firstPort + 1;
 }

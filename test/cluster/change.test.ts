@@ -14,12 +14,9 @@ async function digests(pair: Pair, node: string): Promise<{digest: string; codes
 }
 
 function withPorts(pair: Pair, first: number): Readonly<Record<string, string>> {
-  const text = pair
-    .files()
-    ['cluster.conf']!.replaceAll(
-      /^iface = eth(\d)$/gm,
-      (line, link: string) => `${line}\nport = ${first + Number(link)}`,
-    );
+  const {'cluster.conf': before = ''} = pair.files();
+  const addPort = (line: string, link: string): string => `${line}\nport = ${first + Number(link)}`;
+  const text = before.replaceAll(/^iface = eth(\d)$/gm, addPort);
   return {'cluster.conf': text};
 }
 

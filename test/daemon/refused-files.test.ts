@@ -92,8 +92,10 @@ test('what runs goes on beside a node with newer files', {timeout: 3 * waitMs}, 
   const codesOf = async (daemon: TestDaemon): Promise<readonly string[]> =>
     (await daemon.view()).alarms.map(({code}) => code);
   await eventually(async () => {
-    expect(await codesOf(node1)).toEqual(expect.arrayContaining(['CONFIG_FORMER', 'CONFIG_SKEW']));
-    expect(await codesOf(node2)).toContain('CONFIG_SKEW');
+    expect(await codesOf(node1)).toEqual(
+      expect.arrayContaining(['CONFIG_FORMER', 'CONFIG_PENDING']),
+    );
+    expect(await codesOf(node2)).toContain('CONFIG_PENDING');
   }, waitMs);
   site.writeConf('cluster.conf', changed);
   expect((await node1.ask(reload)).exit).toBe(0);

@@ -20,12 +20,12 @@ describe('a chore', () => {
   it('edits one node, until the other one reloads', () => {
     const stage = staged('edit node1 class web data; run 5s');
     const classOn = (node: string) => stage.engine(node).config.services[0]!.serviceClass;
-    expect([classOn('node1'), classOn('node2')]).toEqual(['data', 'exclusive']);
-    expect(alarmsOf(stage, 'node2')).toContain('CONFIG_SKEW');
+    expect([classOn('node1'), classOn('node2')]).toEqual(['exclusive', 'exclusive']);
+    expect(alarmsOf(stage, 'node2')).toEqual(['CONFIG_PENDING']);
     stage.do('reload node2');
     stage.run(5_000);
-    expect(classOn('node2')).toBe('data');
-    expect(alarmsOf(stage, 'node2')).not.toContain('CONFIG_SKEW');
+    expect([classOn('node1'), classOn('node2')]).toEqual(['data', 'data']);
+    expect(alarmsOf(stage, 'node2')).toEqual([]);
   });
 
   it('renames a service, whose application goes on running', () => {

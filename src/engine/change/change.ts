@@ -138,8 +138,9 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   const isSameProposal = old?.proposal?.digest === proposal?.digest;
   const isDecided = proposal?.step === 'decided' || proposal?.step === 'ready';
   const hasDecided = isDecided || (proposal !== null && isSameProposal && old!.hasDecided);
-  const besideMs = old?.besideMs ?? -Infinity;
-  peer.configWord = {incarnation, sequence, atMs, besideMs, digest, proposal, hasDecided};
+  const sinceMs = isSameProposal ? (old?.sinceMs ?? atMs) : atMs;
+  const times = {atMs, sinceMs, besideMs: old?.besideMs ?? -Infinity};
+  peer.configWord = {incarnation, sequence, ...times, digest, proposal, hasDecided};
   if (!isNews) return;
   if (!isSameProposal && proposal !== null) {
     if (change.proposal?.decidedMs === null) change.proposal.newsMs = atMs;

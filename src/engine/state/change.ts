@@ -38,6 +38,8 @@ export interface ConfigWord {
   readonly incarnation: number;
   readonly sequence: number;
   readonly atMs: number;
+  /** Since when it has had this proposal, or none. */
+  readonly sinceMs: number;
   /** When it was last heard on a link that is not in force. */
   readonly besideMs: number;
   readonly digest: string;

@@ -17,11 +17,15 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const {proposal} = change;
   const alarm = {code: 'CONFIG_PENDING', severity: 'warning'} as const;
   if (proposal === null) {
-    const names = [...peers.values()]
-      .filter((peer) => isAlive(peer) && peer.configWord?.digest === config.digest)
-      .flatMap(({name, configWord}) => (configWord?.proposal == null ? [] : name));
-    const text = `a new configuration on ${names.join(', ')} waits for ${node}`;
-    return names.length === 0 ? [] : [{...alarm, text, remedies: ['ha check'], ageMs: 0}];
+    const first = [...peers.values()].find(
+      (peer) => isAlive(peer) && !peer.isSkewed && peer.configWord?.proposal != null,
+    );
+    if (first === undefined) return [];
+    const text =
+      `a new configuration on ${first.name} waits for ${node}: type "ha apply" on ${first.name}, ` +
+      'or copy its files here and reload';
+    const ageMs = nowMs - first.configWord!.sinceMs;
+    return [{...alarm, text, remedies: ['ha daemon reload'], ageMs}];
   }
   const ageMs = nowMs - proposal.sinceMs;
   const nodes = awaited(engine, proposal).filter(
