@@ -57,6 +57,9 @@ function onlyIn(one: Services, other: Services): readonly ServiceConfig[] {
 
 const ignored = new Set(['place', 'startMs', 'stopMs', 'digestStopMs', 'probeMs']);
 
+/** The `identity` of an iSCSI disk is by default a checksum of the name. */
+const unmatched = new Set([...ignored, 'identity']);
+
 export function isSameSettings(one: unknown, other: unknown): boolean {
   return asText(one ?? null, ignored) === asText(other ?? null, ignored);
 }
@@ -70,11 +73,15 @@ function variantsOf({nodes, resources, variants}: ServiceConfig): readonly Resou
 }
 
 function textOf(service: ServiceConfig): string {
-  return asText([service.nodes.toSorted(), variantsOf(service)], ignored);
+  return asText([service.nodes.toSorted(), variantsOf(service)], unmatched);
 }
 
-/** What comes after the name in the default names of containers, devices and volumes. */
-const afterDefault = /^(?:\.(?:container|disk|task)\.|-vol-)/;
+/** The sections whose resources have the default name `SERVICE.SECTION.N`. */
+const namedSections = ['container', 'crypt', 'disk', 'fs', 'md', 'task'];
+/** What comes after the name in the default names of containers, devices, flags and volumes. */
+const afterDefault = new RegExp(`^(?:\\.(?:${namedSections.join('|')})\\.|-vol-)`);
+/** What comes before the name where that alone is a default. */
+const beforeDefault = ['"chap":{"user":"', '"type":"container.lxc","name":"'];
 const afterFolder = /^\.d(?![\w.-])/;
 
 /**
@@ -89,7 +96,7 @@ function follows(parts: readonly string[], text: string, {old, next}: Pair): boo
     const isPutIn =
       (old.usesName === true && next.usesName === true) ||
       (before.endsWith('/') && afterFolder.test(part)) ||
-      before.endsWith('"chap":{"user":"') ||
+      beforeDefault.some((one) => before.endsWith(one)) ||
       afterDefault.test(part);
     const names = isPutIn ? [next.name, old.name] : [old.name];
     const name = names.find((one) => text.startsWith(`${one}${part}`, at));
@@ -102,13 +109,20 @@ function follows(parts: readonly string[], text: string, {old, next}: Pair): boo
 /** Returns `settings` with paths in the service's new folder, if `next` has such paths. */
 export function withFolderMoved<Settings>(
   settings: Settings,
-  next: Settings,
+  next: unknown,
   {from, to}: Pick<Rename, 'from' | 'to'>,
 ): Settings {
   if (!asText(next).includes(`/${to}.d`)) return settings;
   const [first = '', ...rest] = asText(settings).split(`/${from}`);
   const moved = rest.map((part) => `/${afterFolder.test(part) ? to : from}${part}`);
   return fromText([first, ...moved].join('')) as Settings;
+}
+
+/** Returns the resource with the default names that follow from the new name. */
+function withDefaultsMoved(resource: ResourceConfig, {from, to}: Pick<Rename, 'from' | 'to'>) {
+  const move = (text: string, section: string): string =>
+    text.replaceAll(`${from}.${section}.`, `${to}.${section}.`);
+  return fromText(namedSections.reduce(move, asText(resource)));
 }
 
 /** These keep the name of the service on the storage, in snapshots or in files. */
@@ -119,6 +133,8 @@ function hazardsOf({old, next}: Pair): Pick<Rename, 'obstacles' | 'warnings'> {
   const [from, to] = [old.name, next.name];
   const [obstacles, warnings] = [new Set<string>(), new Set<string>()];
   const theirs = variantsOf(next).flat();
+  const text = asText(theirs);
+  const isSpelledOut = namedSections.some((one) => text.includes(`/${from}.${one}.`));
   for (const [at, resource] of variantsOf(old).flat().entries()) {
     const {rid, type} = resource;
     const [was, is] = [withFolderMoved(resource, theirs[at]!, {from, to}), theirs[at]!];
@@ -131,13 +147,12 @@ function hazardsOf({old, next}: Pair): Pick<Rename, 'obstacles' | 'warnings'> {
       warnings.add(`from their next start on, the programs of ${to} get HA_SERVICE=${to}`);
     }
     if (isSameSettings(was, is)) continue;
-    const isContainer = type === 'container.image' || type === 'task.container';
-    if (isContainer && isSameSettings({...was, name: ''}, {...is, name: ''})) {
-      warnings.add(`${rid} gets a new container at its next start, named after ${to}`);
+    if (isSameSettings(withDefaultsMoved(was, {from, to}), is) && !isSpelledOut) {
+      warnings.add(`at its next start, ${rid} gets a default name that begins with ${to}`);
     } else {
       obstacles.add(
         `a path or a name of ${rid} follows from the name ${from}, so ${to} would use another ` +
-          'one at its next start: write the present value into the file',
+          'one at its next start: correct the file so that both names give the same',
       );
     }
   }

@@ -284,6 +284,8 @@ export interface ServiceConfig {
   readonly orchestrate: 'ha' | 'start' | 'no';
   /** Set if the service's file is gone. Such a service is only ever stopped. */
   readonly removed?: true;
+  /** Set if `name` is the old name under which a renamed service still runs: the service now. */
+  readonly current?: ServiceConfig;
   /** The resources, in the order in which they start. */
   readonly resources: readonly ResourceConfig[];
   /** The resources as each node sees them. Absent if they are `resources` on all nodes. */

@@ -7,9 +7,18 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {Watchdog} from '../arbitration/io/watchdog.ts';
 import type {UnixServer} from '../control/io/unix-server.ts';
+import {renamesBetween} from '../config/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
-import {nextDueMs, rehearse, reloadBarrier, step, view, proposalView} from '../engine/index.ts';
+import {
+  newNames,
+  nextDueMs,
+  rehearse,
+  reloadBarrier,
+  step,
+  view,
+  proposalView,
+} from '../engine/index.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
 import {watchOf} from './guard/watch-order.ts';
@@ -17,14 +26,16 @@ import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {Hint} from '../kernel/hint.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NewNames} from '../kernel/new-names.ts';
 import {ok, type Result} from '../kernel/result.ts';
 import type {Applier} from './apply/applier.ts';
 import {createApplier} from './apply/create.ts';
 import {Arbiter} from './node/arbiter.ts';
 import type {Boundary} from './process/boundary.ts';
 import {daemonView, type LifeFacts} from './requests/daemon-view.ts';
-import {dropEffect, performEffect, type EffectPorts} from './loop/effects.ts';
-import {Executor} from './loop/executor.ts';
+import {createExecutor} from './loop/create-executor.ts';
+import type {EffectPorts} from './loop/effects.ts';
+import type {Executor} from './loop/executor.ts';
 import type {BothClocks} from './saved-state/facts-format.ts';
 import {Fencer} from './node/fencer.ts';
 import {levelsOf} from './log/findings-text.ts';
@@ -54,7 +65,6 @@ import {createShutdown, type Shutdown} from './shutdown.ts';
 import {startEngine} from './start/start-engine.ts';
 import type {ServiceManager} from './start/service-manager.ts';
 import type {StartFailure} from './process/start-failure.ts';
-import {DiskStorage} from './saved-state/storage.ts';
 import {ViewFile} from './saved-state/view-file.ts';
 
 export interface DaemonSetup {
@@ -96,6 +106,8 @@ export class Daemon {
   #engine: Engine | null = null;
   /** What the guard has reported before the engine exists. */
   readonly #guardReports: GuardReport[] = [];
+  /** Resolves when the engine has saved what follows from the configuration in force. */
+  #saved = Promise.resolve();
   #server: UnixServer | null = null;
   #viewFile: ViewFile | null = null;
   readonly #files: ConfFiles;
@@ -130,7 +142,7 @@ export class Daemon {
     this.#senses = new Senses(this.#node, give, heed);
     this.#sideProcesses = new SideProcesses({node: this.#node, options, log});
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
-    this.#executor = this.#createExecutor();
+    this.#executor = createExecutor(prepared, this.#effectPorts());
     this.#peers = new Peers({
       config: this.#config,
       identity: {cluster: this.#config.name, node: this.#node, keys: () => this.#keys},
@@ -172,6 +184,8 @@ export class Daemon {
     this.#media.apply(this.#config);
     this.#arbiter.apply(this.#config);
     this.#startEngine();
+    const carry = (): void => this.#carryRecords(newNames(this.#live()));
+    apart('carrying the records of renamed services', carry);
     this.#loop.start();
     const watchdog = this.#config.watchdogs.get(this.#node);
     apart('checking the watchdog', () => this.#watchdog.lookForLeft(watchdog));
@@ -188,6 +202,7 @@ export class Daemon {
     await inTurn({
       'reading the history of tasks': () => this.#tasks.load(),
       'reading the replication history': () => this.#copies.load(),
+      'carrying the history of renamed services': carry,
     });
     await this.#follow();
     return ok(undefined);
@@ -208,10 +223,14 @@ export class Daemon {
     config: ClusterConfig,
     keys: readonly ClusterKey[],
   ): Promise<readonly string[]> | null {
-    if (!this.#loop.give({type: 'reload', config})) return null;
+    const {promise, resolve} = Promise.withResolvers<void>();
+    if (!this.#loop.give({type: 'reload', config}, resolve)) return null;
+    this.#saved = promise;
+    const renames = new Map(renamesBetween(this.#config, config).map(({from, to}) => [from, to]));
     this.#config = config;
     const failed = atOnce({
       'loading the cluster keys': () => this.#useKeys(keys),
+      'carrying the records of renamed services': () => this.#carryRecords(renames),
       'updating the service list': () => this.#services.apply(config),
       'configuring the heartbeat links and disks': () => this.#media.apply(config),
       'configuring the arbiter': () => this.#arbiter.apply(config),
@@ -223,6 +242,11 @@ export class Daemon {
   #useKeys(keys: readonly ClusterKey[]): void {
     this.#keys = keys;
     this.#auth.replaceKeys(keys);
+  }
+
+  #carryRecords(names: NewNames): void {
+    this.#tasks.rename(names);
+    this.#copies.rename(names);
   }
 
   /** Applies the configuration to the components that the engine does not need. */
@@ -258,34 +282,18 @@ export class Daemon {
       log,
       wallMs: () => clocks().wallMs,
       config: () => this.#config,
+      engine: () => this.#engine,
       hostIds: () => this.#copies.hostIds().others,
       folders: () => this.#copies.folders(),
       give: (input) => this.#loop.give(input),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
-        service: (name) => this.#engine?.byName.get(name),
         watch: () => watchOf(this.#engine!, this.#keys, this.#media.lastRead),
         report: (report) => {
           if (this.#engine === null) this.#guardReports.push(report);
           else this.#loop.give({type: 'guard', report});
         },
       },
-    });
-  }
-
-  #createExecutor(): Executor {
-    const {prepared} = this.#setup;
-    const ports = this.#effectPorts();
-    return new Executor({
-      storage: new DiskStorage({
-        journal: prepared.journal,
-        facts: prepared.store,
-        node: this.#node,
-        nowMs: () => performance.now(),
-      }),
-      perform: (effect) => performEffect(effect, ports),
-      dropped: (effect, error) => dropEffect(effect, error, ports),
-      storageState: (failed, detail) => this.#loop.give({type: 'storage-state', failed, detail}),
     });
   }
 
@@ -316,54 +324,49 @@ export class Daemon {
   }
 
   #createTasks(): Tasks {
-    const {options, clocks, log} = this.#setup;
+    const {options, log} = this.#setup;
     return createTasks({
-      node: this.#node,
+      ...this.#sharedPorts(),
       state: options.state,
-      wallMs: () => clocks().wallMs,
       log: (where, text) => log.info(where, text),
-      peer: (node) => this.#peers.get(node),
-      engine: () => this.#live(),
       runner: this.#services.runner,
+      asStarted: this.#services.known.asStarted,
       driver: this.#services.registry.tasks,
     });
   }
 
   #createCopies(): Copies {
-    const {options, clocks, log} = this.#setup;
     return createCopies({
-      node: this.#node,
-      options,
-      wallMs: () => clocks().wallMs,
-      config: () => this.#config,
-      engine: () => this.#live(),
-      peer: (node) => this.#peers.get(node),
-      reload: (actor) => this.reload(actor),
-      log,
+      ...this.#sharedPorts(),
+      options: this.#setup.options,
       keys: () => this.#keys,
       proposed: () => this.#files.proposed?.config ?? null,
       registry: this.#services.registry,
       news: this.#services.news.copies,
-      look: (service) => this.#services.runner.probe(service),
-      changed: () => this.#viewFile?.changed(),
+      look: (service) => this.#services.runner.probe(this.#services.known.asStarted(service)),
     });
   }
 
   #createApplier(): Applier {
-    const {options, clocks, log} = this.#setup;
     return createApplier({
-      node: this.#node,
-      place: options,
-      log,
-      wallMs: () => clocks().wallMs,
-      config: () => this.#config,
-      engine: () => this.#live(),
-      peer: (node) => this.#peers.get(node),
-      reload: (actor) => this.reload(actor),
+      ...this.#sharedPorts(),
+      place: this.#setup.options,
       files: () => this.#files,
       note: (cause, data) => this.#note(cause, data),
-      changed: () => this.#viewFile?.changed(),
     });
+  }
+
+  #sharedPorts() {
+    return {
+      node: this.#node,
+      log: this.#setup.log,
+      wallMs: () => this.#setup.clocks().wallMs,
+      config: () => this.#config,
+      engine: () => this.#live(),
+      peer: (node: NodeName) => this.#peers.get(node),
+      reload: (actor: string) => this.reload(actor),
+      changed: () => this.#viewFile?.changed(),
+    };
   }
 
   #createFiles(): ConfFiles {
@@ -372,6 +375,7 @@ export class Daemon {
       options,
       log,
       start: prepared,
+      saved: () => this.#saved,
       config: () => this.#config,
       barrier: (config) => this.#engine && reloadBarrier(this.#engine, config),
       takeOver: (config, keys) => this.#applyConfig(config, keys),
@@ -388,26 +392,22 @@ export class Daemon {
   }
 
   #createRequests(): Requests {
-    const {life, clocks, log} = this.#setup;
+    const {life, clocks} = this.#setup;
     return new Requests({
-      node: this.#node,
-      log,
+      ...this.#sharedPorts(),
       orders: this.#orders,
       events: this.#events,
       turns: this.#turns,
       news: this.#services.news,
       clocks,
-      config: () => this.#config,
       view: (about) => this.#view(about),
       identity: () => ({cluster: this.#config.name, node: this.#node, ...life}),
       give: (input, done) => this.#loop.give(input, done),
       registry: this.#services.registry,
-      peer: (node) => this.#peers.get(node),
       tasks: this.#tasks,
       copies: this.#copies,
       applier: this.#applier,
       rehearse: (order) => rehearse(this.#live(), order),
-      reload: (actor) => this.reload(actor),
       drill: (order, actor) => {
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
         if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
@@ -428,7 +428,7 @@ export class Daemon {
       clocks(),
     );
     this.#engine = engine;
-    this.#executor.submit(effects);
+    this.#saved = new Promise((resolve) => this.#executor.submit(effects, resolve));
     leftovers.begin();
   }
 

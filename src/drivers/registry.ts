@@ -23,6 +23,7 @@ import {createDrbdDriver, isWritten, partOf} from './drbd/drbd.ts';
 import type {PeerPart} from './drbd/reading.ts';
 import {outdate, type CopyMark} from './drbd/outdate.ts';
 import {createDirectoryDriver, createVolumeDriver} from './fs/directory.ts';
+import {withCurrentName} from './current-name.ts';
 import {ChangedResources} from './changed-resource.ts';
 import {createFlagDriver} from './fs/flag.ts';
 import {createFsDriver} from './fs/fs.ts';
@@ -169,7 +170,7 @@ function registryOf(
     ...copiers,
   };
   // Each driver is only called for resources of its own type.
-  const ownDriver = (resource: ResourceConfig): Driver => drivers[resource.type];
+  const ownDriver = (one: ResourceConfig): Driver => withCurrentName(drivers[one.type], one);
   const formers = new ChangedResources(ownDriver);
   const driverFor = (resource: ResourceConfig): Driver => {
     const driver = withTriggers(host, formers.watch(ownDriver(resource), resource), resource);

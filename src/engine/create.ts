@@ -2,17 +2,22 @@
  * Creates a new engine. At first it knows nothing about the other nodes, and probes all services.
  */
 
+import {fromText} from '../config/as-text.ts';
+import {renamesBetween} from '../config/renames.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {PeerView} from '../heartbeat/peer-view.ts';
 import type {PeerViewOptions} from '../heartbeat/peer-view.ts';
 import {hashName} from '../kernel/hash.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
-import {cause, record} from './state/emit.ts';
+import {cause, persistChanged, record} from './state/emit.ts';
 import {createRetry} from './service/failed-start.ts';
 import {createFence} from './proof/fencing.ts';
 import {createLook} from './service/probe-freshness.ts';
 import {enterLeftovers} from './service/leftovers.ts';
+import {savedRemoved} from './service/removed.ts';
+import {avoidTakenName, followFolders, renameService} from './service/renamed.ts';
+import {engineName, reportWithNames} from './state/host-names.ts';
 import {createNews} from './turn/frames.ts';
 import {createServiceActor} from './service/machine.ts';
 import {keptUntilMs, knownLives} from './turn/peer-memory.ts';
@@ -26,9 +31,10 @@ import {onGuard} from './proof/guard.ts';
 import {createGuard} from './state/guard.ts';
 import {factsOf} from './state/facts.ts';
 import type {PeerRuntime} from './state/peer.ts';
-import type {ServiceRuntime} from './state/service.ts';
+import type {ServiceRuntime, StartedAs} from './state/service.ts';
 import {savedEnding} from '../ownership/endings.ts';
 import {savedSlots} from '../ownership/slot-trust.ts';
+import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {enterNodeFreezes} from './orders/obey-node.ts';
 import {createStanding} from './state/standing.ts';
 
@@ -57,6 +63,7 @@ export function buildEngine(options: EngineOptions): Engine {
     services: [],
     byName: new Map(),
     byHash: new Map(),
+    byOldName: new Map(),
     sequence: 0,
     nextBeatMs: nowMs,
     burst: [],
@@ -89,15 +96,46 @@ export function buildEngine(options: EngineOptions): Engine {
     out: [],
   };
   for (const name of config.nodes) if (name !== node) addPeer(engine, name);
-  config.services.forEach((service, index) => {
-    addService(engine, {service, index, facts: options.facts.services.get(service.name)});
-  });
-  enterLeftovers(engine, options.leftovers ?? new Map());
   recordStart(engine);
-  enterNodeFreezes(engine);
-  for (const report of options.guard ?? []) onGuard(engine, report);
+  addFirstServices(engine, options);
   markAllDirty(engine);
   return engine;
+}
+
+/** Also adds the removed services that may still run, and catches up on renames. */
+function addFirstServices(engine: Engine, options: EngineOptions): void {
+  const {config, before = config, proposed, guard = []} = options;
+  const add = (service: ServiceConfig): ServiceRuntime => {
+    const facts = savedFacts(engine, service.name);
+    return addService(engine, {service, index: engine.services.length, facts});
+  };
+  const renames = renamesBetween(before, config).filter(
+    ({from, to}) => engine.storedFacts.get(from)?.renamedTo !== to,
+  );
+  for (const service of config.services) {
+    const from = renames.find(({to}) => to === service.name)?.from;
+    const old = from === undefined ? from : before.services.find(({name}) => name === from);
+    if (old === undefined) add(service);
+    else renameService(engine, add(old), service);
+  }
+  for (const service of savedRemoved(engine, before)) persistChanged(engine, add(service));
+  for (const service of engine.services) avoidTakenName(engine, service);
+  for (const {from, to} of renames) renameOrders(engine, from, to);
+  chooseNames(engine);
+  if (proposed !== undefined) followFolders(engine, proposed);
+  const names = (name: ServiceName): ServiceName => engineName(engine, name);
+  enterLeftovers(
+    engine,
+    new Map([...(options.leftovers ?? [])].map(([name, kind]) => [names(name), kind])),
+  );
+  enterNodeFreezes(engine);
+  for (const report of guard) onGuard(engine, reportWithNames(report, names));
+}
+
+/** Undefined if the service is new here. What a rename has left behind is not its state. */
+export function savedFacts({storedFacts}: Engine, name: ServiceName): ServiceFacts | undefined {
+  const facts = storedFacts.get(name);
+  return facts?.renamedTo === undefined ? facts : undefined;
 }
 
 /**
@@ -301,6 +339,7 @@ export function addService(
     listed: entry.service.nodes,
     index: entry.index,
     hash: hashName(entry.service.name),
+    startedAs: facts.startedAs === undefined ? null : (fromText(facts.startedAs) as StartedAs),
     actor: createServiceActor({frozen: facts.frozen, failed: facts.failed}, engine.intents),
     state: 'UNKNOWN',
     sinceMs: engine.nowMs,
@@ -349,11 +388,17 @@ export function addService(
     announceLeft: 0,
     autostarted: false,
   };
-  service.persisted = JSON.stringify(factsOf(service));
-  engine.services.push(service);
-  engine.byName.set(entry.service.name, service);
-  engine.byHash.set(service.hash, service);
+  enter(engine, service);
   return service;
+}
+
+function enter(engine: Engine, service: ServiceRuntime): void {
+  // The settings of a removed service are saved anew, because the last daemon may not have.
+  if (service.config.removed !== true) service.persisted = JSON.stringify(factsOf(service));
+  engine.services.push(service);
+  engine.byName.set(service.config.name, service);
+  engine.byHash.set(service.hash, service);
+  if (service.startedAs !== null) engine.byOldName.set(service.startedAs.name, service);
 }
 
 /**

@@ -8,6 +8,8 @@ import type {EngineOptions} from './state/ports.ts';
 import type {Engine} from './state/state.ts';
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {ServiceConfig} from '../config/types.ts';
+import {fromHost, hostConfigOf, serviceOnHost, toHost} from './state/host-names.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
@@ -16,6 +18,7 @@ import {beginChange} from './change/change.ts';
 
 export {firstConfig} from './change/first-config.ts';
 export {proposalView, waitText} from './status/change-view.ts';
+export {engineName} from './state/host-names.ts';
 export {rehearse} from './rehearse.ts';
 export {reloadBarrier} from './reload.ts';
 export type {Engine} from './state/state.ts';
@@ -35,7 +38,7 @@ export function createEngine(options: EngineOptions): {
   const engine = buildEngine(options);
   beginChange(engine, options.former);
   const born = engine.out;
-  return {engine, effects: [...born, ...takeStep(engine, {type: 'tick'}, options.nowMs)]};
+  return {engine, effects: [...born, ...step(engine, {type: 'tick'}, options.nowMs)]};
 }
 
 /**
@@ -44,7 +47,31 @@ export function createEngine(options: EngineOptions): {
  * smaller than in the last call, the engine assumes that no time has passed.
  */
 export function step(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
-  return takeStep(engine, input, nowMs);
+  return toHost(engine, takeStep(engine, fromHost(engine, input), nowMs));
+}
+
+/** The service that the runner or the guard calls by this name, as they must see it. */
+export function onHost(
+  engine: Engine,
+  name: ServiceName,
+): {readonly config: ServiceConfig; readonly epoch: number} | undefined {
+  const service = serviceOnHost(engine, name);
+  return service && {config: hostConfigOf(service), epoch: service.epoch};
+}
+
+/** The service as its drivers must see it: under its old name, if it still runs under that. */
+export function asStarted(engine: Engine, config: ServiceConfig): ServiceConfig {
+  const service = engine.byName.get(config.name) ?? engine.byOldName.get(config.name);
+  return service === undefined ? config : hostConfigOf(service);
+}
+
+/** The new name of each service that was renamed, by its old name, unless that is in use again. */
+export function newNames({storedFacts, byName}: Engine): ReadonlyMap<ServiceName, ServiceName> {
+  const names = new Map<ServiceName, ServiceName>();
+  for (const [name, {renamedTo}] of storedFacts) {
+    if (renamedTo !== undefined && !byName.has(name)) names.set(name, renamedTo);
+  }
+  return names;
 }
 
 /** The time when the engine must be called again. Read it after every call of `step`. */

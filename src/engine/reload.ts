@@ -4,14 +4,18 @@
  * only opened again if they have changed.
  */
 
+import {renamesBetween} from '../config/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../kernel/exit-codes.ts';
+import type {ServiceName} from '../kernel/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {announceService, forgetClaim, keepClaim} from './state/claims.ts';
-import {addPeer, addService, createMedia, createPeerView} from './create.ts';
-import {answer, cause, notice, record, reply} from './state/emit.ts';
+import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
+import {answer, cause, notice, persistChanged, record, reply} from './state/emit.ts';
+import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
-import {yieldAdopted} from './service/removed.ts';
+import {asRemoved, mayStillRun, yieldAdopted} from './service/removed.ts';
+import {avoidTakenName, renameService, takenName} from './service/renamed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
 import {markAllDirty} from './state/state.ts';
@@ -27,7 +31,7 @@ import {noteInForce} from './change/change.ts';
  * Checks whether the new configuration removes a node that may still run services. Returns an error
  * message and a hint, or null if the reload is safe. After such a reload, this node would ignore
  * the removed node and start a second instance of that node's services. So the removed node must
- * first be off, or have stopped its services.
+ * first be off, or have stopped its services. Also checks that the names of new services are free.
  */
 export function reloadBarrier(
   engine: Engine,
@@ -42,7 +46,7 @@ export function reloadBarrier(
     const way = `If it is off, type: ha confirm-dead ${name} --i-have-checked`;
     return [line, isAlive(peer) ? `First type on ${name}: ha daemon stop` : way];
   }
-  return null;
+  return takenName(engine, config);
 }
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
@@ -68,6 +72,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     engine.arbiter = {...createArbiter(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
+  renameServices(engine, before);
   reloadServices(engine, config);
   noteInForce(engine, before);
   yieldAdopted(engine, before);
@@ -122,6 +127,15 @@ function reloadPeers(engine: Engine, config: ClusterConfig): void {
   }
 }
 
+function renameServices(engine: Engine, before: ClusterConfig): void {
+  for (const {from, to} of renamesBetween(before, engine.config)) {
+    const next = engine.config.services.find(({name}) => name === to)!;
+    if (engine.byName.has(to)) continue;
+    renameService(engine, engine.byName.get(from)!, next);
+    renameOrders(engine, from, to);
+  }
+}
+
 function reloadServices(engine: Engine, config: ClusterConfig): void {
   const wanted = new Map(config.services.map((entry) => [entry.name, entry]));
   for (const service of engine.services) {
@@ -134,6 +148,7 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
+      if (before.removed === true) persistChanged(engine, service);
       // If the service failed to start, the new configuration may have fixed the cause, so consider
       // a retry. `isOther` is slow, so it is only called for failed services. Calling it for a
       // thousand services would block the event loop.
@@ -144,7 +159,8 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
     } else {
       // The service was removed from the configuration, so no node may start it again. It is
       // forgotten when it has stopped, or when another service has adopted its resources.
-      service.config = {...service.config, orchestrate: 'no', removed: true};
+      service.config = asRemoved(service.config);
+      persistChanged(engine, service);
       if (!activeStates.includes(service.state)) continue;
       const detail =
         `the service is no longer configured, but is still ${service.state}: ` +
@@ -154,12 +170,14 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
   }
   for (const entry of config.services) {
     if (engine.byName.has(entry.name)) continue;
-    const facts = engine.storedFacts.get(entry.name);
+    const facts = savedFacts(engine, entry.name);
     const service = addService(engine, {service: entry, index: engine.services.length, facts});
+    avoidTakenName(engine, service);
     if (facts === undefined) noteNewToLeft(engine, service);
     announceService(engine, service);
   }
   letGo(engine);
+  chooseNames(engine);
 }
 
 /**
@@ -214,7 +232,11 @@ export function letGo(engine: Engine): void {
   for (const {config, hash} of gone) {
     engine.byName.delete(config.name);
     engine.byHash.delete(hash);
+    forgetSettings(engine, config.name);
     for (const peer of engine.peers.values()) forgetClaim(peer, config.name, hash);
+  }
+  for (const [name, service] of engine.byOldName) {
+    if (gone.has(service)) engine.byOldName.delete(name);
   }
   engine.services = engine.services.filter((service) => !gone.has(service));
   const dirty = engine.dirty.splice(0).filter((service) => !gone.has(service));
@@ -227,7 +249,17 @@ export function letGo(engine: Engine): void {
   engine.announce = true;
 }
 
-function isAtRest(engine: Engine, {state, config, ordered, side}: ServiceRuntime): boolean {
+/** Keeps the next daemon from looking for a service that this one has let go. */
+function forgetSettings(engine: Engine, service: ServiceName): void {
+  const saved = engine.storedFacts.get(service);
+  if (saved === undefined || (saved.removed ?? saved.startedAs) === undefined) return;
+  const {removed: _settings, startedAs: _name, ...facts} = saved;
+  engine.storedFacts.set(service, facts);
+  engine.out.push({type: 'persist-service', service, facts});
+}
+
+function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
+  const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
-  return !activeStates.includes(state) && ordered === null && side === null && !isAwaited;
+  return !mayStillRun(engine, one) && ordered === null && side === null && !isAwaited;
 }

@@ -35,6 +35,7 @@ import {onProbeResult} from './turn/probes.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
 import {yieldAdopted} from './service/removed.ts';
+import {followFolders} from './service/renamed.ts';
 import {onObstacle} from './service/retry.ts';
 import type {Rights} from '../ownership/rights.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
@@ -116,6 +117,7 @@ function handle(engine: Engine, input: Input): void {
     case 'storage-state':
       return onStorageState(engine, input);
     case 'propose':
+      followFolders(engine, input.config);
       return onPropose(engine, input.config);
     case 'reload':
       return onReload(engine, input.config);

@@ -86,6 +86,7 @@ export const reasons = {
   'node-drained': 'this node is drained',
   'node-leaving': 'this daemon is shutting down',
   'service-removed': 'a service was removed from the configuration, and can only be stopped',
+  'service-renamed': 'a service has got another name, and has kept its state',
   'not-a-member': "this node is not one of the service's nodes",
   'config-skew': 'the configuration differs between the nodes',
   'duplicate-node': 'another machine uses the name of this node',

@@ -56,8 +56,10 @@ export function wantMark(engine: Engine, peer: PeerRuntime): void {
 
 /** True if the other node has reported that this service continues to run when its lease ends. */
 export function isHeldThere(engine: Engine, peer: string, service: ServiceName): boolean {
+  const isMeant = (name: string): boolean =>
+    name === service || engine.byOldName.get(name as ServiceName)?.config.name === service;
   for (const [node, {member}] of engine.arbiter.rows) {
-    if (node === peer) return member?.held.includes(service) === true;
+    if (node === peer) return member?.held.some(isMeant) === true;
   }
   return false;
 }

@@ -24,6 +24,8 @@ export interface DaemonPorts {
   readonly config: ClusterConfig;
   /** See `EngineOptions.former`. */
   readonly former?: ClusterConfig;
+  /** See `EngineOptions.before`. */
+  readonly before?: ClusterConfig;
   readonly useConfig: (digest: string) => void;
   readonly auth: Authenticator;
   readonly disks: readonly SharedDisk[];

@@ -5,7 +5,7 @@
  */
 
 import {WriteAheadExecutor} from '../engine/executor.ts';
-import {createEngine, nextDueMs} from '../engine/index.ts';
+import {createEngine, engineName, onHost, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../engine/state/types.ts';
 import {isPlacedByLoad} from '../config/placement.ts';
@@ -81,6 +81,7 @@ export class Daemon implements ShellProcess {
     const {engine, effects} = createEngine({
       config,
       ...(ports.former && {former: ports.former}),
+      ...(ports.before && {before: ports.before}),
       node: machine.node,
       incarnation,
       nonce: machine.nonce(),
@@ -116,7 +117,7 @@ export class Daemon implements ShellProcess {
   }
 
   service(name: ServiceName): ServiceConfig | undefined {
-    return this.engine.byName.get(name)?.config;
+    return onHost(this.engine, name)?.config;
   }
 
   nowMs(): number {
@@ -241,7 +242,7 @@ export class Daemon implements ShellProcess {
     const keeper = new SimKeeper({
       life: this,
       guards,
-      service: (name) => this.engine.byName.get(name),
+      service: (name) => onHost(this.engine, name),
       watch: () => {
         const {node, peers, incarnation: life, nonce} = this.engine;
         const gone = [...peers.values()].filter(({left}) => left);
@@ -296,7 +297,13 @@ export class Daemon implements ShellProcess {
   #submit(input: Input, effects: readonly Effect[]): void {
     const {observer, machine, clock} = this.#ports;
     const {engine} = this;
-    const turn = {node: machine.node, engine, input, effects, atMs: clock.nowMs()};
+    // The checks know a service by the name that the engine has for it.
+    const shown = effects.map((one) =>
+      one.type === 'run-plan' && engine.byOldName.size > 0
+        ? {...one, plan: {...one.plan, service: engineName(engine, one.plan.service)}}
+        : one,
+    );
+    const turn = {node: machine.node, engine, input, effects: shown, atMs: clock.nowMs()};
     observer.onTurn(turn);
     const done = input.type === 'drained' ? () => this.#goOn() : noop;
     if (effects.length === 0) {

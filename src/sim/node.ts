@@ -191,6 +191,7 @@ export class SimNode {
       });
       return;
     }
+    const before = this.isOld ? undefined : machine.storage.accepted?.config;
     const first = this.#chooseFiles();
     this.#report('up');
     const daemon: Daemon = new Daemon(
@@ -199,6 +200,7 @@ export class SimNode {
         machine,
         config: this.#inForce.config,
         ...(first === 'try' && {former: this.#other!.config}),
+        ...(before && {before}),
         useConfig: (digest) => this.#useConfig(digest),
         auth,
         disks: ports.disks,

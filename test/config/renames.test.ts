@@ -1,11 +1,17 @@
+import {readdirSync, readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {asText, fromText} from '../../src/config/as-text.ts';
 import {renamesBetween} from '../../src/config/renames.ts';
-import {accept, withDisk, type Texts} from './support.ts';
+import {accept, parse, withDisk, type Texts} from './support.ts';
 
 const app = (words: string, more = ''): string =>
   `[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = ${words} up\nstop = ${words} down\n${more}`;
 const plain = app('/opt/app');
+const onArray = (device: string): string =>
+  `${plain}[disk#1]\ntype = md\nuuid = 0a1b2c3d:0a1b2c3d:0a1b2c3d:0a1b2c3d\n` +
+  `[fs#1]\ntype = ext4\nmnt = /srv/a\ndev = ${device}\n`;
+const lun =
+  '[share#1]\ntype = iscsi\niqn = iqn.2026-01.a.b:c\nclients = 192.0.2.5\ndev = /dev/sdx\n';
 
 function between(before: Texts, after: Texts, nodeName = 'node1') {
   const [one, other] = [before, after].map((texts) =>
@@ -36,6 +42,11 @@ describe('web.conf goes and shop.conf comes', () => {
     ['a container', `${plain}[container#1]\ntype = podman\nimage = x\n`, undefined, 0],
     ['{name} in a command', app('/opt/app /srv/{name}'), undefined, 1],
     ['{name} replaced by its value', app('/opt/app {name}'), app('/opt/app web'), 0],
+    ['a device that it refers to', onArray('{disk#1.exposed_devs[0]}'), undefined, 0],
+    ['a device whose old name it spells out', onArray('/dev/md/web.disk.1'), undefined, 1],
+    ['a flag', `${plain}[fs#1]\ntype = flag\n`, undefined, 0],
+    ['an lxc container of its name', `${plain}[container#1]\ntype = lxc\n`, undefined, 1],
+    ['an iSCSI disk without an id', `${plain}${lun}`, undefined, 1],
     ['a volume', `${plain}[volume#1]\n`, undefined, 1],
     ['a volume with a name', `${plain}[volume#1]\nname = v\n`, undefined, 0],
     ['the name spelled out', app('/opt/app /srv/web'), app('/opt/app /srv/shop'), null],
@@ -61,6 +72,21 @@ it('finds several renames at once, but none that is ambiguous', () => {
   expect(names(before, {'c.conf': other, 'd.conf': plain, 'e.conf': plain})).toEqual(['b c']);
   expect(names({'a.conf': plain, 'b.conf': plain}, {'c.conf': plain})).toEqual([]);
   expect(names({'a.conf': plain}, {'a.conf': plain, 'c.conf': plain})).toEqual([]);
+});
+
+it('knows each real service file under another name', () => {
+  const folder = new URL('opensvc-services/', import.meta.url);
+  const found = readdirSync(folder)
+    .filter((file) => !file.endsWith('.txt'))
+    .flatMap((file) => {
+      const text = readFileSync(new URL(file, folder), 'utf8');
+      const [before, after] = ['alpha', 'omega'].map(
+        (name) => parse({'cluster.conf': withDisk, [`${name}.conf`]: text}).config,
+      );
+      return before && after ? [{file, count: renamesBetween(before, after).length}] : [];
+    });
+  expect(found.length).toBeGreaterThan(5);
+  expect(found.filter(({count}) => count !== 1)).toEqual([]);
 });
 
 it('settings survive their text', () => {

@@ -43,6 +43,7 @@ export async function events(invocation: Invocation): Promise<number> {
  * - the end of a plan that did not succeed
  */
 function isHistory({kind, cause, data}: EventRecord): boolean {
+  if (cause.reason === 'service-renamed') return true;
   if (kind === 'plan') return cause.reason === 'restarting-resource';
   if (kind === 'plan-end') return data['kind'] !== 'done';
   return ['transition', 'verdict', 'judged', 'command', 'alarm'].includes(kind);

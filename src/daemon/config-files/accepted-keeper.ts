@@ -1,5 +1,6 @@
 /** Stores the configuration that the daemon uses, for the next start. A failed write is retried. */
 
+import {setTimeout as delay} from 'node:timers/promises';
 import {settled} from '../../drivers/host/faults.ts';
 import {acceptedOf, keepAccepted, noteUse} from './accepted-files.ts';
 import type {Log} from '../log/log.ts';
@@ -10,15 +11,18 @@ import type {Conf} from './read-conf.ts';
  * write is retried at the same interval.
  */
 const pauseMs = 600_000;
+const savedMsMax = 5_000;
 
 export class AcceptedKeeper {
   readonly #directory: string;
   readonly #log: Pick<Log, 'warn'>;
+  readonly #saved: (() => Promise<unknown>) | undefined;
   #work: Promise<void> = Promise.resolve();
   #unkept: Conf | null = null;
   readonly #timer: NodeJS.Timeout;
 
-  constructor(directory: string, log: Pick<Log, 'warn'>) {
+  constructor(directory: string, log: Pick<Log, 'warn'>, saved?: () => Promise<unknown>) {
+    this.#saved = saved;
     this.#directory = directory;
     this.#log = log;
     this.#timer = setInterval(() => this.#next(), pauseMs).unref();
@@ -53,6 +57,8 @@ export class AcceptedKeeper {
   async #write(): Promise<void> {
     const conf = this.#unkept;
     if (conf === null) return noteUse(this.#directory);
+    // The state is saved FIRST: until then, only the old files tell the next daemon of a rename.
+    await Promise.race([this.#saved?.(), delay(savedMsMax, null, {ref: false})]);
     const {config, files, keys} = conf;
     const names = {cluster: config.name, node: files.facts.nodeName};
     const acceptedAt = new Date().toISOString();

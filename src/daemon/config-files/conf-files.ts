@@ -18,6 +18,8 @@ export interface ConfFilesPorts extends Omit<ReloadPorts, 'judged' | 'used'> {
   readonly options: DaemonOptions;
   /** The configuration with which this daemon started. */
   readonly start: StartConf;
+  /** Resolves when the engine has saved what follows from the configuration in force. */
+  readonly saved?: () => Promise<unknown>;
   /** Called when the status has changed. */
   readonly changed: () => void;
 }
@@ -41,7 +43,7 @@ export class ConfFiles {
     this.#ports = ports;
     const judged = (verdict: Verdict): void => this.#judged(verdict);
     this.#reload = new Reload({...ports, judged, used: (conf) => this.#keeper.keep(conf)}, start);
-    this.#keeper = new AcceptedKeeper(options.state, log);
+    this.#keeper = new AcceptedKeeper(options.state, log, ports.saved);
     this.#watch = new FilesWatch({
       options,
       cluster: () => config().name,

@@ -44,6 +44,8 @@ export interface StartConf extends Conf {
   readonly proposed?: Conf;
   /** The last accepted configuration, if the daemon uses other files without such an agreement. */
   readonly replaced?: Conf;
+  /** The last accepted configuration, if the daemon uses other files. It shows what was renamed. */
+  readonly before?: ClusterConfig;
 }
 
 /** OpenHA's file `services`, which has one line for each service. */
@@ -97,8 +99,8 @@ export async function withAccepted(
   if (judged.config === null) return files;
   const accepted = {...files, config: judged.config, files: judged.files};
   const choice = firstConfig({...saved, files: files.config, accepted: accepted.config});
-  if (choice === 'same') return files;
-  return choice === 'try' ? {...files, replaced: accepted} : {...accepted, proposed: files};
+  if (choice === 'propose') return {...accepted, proposed: files};
+  return {...files, before: accepted.config, ...(choice === 'try' && {replaced: accepted})};
 }
 
 /** Returns the log lines that say that the daemon has started with an earlier configuration. */

@@ -4,20 +4,20 @@
  */
 
 import {arrayIn} from '../../config/array.ts';
-import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverHost} from '../../drivers/call.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
-import type {Effect, Input} from '../../engine/index.ts';
+import type {Effect, Engine, Input} from '../../engine/index.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan} from '../../failover/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
 import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Log} from '../log/log.ts';
 import {closeInTurn} from '../process/in-turn.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Prepared} from '../start/prepare.ts';
+import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
 
@@ -27,10 +27,11 @@ export interface LocalServicesPorts {
   readonly log: Log;
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
+  readonly engine: () => Engine | null;
   readonly hostIds: NonNullable<DriverHost['hostIds']>;
   readonly folders: NonNullable<DriverHost['folders']>;
   readonly give: (input: Input) => boolean;
-  readonly guard: Pick<KeeperPorts, 'setup' | 'service' | 'watch' | 'report'>;
+  readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
 }
 
 export interface LocalServices {
@@ -39,8 +40,7 @@ export interface LocalServices {
   readonly news: ActionNews;
   readonly runner: Runner;
   readonly guard: GuardKeeper;
-  /** The configured services, and removed ones that may still have to be stopped. */
-  readonly known: ReadonlyMap<ServiceName, ServiceConfig>;
+  readonly known: KnownServices;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
@@ -59,7 +59,7 @@ export interface LocalServices {
 export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const {options, prepared, log, wallMs, config, hostIds, give} = ports;
   const {node, actions} = prepared;
-  const known = new Map(config().services.map((service) => [service.name, service]));
+  const known = knownServices(config(), ports.engine);
   let labels: ResourceLabels | null = null;
   const environment = {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run};
   const registry = createRegistry({
@@ -80,6 +80,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
   const guard = new GuardKeeper({
     ...ports.guard,
+    service: known.held,
     stopper: {node, environment},
     driverFor: registry.driverFor,
   });
@@ -88,22 +89,22 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     runTriggers: (call) => registry.runTriggers(call),
     leftovers,
     onProgress: (progress) => {
-      news.step(progress);
+      news.step(known.renamed(progress));
       guard.step(progress);
       give({type: 'plan-progress', progress});
     },
     onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
-    onLog: (line) => news.line(line),
+    onLog: (line) => news.line(known.renamed(line)),
   });
   return {
-    registry,
+    registry: {...registry, processesOf: (one) => registry.processesOf(known.asStarted(one))},
     leftovers,
     news,
     runner,
     guard,
     known,
-    apply({services}) {
-      for (const service of services) known.set(service.name, service);
+    apply(next) {
+      known.apply(next);
       labels = null;
     },
     labels: () =>

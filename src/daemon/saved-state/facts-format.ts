@@ -226,6 +226,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   return {
     ...later,
     ...spared,
+    ...readNames(value),
     epoch,
     owner,
     frozen,
@@ -235,6 +236,15 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
     bootId,
     peerLatch,
     underWay,
+  };
+}
+
+/** What is saved of a service that was renamed or removed. */
+function readNames({startedAs, removed, renamedTo}: Readonly<Record<string, unknown>>) {
+  return {
+    ...(typeof startedAs === 'string' && {startedAs}),
+    ...(typeof removed === 'string' && {removed}),
+    ...(typeof renamedTo === 'string' && {renamedTo: serviceName(renamedTo)}),
   };
 }
 

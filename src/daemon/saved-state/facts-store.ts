@@ -27,10 +27,10 @@ import {changeOfOrders} from './saved-orders.ts';
 
 export const factsFileName = 'facts.json';
 /**
- * Maximum length of a file that is read. This is enough for 2,000 services of 400 bytes each, and
- * for a full log. A longer file was not written by this program.
+ * Maximum length of a file that is read. This is enough for 2,000 services with their settings,
+ * which are saved if they are removed while they run. A longer file is not of this program.
  */
-const factsBytesMax = 4 * 1_024 * 1_024;
+const factsBytesMax = 64 * 1_024 * 1_024;
 /**
  * Once the log is longer than this, the next write creates a new snapshot. The limit is reached
  * after about 3,000 changes.

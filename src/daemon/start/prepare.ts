@@ -9,6 +9,7 @@ import {finishInstalls} from '../../config/io/install-bundle.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {FoundAction} from '../../drivers/host/action-lines.ts';
 import {ActionRecords} from '../../drivers/host/action-records.ts';
+import type {ServiceFacts} from '../../engine/state/saved-state.ts';
 import type {RecordEntry} from '../../engine/state/types.ts';
 import {frozenFacts, traceServices} from '../../engine/service/lost-facts.ts';
 import {openJournal} from '../../journal/io/journal-file.ts';
@@ -227,7 +228,12 @@ function pruned(stored: StoredFacts | null, config: ClusterConfig): StoredFacts[
   const services = stored?.services ?? new Map();
   if (services.size <= servicesMax) return services;
   const known = new Set<ServiceName>(config.services.map((one) => one.name));
-  return new Map([...services].filter(([name]) => known.has(name)));
+  return new Map([...services].filter(([name, one]) => known.has(name) || isInUse(one)));
+}
+
+/** True if the service may run, or has a state that a rename still has to carry. */
+function isInUse({lastAction, removed, freeze, renamedTo}: ServiceFacts): boolean {
+  return lastAction === 'started' || freeze !== null || (removed ?? renamedTo) !== undefined;
 }
 
 function alarm(life: Life, detail: string): RecordEntry {

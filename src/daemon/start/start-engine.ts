@@ -21,6 +21,8 @@ export function startEngine(
   const {engine, effects} = createEngine({
     ...found,
     ...(prepared.replaced && {former: prepared.replaced.config}),
+    ...(prepared.before && {before: prepared.before}),
+    ...(prepared.proposed && {proposed: prepared.proposed.config}),
     node,
     incarnation: facts.incarnation,
     nonce: randomBytes(4).readUInt32BE(),

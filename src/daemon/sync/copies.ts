@@ -23,6 +23,7 @@ import type {TaskView} from '../../kernel/schedule/types.ts';
 import {resourceId, type NodeName, type ServiceName} from '../../kernel/ids.ts';
 import type {Progress} from '../../kernel/progress.ts';
 import {filesRid, type SyncVerb} from '../../kernel/sync-verbs.ts';
+import type {NewNames} from '../../kernel/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
 import {
   groupsFor,
@@ -144,6 +145,11 @@ export class Copies {
       'reading the history of scheduled transfers': () => this.#timetable.load(),
       'reading the history of data transfers': () => this.#data.load(),
     });
+  }
+
+  rename(names: NewNames): void {
+    this.#timetable.rename(names);
+    this.#data.rename(names);
   }
 
   /** Call this after the daemon has loaded a new configuration. */

@@ -24,6 +24,7 @@ import {Places} from '../../kernel/places.ts';
 import type {Progress} from '../../kernel/progress.ts';
 import type {SyncVerb} from '../../kernel/sync-verbs.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
+import {newKey, type NewNames} from '../../kernel/new-names.ts';
 import type {CopyFeed} from '../log/copy-news.ts';
 import {notMounted} from './copy-mounts.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
@@ -90,6 +91,12 @@ export class DataCopies {
 
   async load(): Promise<void> {
     await this.#status.load();
+  }
+
+  rename(names: NewNames): void {
+    this.#status.rename(names);
+    this.#folders.rename(names);
+    this.#noted = new Map([...this.#noted].map(([key, epoch]) => [newKey(key, names), epoch]));
   }
 
   all(): readonly DataCopy[] {

@@ -7,6 +7,7 @@
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {lagHoursMax, withCopy, type LagHour} from '../../kernel/lag-trace.ts';
+import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
 
 const fileName = 'lags.json';
 /**
@@ -58,6 +59,11 @@ export class LagHistory {
       if (this.#hours.size <= keysMax) break;
       this.#hours.delete(oldest);
     }
+    this.#timer ??= setTimeout(() => void this.#write(), restMs).unref();
+  }
+
+  rename(names: NewNames): void {
+    if (!moveRecords(this.#hours, names)) return;
     this.#timer ??= setTimeout(() => void this.#write(), restMs).unref();
   }
 

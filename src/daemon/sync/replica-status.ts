@@ -13,6 +13,7 @@ import type {DatasetTime} from '../../drivers/sync/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import type {CopyLag, CopyRefusal, CopyView} from '../../kernel/copy-view.ts';
 import type {LagTrace} from '../../kernel/lag-trace.ts';
+import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
 import {LagHistory} from './lag-history.ts';
 import {isLate, lagText} from './late-copies.ts';
@@ -44,6 +45,12 @@ export class ReplicaStatus {
   async load(): Promise<void> {
     await this.#history.load();
     await this.#lags.load();
+  }
+
+  rename(names: NewNames): void {
+    this.#history.rename(names);
+    this.#lags.rename(names);
+    for (const records of [this.#faults, this.#datasets]) moveRecords(records, names);
   }
 
   async close(): Promise<void> {

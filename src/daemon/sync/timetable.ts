@@ -6,6 +6,7 @@ import {Scheduler, type Job} from '../../failover/io/scheduler.ts';
 import {localClock} from '../../failover/io/wall-clock.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {Schedule, TaskView} from '../../kernel/schedule/types.ts';
+import type {NewNames} from '../../kernel/new-names.ts';
 import type {End, SyncPorts} from './ports.ts';
 
 export interface TimedCopy {
@@ -47,6 +48,10 @@ export class Timetable {
       missed: (job, dueMs) => this.#missed((job as CopyJob).copy, dueMs),
       parallelMax,
     });
+  }
+
+  rename(names: NewNames): void {
+    this.#history.rename(names);
   }
 
   async load(): Promise<void> {

@@ -21,6 +21,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {limits} from '../../kernel/limit-table.ts';
 import type {JobRun, TaskView} from '../../kernel/schedule/types.ts';
+import type {NewNames} from '../../kernel/new-names.ts';
 
 /**
  * Maximum number of tasks that run at the same time, for all services together. The limit keeps
@@ -98,6 +99,10 @@ export class Tasks {
 
   async load(): Promise<void> {
     await this.#history.load();
+  }
+
+  rename(names: NewNames): void {
+    this.#history.rename(names);
   }
 
   apply(config: ClusterConfig): void {

@@ -13,6 +13,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {OrderRow, StandingOrder} from '../state/saved-state.ts';
 import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../state/standing.ts';
 import {dateOf, markAllDirty, type Engine} from '../state/state.ts';
+import {withOwnName} from './follow-renames.ts';
 
 const nothing = {mark: 0, digest: 0} as const;
 
@@ -118,7 +119,7 @@ function arrived(engine: Engine, value: unknown): OrderRow | null {
   const {untilMs} = row.info;
   const isOwed = row.kind === 'stop' || row.kind === 'confirm-dead';
   return {
-    ...row,
+    ...withOwnName(engine, row),
     ...(untilMs !== null && {endsAt: dateOf(engine, untilMs)}),
     ...(isOwed && {isOwed}),
   };

@@ -1,9 +1,10 @@
 /**
- * Handles a service that was removed from the configuration, or renamed, while it runs here. It is
- * known by its resources until they are stopped, or until another service has adopted them. It is
- * only ever stopped: never started, restarted or repaired.
+ * Handles a service that was removed from the configuration while it runs here. It is known by its
+ * resources until they are stopped, or until another service has adopted them, also by the next
+ * daemon. It is only ever stopped: never started, restarted or repaired.
  */
 
+import {fromText} from '../../config/as-text.ts';
 import {isSameThing} from '../../config/resources/same-thing.ts';
 import {kindOf} from '../../config/resources/table.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
@@ -11,11 +12,11 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../kernel/words.ts';
 import {isUpState} from '../placement/relations.ts';
-import {cause, notice} from '../state/emit.ts';
+import {cause, notice, persistChanged} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
-import {sendEvent} from './machine.ts';
+import {ranHere, sendEvent} from './machine.ts';
 
 /**
  * Takes from each removed service the resources that a running service has adopted, so that its
@@ -24,7 +25,7 @@ import {sendEvent} from './machine.ts';
  */
 export function yieldAdopted(engine: Engine, before = engine.config): void {
   for (const service of removedOf(engine)) {
-    if (service.plan !== null || service.side !== null) continue;
+    if (service.plan !== null || service.side !== null || service.state === 'UNKNOWN') continue;
     const {config} = service;
     const heirs = config.resources.map((resource) =>
       engine.services.find((other) => hasAdopted(other, resource, before)),
@@ -41,6 +42,7 @@ export function yieldAdopted(engine: Engine, before = engine.config): void {
     const resources = config.resources.filter((_resource, at) => heirs[at] === undefined);
     const gone = config.resources.filter((one) => !resources.includes(one)).map(({rid}) => rid);
     service.config = {...config, resources};
+    persistChanged(engine, service);
     const why = cause('service-removed', `${[...names].join(', ')} adopted ${gone.join(', ')}`);
     notice(engine, 'info', service, why);
     if (resources.some(canRun)) continue;
@@ -96,9 +98,34 @@ export function withoutAdopted({config}: ServiceRuntime, probe: ServiceProbe): S
   return own.length === probe.resources.length ? probe : mergeProbes(own, config.resources);
 }
 
-function removedOf({services, config}: Engine): readonly ServiceRuntime[] {
+/**
+ * The removed services that may still run when a daemon starts: those that the last daemon has
+ * saved, and those that `before`, its configuration, still had.
+ */
+export function savedRemoved(engine: Engine, before: ClusterConfig): readonly ServiceConfig[] {
+  return [...engine.storedFacts].flatMap(([name, {removed, renamedTo}]) => {
+    if (engine.byName.has(name) || renamedTo !== undefined) return [];
+    if (removed !== undefined) return [fromText(removed) as ServiceConfig];
+    const config = before.services.find((one) => one.name === name);
+    return config === undefined ? [] : [asRemoved(config)];
+  });
+}
+
+export function asRemoved(config: ServiceConfig): ServiceConfig {
+  return {...config, orchestrate: 'no', removed: true};
+}
+
+/** False if nothing suggests that a resource of the service runs here. */
+export function mayStillRun(engine: Engine, service: ServiceRuntime): boolean {
+  const {state, probe, leftover, interrupted} = service;
+  if (state !== 'UNKNOWN') return activeStates.includes(state);
+  return probe === null || (leftover ?? interrupted) !== null || ranHere(engine, service);
+}
+
+function removedOf(engine: Engine): readonly ServiceRuntime[] {
+  const {services, config} = engine;
   if (services.length === config.services.length) return [];
-  return services.filter((one) => one.config.removed === true && activeStates.includes(one.state));
+  return services.filter((one) => one.config.removed === true && mayStillRun(engine, one));
 }
 
 function has({resources}: ServiceConfig, resource: ResourceConfig): boolean {

@@ -1,8 +1,10 @@
 /** Converts the state of a service to the data that is saved for the next daemon. */
 
+import {asText} from '../../config/as-text.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
+import {activeStates} from './types.ts';
 
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
@@ -20,6 +22,8 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...unlooked,
     ...triesOf(service),
     ...(service.isSpared && {spared: true as const}),
+    ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),
+    ...(isLeftRunning(service) && {removed: asText(service.config)}),
     epoch: service.epoch,
     owner: service.owner,
     frozen: frozenOf(service),
@@ -30,6 +34,10 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     peerLatch: service.peerLatch,
     underWay: service.plan?.kind ?? service.interrupted?.kind ?? null,
   };
+}
+
+function isLeftRunning({config, state}: ServiceRuntime): boolean {
+  return config.removed === true && (state === 'UNKNOWN' || activeStates.includes(state));
 }
 
 /**

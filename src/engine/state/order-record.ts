@@ -75,6 +75,11 @@ export function noteObeyed(record: OrderRecord, owed: StandingOrder): void {
   put(record, order, record.rows.get(order.id)!.mark);
 }
 
+/** Notes the name that the service of the order has on this node. The others see no change. */
+export function noteName(record: OrderRecord, order: StandingOrder): void {
+  put(record, order, record.rows.get(order.id)!.mark);
+}
+
 function put(record: OrderRecord, row: OrderRow, mark: number): void {
   const known = record.rows.get(row.id)?.row;
   if (known !== undefined) drop(record, known);

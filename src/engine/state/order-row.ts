@@ -20,19 +20,24 @@ export function binds(order: StandingOrder, node: NodeName): boolean {
 
 /** What the row adds to the digest of the record. All else in a row never changes, or is local. */
 export function digestOfRow(row: OrderRow): number {
-  const fate = stands(row) ? (row.except ?? []).join(' ') : '-';
+  const fate = stands(row) ? [...(row.except ?? []), ...(row.names ?? [])].join(' ') : '-';
   return mix32(hashName(`${row.id} ${fate}`), row.version);
 }
 
 /**
- * Merges two copies of one row. A lift wins, and so does each exception. Returns `known` itself if
- * `heard` adds nothing.
+ * Merges two copies of one row. A lift wins, and so do each exception and the later name of the
+ * service. Returns `known` itself if `heard` adds nothing.
  */
 export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
   if (!stands(heard)) return stands(known) || heard.version > known.version ? heard : known;
   if (!stands(known)) return known;
   const except = [...new Set([...(known.except ?? []), ...(heard.except ?? [])])].toSorted();
-  return except.length === (known.except?.length ?? 0) ? known : {...known, except};
+  const merged = except.length === (known.except?.length ?? 0) ? known : {...known, except};
+  const {names = [], service} = heard;
+  const own = known.names ?? [];
+  const isLater =
+    names.length === own.length ? names.join() > own.join() : names.length > own.length;
+  return isLater && service !== undefined ? {...merged, names, service} : merged;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -46,7 +51,7 @@ export function readRow(
   untilMsOf: (row: Fields, info: Fields) => number | null,
 ): OrderRow | null {
   if (!isFields(value)) return null;
-  const {id, version, info, service, node, except, incarnation, endsAt} = value;
+  const {id, version, info, service, names, node, except, incarnation, endsAt} = value;
   if (typeof id !== 'string' || !isCount(version)) return null;
   if (value['kind'] === undefined) return {id, version};
   const kind = orderKinds.find((one) => one === value['kind']);
@@ -56,6 +61,7 @@ export function readRow(
     version,
     kind,
     ...(typeof service === 'string' && {service: serviceName(service)}),
+    ...(Array.isArray(names) && {names: names.map((one) => serviceName(String(one)))}),
     ...(typeof node === 'string' && {node: nodeName(node)}),
     ...(Array.isArray(except) && {except: except.map((one) => nodeName(String(one)))}),
     ...(isCount(incarnation) && {incarnation}),

@@ -70,6 +70,12 @@ export interface ServiceFacts {
   readonly tries?: TriesFacts;
   /** True if the service runs under a freeze of the node that the other nodes know of. */
   readonly spared?: true;
+  /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */
+  readonly startedAs?: string;
+  /** The settings of a service that was removed, but may still run here (`asText`). */
+  readonly removed?: string;
+  /** Set under the old name of a service: its state is saved under this name now. */
+  readonly renamedTo?: ServiceName;
 }
 
 export interface TriesFacts {
@@ -190,6 +196,8 @@ export interface StandingOrder extends LiftedOrder {
   readonly kind: OrderKind;
   /** Absent if the order is about a node or the cluster. */
   readonly service?: ServiceName;
+  /** The names that the service has had since the order, oldest first. `service` is then local. */
+  readonly names?: readonly ServiceName[];
   /** Absent if the order is for all nodes, also for those that join later. */
   readonly node?: NodeName;
   /** The nodes on which an order for all nodes was lifted. */

@@ -12,6 +12,12 @@ import type {ServiceState, Cause} from '../../kernel/words.ts';
 import type {LeftoverKind} from './ports.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 
+/** What a renamed service keeps on this host until it is down. */
+export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
+  /** The resources whose settings follow from the name. */
+  readonly resources: ServiceConfig['resources'];
+}
+
 export interface ServiceRuntime {
   /** When the outage began, if the service should run but no node runs it. Otherwise null. */
   downSinceMs: number | null;
@@ -23,7 +29,9 @@ export interface ServiceRuntime {
   /** The nodes as configured, without removed ones. */
   listed: readonly NodeName[];
   index: number;
-  readonly hash: number;
+  hash: number;
+  /** Null if this host knows the service by its present name: see `host-names.ts`. */
+  startedAs: StartedAs | null;
   actor: ServiceActor;
   state: ServiceState;
   sinceMs: number;

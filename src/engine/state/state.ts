@@ -118,6 +118,8 @@ export interface Engine {
   services: ServiceRuntime[];
   readonly byName: Map<ServiceName, ServiceRuntime>;
   readonly byHash: Map<number, ServiceRuntime>;
+  /** The renamed services, by the names that they have had. */
+  readonly byOldName: Map<ServiceName, ServiceRuntime>;
   sequence: number;
   nextBeatMs: number;
   /** The times of the additional heartbeats after a change, in ascending order. */

@@ -23,6 +23,7 @@ import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {keepRest} from '../resources/passive-copies.ts';
 import {hiddenByRemoved} from '../service/removed.ts';
+import {settleName} from '../service/renamed.ts';
 import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, markDirty} from '../state/state.ts';
@@ -43,6 +44,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   // The wait for clients only exists while `followClients` renews it.
   service.reach.waiting = service.reach.dueMs = null;
+  settleName(engine, service);
   obeyOrders(engine, service);
   noteSpared(engine, service);
   keepHolders(engine, service);

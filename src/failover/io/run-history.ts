@@ -6,6 +6,7 @@
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import type {JobRun} from '../../kernel/schedule/types.ts';
+import {moveRecords, newKey, type NewNames} from '../../kernel/new-names.ts';
 
 export const historyFileName = 'schedule.json';
 /** Maximum number of tasks in the file. If there are more, the oldest records are removed. */
@@ -17,6 +18,8 @@ export class RunHistory {
   readonly #runs = new Map<string, JobRun>();
   #writing: Promise<void> = Promise.resolve();
   #isDirty = false;
+  /** A run that began before a rename ends under the old name. */
+  #names: NewNames = new Map();
 
   constructor(directory: string, fileName: string = historyFileName) {
     this.#path = join(directory, fileName);
@@ -44,7 +47,8 @@ export class RunHistory {
    * task is already recorded. A report that a run has begun is also ignored if that run's result is
    * already recorded.
    */
-  note(job: string, run: JobRun): void {
+  note(key: string, run: JobRun): void {
+    const job = newKey(key, this.#names);
     const known = this.#runs.get(job);
     if (known !== undefined && known.begunMs > run.begunMs) return;
     if (known?.begunMs === run.begunMs && run.endedMs === null) return;
@@ -65,6 +69,13 @@ export class RunHistory {
   renew(job: string, run: JobRun): void {
     this.#runs.delete(job);
     this.note(job, run);
+  }
+
+  rename(names: NewNames): void {
+    this.#names = names;
+    if (!moveRecords(this.#runs, names)) return;
+    this.#isDirty = true;
+    this.#writing = this.#writing.then(() => this.#write());
   }
 
   async close(): Promise<void> {

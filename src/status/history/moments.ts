@@ -90,6 +90,10 @@ function tell(record: EventRecord): Told {
       return tellAlarm(data);
     case 'daemon':
       return tellDaemon(record);
+    case 'config':
+      return cause.reason === 'service-renamed'
+        ? {tone: 'plain', title: `${node} renames a service`}
+        : null;
     case 'plan':
       return cause.reason === 'restarting-resource'
         ? {tone: 'warn', title: `${node} restarts a resource of ${record.service ?? ''}`}

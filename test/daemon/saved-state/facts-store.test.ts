@@ -182,11 +182,11 @@ describe('the facts of a node', () => {
   });
 
   test('that are too long say so', async () => {
-    writeFileSync(path(), ' '.repeat(4 * 1_024 * 1_024 + 1));
+    writeFileSync(path(), ' '.repeat(64 * 1_024 * 1_024 + 1));
     const reading = await readFacts(directory, here);
     expect(reading).toMatchObject({
       kind: 'corrupt',
-      error: {message: naming('too large', '4194305 bytes')},
+      error: {message: naming('too large', '67108865 bytes')},
     });
   });
 

@@ -104,9 +104,9 @@ describe('a service that is removed while it runs', () => {
     expect(one.plans()).toEqual(['start web a']);
   });
 
-  it('is forgotten without a stop once the new name has adopted everything', () => {
+  it('is forgotten without a stop once another service has adopted everything', () => {
     const one = node(service('web', [a, b]));
-    one.reload(service('shop', [a, {...b, stopMs: 1}]));
+    one.reload(service('shop', [a, {...b, stopMs: 1, monitor: !b.monitor}]));
     one.see('shop', 'ab');
     expect(one.states()).toBe('shop STARTED');
     expect(one.desk.effects.filter(({type}) => type === 'adopt')).toMatchObject(
@@ -137,9 +137,9 @@ describe('a service that is removed while it runs', () => {
     expect(one.plans()).toEqual(['stop web a']);
   });
 
-  it('holds back a new name that can not see the resources, until it is stopped', () => {
+  it('holds back another service that can not see the resources, until it is stopped', () => {
     const one = node(service('web', [a]));
-    one.reload(service('shop', [a]));
+    one.reload(service('shop', [{...a, monitor: !a.monitor}]));
     one.see('shop', '', false);
     expect(one.states()).toBe('web STARTED, shop UNKNOWN');
     expect(one.desk.engine.byName.get(shop)!.waiting?.reason).toBe('service-removed');

@@ -4,7 +4,7 @@
  */
 
 import type {DataCopyResource} from '../../../config/resources/table.ts';
-import {settled} from '../../../drivers/host/faults.ts';
+import {apart, settled} from '../../../drivers/host/faults.ts';
 import {printable} from '../../../drivers/host/output.ts';
 import type {Copier, CopyOutcome} from '../../../drivers/sync/copier.ts';
 import type {DriverContext} from '../../../failover/types.ts';
@@ -12,6 +12,7 @@ import {exitCodes} from '../../../kernel/exit-codes.ts';
 import type {FolderStep} from '../../../kernel/folder-step.ts';
 import type {NodeName} from '../../../kernel/ids.ts';
 import {err, ok, type Result} from '../../../kernel/result.ts';
+import type {NewNames} from '../../../kernel/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import {askPeer, unlessEnded, type SyncPorts} from '../ports.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
@@ -66,6 +67,10 @@ export class Folders {
     this.receiver = new FolderReceiver(shared);
     this.moves = new FolderMoves(shared);
     this.#sender = new FolderSender(shared);
+  }
+
+  rename(names: NewNames): void {
+    apart('saving the origin of copied folders', () => this.#records.rename(names));
   }
 
   /** `whole` is the epoch of the service if it has stopped, otherwise 0. */

@@ -9,6 +9,7 @@ import {readFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {replaceDurably} from '../../../drivers/host/durable-file.ts';
 import {servicesMax} from '../../../kernel/limits.ts';
+import {moveRecords, type NewNames} from '../../../kernel/new-names.ts';
 
 export interface FolderRecord {
   /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */
@@ -80,6 +81,16 @@ export class FolderRecords {
     this.#records.delete(key);
     this.#records.set(key, {...before, ...edit(before)});
     if (this.#records.size > recordsMax) this.#records.delete(this.#records.keys().next().value!);
+    await this.#write();
+  }
+
+  async rename(names: NewNames): Promise<void> {
+    if (names.size === 0) return;
+    await this.#load();
+    if (moveRecords(this.#records, names)) await this.#write();
+  }
+
+  async #write(): Promise<void> {
     const written = this.#writing.then(() => {
       const all = {id: this.#id, copies: Object.fromEntries(this.#records)};
       return replaceDurably(this.#path, `${JSON.stringify(all)}\n`);

@@ -1,0 +1,16 @@
+/** Creates the executor, and connects it to the state directory and to the rest of the daemon. */
+
+import {performance} from 'node:perf_hooks';
+import {DiskStorage} from '../saved-state/storage.ts';
+import type {Prepared} from '../start/prepare.ts';
+import {dropEffect, performEffect, type EffectPorts} from './effects.ts';
+import {Executor} from './executor.ts';
+
+export function createExecutor({journal, store, node}: Prepared, ports: EffectPorts): Executor {
+  return new Executor({
+    storage: new DiskStorage({journal, facts: store, node, nowMs: () => performance.now()}),
+    perform: (effect) => performEffect(effect, ports),
+    dropped: (effect, error) => dropEffect(effect, error, ports),
+    storageState: (failed, detail) => ports.give({type: 'storage-state', failed, detail}),
+  });
+}

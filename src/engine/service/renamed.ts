@@ -1,0 +1,186 @@
+/**
+ * Gives a service its new name. It stays the same service, with its state, its epoch and the work
+ * that is under way. On this host it keeps the old name until it is down: see `host-names.ts`.
+ */
+
+import {
+  isSameSettings,
+  renamesBetween,
+  withFolderMoved,
+  type Rename,
+} from '../../config/renames.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {hashName} from '../../kernel/hash.ts';
+import {serviceName, type ServiceName} from '../../kernel/ids.ts';
+import {announceService, forgetClaim, isDown, keepClaim} from '../state/claims.ts';
+import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import {hostConfigOf} from '../state/host-names.ts';
+import type {ServiceRuntime, StartedAs} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+
+/** Makes `service` the service `next`, and saves that. Its orders need `renameOrders`. */
+export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
+  const [from, to] = [service.config.name, next.name];
+  const left = {...leftBehind, epoch: service.epoch, renamedTo: to};
+  const claims = [...engine.peers.values()].map((peer) => [peer, peer.claims.get(from)] as const);
+  for (const [peer] of claims) forgetClaim(peer, from, service.hash);
+  service.startedAs = startedAs(hostConfigOf(service), next, from);
+  engine.byOldName.set(from, service).set(service.startedAs.name, service);
+  engine.byName.delete(from);
+  engine.byHash.delete(service.hash);
+  service.config = {...next, nodes: [...new Set([...next.nodes, ...service.config.nodes])]};
+  service.hash = hashName(to);
+  service.listed = next.nodes;
+  service.said = null;
+  engine.byName.set(to, service);
+  engine.byHash.set(service.hash, service);
+  for (const [peer, claim] of claims) if (claim !== undefined) keepClaim(peer, service, claim);
+  renameNotes(engine, {from, to});
+  renameWork(engine, {from, to});
+  const why = cause('service-renamed', `${from} is now called ${to}`);
+  record(engine, {kind: 'config', service: null, cause: why, data: {services: [from, to]}});
+  notice(engine, 'info', service, why);
+  service.persisted = '';
+  persistChanged(engine, service);
+  engine.storedFacts.set(from, left);
+  engine.out.push({type: 'persist-service', service: from, facts: left});
+  announceService(engine, service);
+}
+
+const leftBehind = {
+  owner: false,
+  frozen: null,
+  freeze: null,
+  failed: null,
+  lastAction: null,
+  bootId: '',
+  peerLatch: null,
+  underWay: null,
+} as const;
+
+/** Keeps the settings that the new name changes. Only the folder of the service has moved. */
+function startedAs(old: ServiceConfig, next: ServiceConfig, from: ServiceName): StartedAs {
+  const names = {from, to: next.name};
+  const resources = old.resources.flatMap((resource) => {
+    const now = next.resources.find(({rid}) => rid === resource.rid);
+    const kept = now === undefined ? resource : withFolderMoved(resource, now, names);
+    return isSameSettings(kept, now) ? [] : [kept];
+  });
+  const triggers = withFolderMoved(old.triggers ?? [], next.triggers ?? [], names);
+  const isKept = !isSameSettings(triggers, next.triggers ?? []);
+  return {name: old.name, resources, ...(isKept && {triggers})};
+}
+
+type Names = Pick<Rename, 'from' | 'to'>;
+
+function renameNotes({guard, peers, standing}: Engine, {from, to}: Names): void {
+  const maps: readonly Map<ServiceName, unknown>[] = [
+    guard.deadlines,
+    guard.spent,
+    guard.loose,
+    standing.applied,
+    standing.stopsMs,
+  ];
+  for (const map of maps) {
+    if (map.has(from)) map.set(to, map.get(from)).delete(from);
+  }
+  const guarded = [...peers.values()].map((peer) => peer.guarded);
+  for (const set of [guard.doomed, guard.unguarded, guard.changed, ...guarded]) {
+    if (set.delete(from)) set.add(to);
+  }
+}
+
+/** Commands that wait for the service, and results that wait for the end of a stall. */
+function renameWork(engine: Engine, {from, to}: Names): void {
+  const now = (name: ServiceName): ServiceName => (name === from ? to : name);
+  const {orders, moves, drains, deferred} = engine;
+  for (const [id, order] of orders) {
+    orders.set(id, {...order, service: now(order.service), along: order.along.map(now)});
+  }
+  for (const [at, move] of moves.entries()) {
+    moves[at] = {...move, first: now(move.first), along: move.along.map(now)};
+  }
+  engine.drains = drains.map((drain) => ({...drain, moving: drain.moving.map(now)}));
+  for (const [at, input] of deferred.entries()) {
+    if (input.type === 'plan-result') deferred[at] = {...input, service: now(input.service)};
+  }
+}
+
+/**
+ * Call it when a configuration is proposed. If that renames a service, its folder has moved
+ * already, so the old name must find its scripts there.
+ */
+export function followFolders(engine: Engine, proposed: ClusterConfig): void {
+  const renames = new Map(renamesBetween(engine.config, proposed).map((one) => [one.from, one]));
+  for (const {name, resources: own, triggers} of engine.config.services) {
+    const service = engine.byName.get(name)!;
+    const rename = renames.get(name);
+    if (rename === undefined && service.config.resources === own) continue;
+    const next = proposed.services.find((one) => one.name === rename?.to);
+    const settings = {resources: own, ...(triggers && {triggers})};
+    const moved = rename === undefined ? settings : withFolderMoved(settings, next!, rename);
+    service.config = {...service.config, ...moved};
+  }
+}
+
+/** The types whose running instance is found by the name of its service. */
+const foundByName = /^(?:script|app|container)\b/;
+
+/** Lets the host use the present name of the service, once nothing runs under the old one. */
+export function settleName(engine: Engine, service: ServiceRuntime): void {
+  if (service.startedAs === null) return;
+  const {state, config, probe} = service;
+  if (!isDown(state) && state !== 'START_READY') return;
+  if ((service.plan ?? service.side ?? service.leftover ?? service.interrupted) !== null) return;
+  const standby = config.resources.filter((one) => one.standby && foundByName.test(one.type));
+  const stateOf = (rid: string) => probe?.resources.find((one) => one.rid === rid)?.state;
+  if (standby.some(({rid, disabled}) => !disabled && stateOf(rid) !== 'down')) return;
+  if (holderOf(engine, service) !== undefined) return;
+  service.startedAs = null;
+  engine.guard.isStale = true;
+  persistChanged(engine, service);
+}
+
+/** The other service that still runs under the name of this one. */
+function holderOf(engine: Engine, service: ServiceRuntime): ServiceRuntime | undefined {
+  const {name} = service.config;
+  const other = engine.byOldName.get(name);
+  return other !== service && other?.startedAs?.name === name ? other : undefined;
+}
+
+/**
+ * Call it for a new service. If another one still runs under its name, it gets a spare name on this
+ * host, so that neither probes or stops the other. `takenName` refuses such a reload, but a daemon
+ * can also start with such files.
+ */
+export function avoidTakenName(engine: Engine, service: ServiceRuntime): void {
+  if (service.startedAs !== null || holderOf(engine, service) === undefined) return;
+  let name = service.config.name;
+  for (let count = 2; engine.byName.has(name) || engine.byOldName.has(name); count += 1) {
+    name = serviceName(`${service.config.name.slice(0, 50)}-${count}`);
+  }
+  service.startedAs = {name, resources: []};
+  engine.byOldName.set(name, service);
+  persistChanged(engine, service);
+}
+
+/** Returns why a new name of `config` is not free on this node, and what to do. Null if all are. */
+export function takenName(engine: Engine, config: ClusterConfig): readonly [string, string] | null {
+  const renames = renamesBetween(engine.config, config);
+  for (const {name} of config.services) {
+    const from = renames.find(({to}) => to === name)?.from;
+    if (from !== undefined && engine.byName.has(name)) {
+      return [
+        `a removed service ${name} still runs on ${engine.node}`,
+        `First type: ha stop ${name}`,
+      ];
+    }
+    const other = engine.byOldName.get(name);
+    if (other?.startedAs?.name !== name || engine.byName.has(name)) continue;
+    const holder = other.config.name;
+    if (holder === from) continue;
+    const line = `${holder} runs on ${engine.node} under its old name ${name} until it stops`;
+    return [line, `Choose another name, or first type: ha restart ${holder}`];
+  }
+  return null;
+}

@@ -1,0 +1,83 @@
+/**
+ * The name under which this host knows a service. What runs is tied to the name with which it was
+ * started: cgroups, flags, containers, the holds of the guard, and scripts that tell services apart
+ * by `HA_SERVICE`. So a renamed service keeps its old name here until it is down (`startedAs`).
+ *
+ * The engine and the other nodes use only the new name. The runner, the drivers and the guard see
+ * only the old one. Inputs and effects are translated on their way.
+ */
+
+import type {ServiceConfig} from '../../config/types.ts';
+import type {GuardReport} from '../../guard/types.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceRuntime} from './service.ts';
+import type {Engine} from './state.ts';
+import type {Effect, Input} from './types.ts';
+
+/** Users of a configuration take a new object for a change, so each is made only once. */
+const made = new WeakMap<ServiceConfig, ServiceConfig>();
+
+/** The configuration with which the resources of the service are probed and stopped. */
+export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig {
+  if (startedAs === null) return config;
+  const {name, resources: own, triggers} = startedAs;
+  if (!made.has(config)) {
+    const resources = config.resources.map((one) => own.find(({rid}) => rid === one.rid) ?? one);
+    made.set(config, {...config, name, resources, ...(triggers && {triggers}), current: config});
+  }
+  return made.get(config)!;
+}
+
+/** The service that the runner or the guard means by this name. */
+export function serviceOnHost(engine: Engine, name: ServiceName): ServiceRuntime | undefined {
+  const renamed = engine.byOldName.get(name);
+  if (renamed?.startedAs?.name === name) return renamed;
+  return engine.byName.get(name) ?? renamed;
+}
+
+export function engineName(engine: Engine, name: ServiceName): ServiceName {
+  return serviceOnHost(engine, name)?.config.name ?? name;
+}
+
+type Names = (name: ServiceName) => ServiceName;
+
+export function fromHost(engine: Engine, input: Input): Input {
+  if (engine.byOldName.size === 0) return input;
+  const names: Names = (name) => engineName(engine, name);
+  if (input.type === 'guard') return {...input, report: reportWithNames(input.report, names)};
+  if (input.type === 'plan-progress') return {...input, progress: named(input.progress, names)};
+  return 'service' in input ? named(input, names) : input;
+}
+
+export function reportWithNames(report: GuardReport, names: Names): GuardReport {
+  if (report.kind === 'grips') return named(report, names);
+  if (report.kind === 'news') return {...report, news: named(report.news, names)};
+  if (report.kind === 'failed') return report;
+  return {...report, found: report.found.map((one) => named(one, names))};
+}
+
+export function toHost(engine: Engine, effects: readonly Effect[]): readonly Effect[] {
+  if (engine.byOldName.size === 0) return effects;
+  const names: Names = (name) => engine.byName.get(name)?.startedAs?.name ?? name;
+  return effects.map((effect) => effectWithNames(effect, names));
+}
+
+function effectWithNames(effect: Effect, names: Names): Effect {
+  const {type} = effect;
+  if (type === 'probe' || type === 'look-for-obstacle' || type === 'abort-plan') {
+    return named(effect, names);
+  }
+  if (type === 'run-plan') return {...effect, plan: named(effect.plan, names)};
+  if (type === 'adopt') {
+    return {...effect, from: named(effect.from, names), to: named(effect.to, names)};
+  }
+  if (type !== 'guard') return effect;
+  const {order} = effect;
+  const terms = order.terms.map((term) => ({...term, services: term.services.map(names)}));
+  const released = order.released === 'others' ? order.released : order.released.map(names);
+  return {...effect, order: {...order, terms, released}};
+}
+
+function named<Value extends {readonly service: ServiceName}>(value: Value, names: Names): Value {
+  return {...value, service: names(value.service)};
+}
