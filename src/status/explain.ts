@@ -59,13 +59,14 @@ function orderLines({view, service}: Explanation): readonly Line[] {
   const ofNodes = (view.orders ?? []).filter(
     ({node}) => node === null || service.nodes.includes(node),
   );
-  return [...(service.orders ?? []), ...ofNodes].flatMap((order) => {
+  const texts = [...(service.orders ?? []), ...ofNodes].map((order) => {
     const nodes =
       order.node ?? service.nodes.filter((one) => !order.except.includes(one)).join(', ');
     const what =
       order.service === null ? (order.node ?? 'the cluster') : `${order.service} on ${nodes}`;
-    return paragraph(`${what}: ${orderSentence(order)}`, 0);
+    return `${what}: ${orderSentence(order)}`;
   });
+  return [...new Set(texts)].flatMap((text) => paragraph(text, 0));
 }
 
 export function explain(explanation: Explanation): readonly Line[] {

@@ -32,7 +32,8 @@ export function nodeSentences(
   kind: OrderKind,
   node: string | null,
 ): readonly string[] {
-  return orders.filter((one) => one.kind === kind && one.node === node).map(orderSentence);
+  const about = orders.filter((one) => one.kind === kind && one.node === node);
+  return [...new Set(about.map(orderSentence))];
 }
 
 /** Removes the fraction of a second from a time such as `2026-11-20T22:11:05.120Z`. */

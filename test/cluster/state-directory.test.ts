@@ -81,7 +81,7 @@ describe('an order that can not be written down', () => {
     await node.must(['umount', state]);
     await node.must(mount);
     await pair.start('node1');
-    await pair.untilState('node1', 'FROZEN_START'); // forgotten, as the answer said
+    await pair.untilState('node1', 'STARTED'); // forgotten here, but node2 has saved it
     expect(pair.starts()).toEqual(['node1']);
   });
 });

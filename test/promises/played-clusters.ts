@@ -28,6 +28,8 @@ ha node1 unfreeze web
 run 2s
 ha node1 freeze --node
 run 2s
+ha node1 unfreeze --node
+run 2s
 script node2 web stop hang
 cut * *>*
 run 6s

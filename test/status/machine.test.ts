@@ -50,6 +50,7 @@ describe('the JSON form', () => {
         "arbiter",
         "joining",
         "frozen",
+        "orders",
         "nodes",
         "links",
         "services",

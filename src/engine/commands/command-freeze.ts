@@ -171,7 +171,7 @@ function freezeStop(
   giveOrder(engine, {kind: 'stop', service: name, info, isOwed: true, ...more});
   obeyOrders(engine, service);
   if (node === undefined)
-    awaitNodes(engine, asked, answer(exitCodes.done, `${name} is stopped`), name);
+    awaitNodes(engine, asked, answer(exitCodes.done, `${name} is stopped`), {stops: name});
   else awaitNodes(engine, asked, unwatched(engine, node, `${name} must stop on ${node}`));
 }
 

@@ -46,7 +46,7 @@ export function confirmDead(
     : '';
   const text = `${node} counts as dead until it is heard again${caution}`;
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
-  else awaitNodes(engine, asked, answer(exitCodes.done, text));
+  else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});
 }
 
 function countOut(engine: Engine, confirmation: Confirmation): void {

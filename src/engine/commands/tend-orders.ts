@@ -5,7 +5,7 @@ import {settleAwaited} from '../orders/awaited.ts';
 import {lacking, noteAgreed, takeParcel} from '../orders/exchange.ts';
 import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';
 import {obeyOrders, thawSilentPeers} from '../orders/obey-service.ts';
-import {liftOf, writeRows} from '../orders/write.ts';
+import {liftOf, releaseOlderNodes, writeRows} from '../orders/write.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {ordersAbout, standingOrders, type OrderChange} from '../state/order-record.ts';
 import {binds} from '../state/order-row.ts';
@@ -16,12 +16,14 @@ import type {Command} from '../state/types.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
 import {resumeLifts} from './command-freeze.ts';
 import {drainServices} from './drain.ts';
+import {isAlive} from '../state/peer.ts';
 
 /** Called once per turn, but after a stall only when all services have been checked. */
 export function tendOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
   if (nowMs >= standing.dueMs) {
     mergeParcels(engine);
+    releaseOlderNodes(engine);
     expire(engine);
     for (const peer of standing.peers.values()) noteAgreed(engine, peer);
   }
@@ -95,6 +97,8 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
 function thawIfLifted(engine: Engine, service: ServiceRuntime, before: StandingOrder): void {
   const node = service.peerLatch?.node;
   if (node === undefined || !binds(before, node)) return;
+  const peer = engine.peers.get(node);
+  if (peer !== undefined && isAlive(peer)) return;
   const left = ordersAbout(engine.standing.record, service.config.name);
   if (left.some((order) => binds(order, node))) return;
   thawSilentPeers(engine, service);

@@ -4,7 +4,7 @@
  */
 
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+
 import {orderBudgetMs, stopOutcome} from '../service/orders.ts';
 import {isDown} from '../state/claims.ts';
 import {answer, reply} from '../state/emit.ts';
@@ -21,10 +21,10 @@ export function awaitNodes(
   {standing, nowMs}: Engine,
   {id}: Asked,
   done: Answer,
-  stops: ServiceName | null = null,
+  {stops = null, dead = null}: Partial<Pick<Awaited, 'stops' | 'dead'>> = {},
 ): void {
   const {mark} = standing.record;
-  standing.awaited = [...standing.awaited, {id, mark, startedMs: nowMs, answer: done, stops}];
+  standing.awaited = [...standing.awaited, {id, mark, startedMs: nowMs, answer: done, stops, dead}];
 }
 
 /** Called once per turn. */
@@ -51,7 +51,9 @@ function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
     service === undefined ? awaited.answer : stopEnded(engine, service, {awaited, late});
   if (ended === null) return null;
   const isOld = ({hasRecord, incarnation}: PeerRuntime): boolean => incarnation !== 0 && !hasRecord;
-  const absent = [...engine.peers.values()].filter((peer) => !isAlive(peer) && !isOld(peer));
+  const absent = [...engine.peers.values()].filter(
+    (peer) => !isAlive(peer) && !isOld(peer) && peer.name !== awaited.dead,
+  );
   const text = [
     ended.text,
     ...late.map(({name}) => `${name} is alive, but has not confirmed the order yet`),

@@ -30,6 +30,7 @@ export function hearOrders(
   peer.hasRecord = frame.orders !== undefined;
   if (frame.orders === undefined) {
     standing.peers.delete(peer.name);
+    if (!isAlive(peer) && standing.record.mark > 0) standing.dueMs = nowMs;
     return;
   }
   const {digest, piece} = frame.orders;

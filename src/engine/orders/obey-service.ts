@@ -31,6 +31,7 @@ export const keepOffMs = 2_000;
 export function obeyOrders(engine: Engine, service: ServiceRuntime, lifted?: Cause): void {
   const {record, applied, stopsMs} = engine.standing;
   const {name} = service.config;
+  if (service.freeze === null) applied.delete(name);
   if (service.freeze === null && !record.bySubject.has(name)) return;
   const orders = ordersAbout(record, name).filter((order) => binds(order, engine.node));
   const order = longestOf(orders);

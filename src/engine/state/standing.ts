@@ -67,6 +67,8 @@ export interface Awaited {
   readonly answer: Answer;
   /** The service that must also have stopped. */
   readonly stops: ServiceName | null;
+  /** The node that the order says is dead. */
+  readonly dead: NodeName | null;
 }
 
 export function createStanding(saved: readonly OrderRow[] = []): Standing {

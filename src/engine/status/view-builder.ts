@@ -10,7 +10,7 @@ import {unguardedOn} from '../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
 import {placementSummary} from '../placement/relations.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, heardAgeMs} from '../state/state.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
@@ -28,7 +28,8 @@ import type {
 } from '../state/view.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
-import {ordersAbout} from '../state/order-record.ts';
+import {isNodeFrozen, nodeOrders, ordersAbout} from '../state/order-record.ts';
+import {hasOrdersOf} from '../state/standing.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -141,8 +142,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     stateAgeMs: nowMs - peer.stateSinceMs,
     heardAgeMs: heardAgeMs(engine, peer),
     incarnation: peer.incarnation,
-    frozen: peer.frozen,
-    drained: peer.drained,
+    ...modesOf(engine, peer),
     leaving: peer.leaving,
     keeping: peer.keepingUntilMs !== null,
     configSkew: peer.configDigest !== '' && !agreesOnFiles(engine, peer),
@@ -153,6 +153,15 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     ...(peer.incarnation !== 0 && !peer.hasRecord && {takesNoOrders: true}),
     ...(peer.guard !== null && {guard: peer.guard}),
   };
+}
+
+/** What an absent node said last may have been lifted since. */
+function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | 'drained'> {
+  const {standing} = engine;
+  const isKnown = peer.hasRecord && hasOrdersOf(standing, peer.name);
+  if (isAlive(peer) || !isKnown) return {frozen: peer.frozen, drained: peer.drained};
+  const drained = nodeOrders(standing.record, 'drain', peer.name).length > 0;
+  return {frozen: isNodeFrozen(standing.record, peer.name), drained};
 }
 
 function mediumView(engine: Engine, medium: MediumRuntime): MediumView {

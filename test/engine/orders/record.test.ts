@@ -18,6 +18,7 @@ import {
   startedHere,
   web,
 } from '../rig.ts';
+import {withoutOrders} from '../../../src/sim/other-version.ts';
 
 const config = clusterConfig({serviceClass: 'data'});
 const scope = {kind: 'service', service: web} as const;
@@ -95,6 +96,33 @@ describe('an order', () => {
     for (const command of [unfreezeAll, freezeAll(), unfreezeAll]) one.command(command);
     run([one, two], 500);
     for (const desk of [one, two]) expect(ordersOf(desk)).toMatchObject([{by: 'bob'}]);
+  });
+
+  it('that was lifted leaves a later freeze of the daemon alone', () => {
+    const [one, two] = pair();
+    one.command(freezeAll());
+    run([one, two], 500);
+    one.command({verb: 'freeze', scope, freeze});
+    run([one, two], 500);
+    one.command(unfreezeAll);
+    run([one, two], 500);
+    for (let round = 0; round < 3; round += 1) two.probe('down');
+    expect(two.state()).toBe('STOPPED');
+    two.command({verb: 'stop', service: web});
+    run([one, two], 500);
+    expect(two.state()).toBe('FROZEN_STOP');
+    expect(ordersOf(one)).toMatchObject([{node: node2}]);
+  });
+
+  it('does not bind a node of release 0.2, which may end its freeze unseen', () => {
+    const one = new Desk(config);
+    const two = new Desk(config, {node: node2});
+    one.command({verb: 'freeze-stop', service: web, freeze, on: '*'});
+    expect(ordersOf(one)).toMatchObject([{except: []}]);
+    cross(one, two, (bytes) => withoutOrders(bytes, one.engine.auth, false));
+    expect(ordersOf(one)).toMatchObject([{except: [node2]}]);
+    one.command({verb: 'unfreeze', scope});
+    expect(ordersOf(one)).toEqual([]);
   });
 
   it('is lifted by a node that was just installed', () => {
