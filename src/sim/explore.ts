@@ -12,8 +12,6 @@ export interface RunOptions {
   /** Replaces the engine's function `step`, so that tests can add a defect. */
   readonly step?: StepFunction;
   readonly limits?: PaceLimits;
-  /** Called at the end of the run with the name of each known finding that has appeared. */
-  readonly onKnown?: (name: string) => void;
 }
 
 /** Runs a simulation until a rule is violated. Returns the violation, or null if there was none. */
@@ -40,7 +38,6 @@ export function runSchedule(schedule: Schedule, options: RunOptions = {}): Viola
     runTo(world, schedule.endMs, broken);
     if (!broken()) checks!.checkEnd(schedule.endMs - schedule.quietFromMs);
   });
-  for (const name of checks!.known.keys()) options.onKnown?.(name);
   return violations[0] ?? thrown;
 }
 

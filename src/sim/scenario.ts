@@ -97,7 +97,6 @@ export function playScenario(scenario: Scenario, wording?: Wording): string {
       else world.runUntil(world.clock.nowMs() + step.ms);
     }
   });
-  for (const [name, {rule, atMs}] of checks!.known) transcript.note(`KNOWN ${rule}: ${name}`, atMs);
   for (const {rule, atMs, text} of thrown === null ? violations : [...violations, thrown]) {
     transcript.note(`BROKEN ${rule}: ${text}`, atMs);
   }

@@ -18,7 +18,6 @@ import {
 import {ocfCodes} from '../../src/drivers/ocf-codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
-import {knownFindings} from '../../src/sim/checks/known-findings.ts';
 import {metrics} from '../../src/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
@@ -47,11 +46,6 @@ test('docs/safety.md has each rule of time', () => {
 test('docs/safety.md has each excuse of the simulator', () => {
   const rows = excuses.map(({when, remedy}) => [when, remedy]);
   expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
-});
-
-test('docs/safety.md has each known finding of the simulator', () => {
-  const rows = knownFindings.map(({name, what}) => [code(name), what]);
-  expectTable('docs/safety.md', '| known finding | what happens |', rows);
 });
 
 test.each(groups)('docs/commands.md has each command of the group %s', (group) => {

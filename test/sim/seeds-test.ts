@@ -17,7 +17,7 @@ const priority = 10;
 
 const program = join(projectRoot, 'src/cli/main.ts');
 
-/** What `ha simulate` says of these seeds, without the known findings and the time. */
+/** What `ha simulate` says of these seeds, without the time. */
 async function play(from: number, count: number, options: readonly string[]): Promise<string> {
   const args = [program, 'simulate', '--from', String(from), '--seeds', String(count), ...options];
   const running = promisify(execFile)(process.execPath, args, {timeout: limitMs});
@@ -25,7 +25,7 @@ async function play(from: number, count: number, options: readonly string[]): Pr
   const {stdout} = await running.catch((error: {stdout?: string; message: string}) => ({
     stdout: error.stdout || error.message,
   }));
-  return stdout.replaceAll(/^known finding .*\n/gm, '').replace(/ \([^)]*\)\n$/, '');
+  return stdout.replace(/ \([^)]*\)\n$/, '');
 }
 
 /** An equal part of the seeds for each core. */

@@ -8,8 +8,6 @@
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import {plural} from '../../kernel/plural.ts';
-import {knownFindings} from '../../sim/checks/known-findings.ts';
 import {runSchedule, shrink} from '../../sim/explore.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
 import {formatSchedule} from '../../sim/schedule.ts';
@@ -59,13 +57,9 @@ export async function simulate(invocation: Invocation): Promise<number> {
   let failure: Failure | null = null;
   let seed = plan.from;
   let virtualMs = 0;
-  const known: Record<string, number> = {};
-  const onKnown = (name: string): void => {
-    known[name] = (known[name] ?? 0) + 1;
-  };
   for (; seed < plan.from + plan.count && failure === null; seed += 1) {
     for (const schedule of [drawSchedule(seed, plan), drawWorkday(seed, plan)]) {
-      const violation = runSchedule(schedule, {onKnown});
+      const violation = runSchedule(schedule);
       virtualMs += schedule.endMs;
       if (violation === null) continue;
       const shortest = shrink(schedule, violation);
@@ -78,14 +72,11 @@ export async function simulate(invocation: Invocation): Promise<number> {
   const seeds = seed - plan.from;
   const {from, density} = plan;
   const speed = virtualMs / wallMs;
-  const result = {seeds, from, density, wallMs, virtualMs, speed, failure, known};
+  const result = {seeds, from, density, wallMs, virtualMs, speed, failure};
   const unsaved = await save(flags, failure);
   if (unsaved !== null) return misuse(world, command, unsaved);
   if (flags['json'] === true) printJson(world, result);
-  else {
-    printKnown(world, known);
-    printText(world, result);
-  }
+  else printText(world, result);
   return failure === null ? exitCodes.done : exitCodes.failed;
 }
 
@@ -118,15 +109,6 @@ async function playFile({world, command}: Invocation, path: string): Promise<num
   const played = playScenario(scenario.value);
   world.stdout.write(played);
   return played.includes(' BROKEN ') ? exitCodes.failed : exitCodes.done;
-}
-
-/** Prints in how many runs each known finding has appeared. */
-function printKnown(world: World, known: Readonly<Record<string, number>>): void {
-  for (const {name, what} of knownFindings) {
-    const runs = known[name];
-    if (runs === undefined) continue;
-    world.stdout.write(`known finding ${name}, in ${plural(runs, 'run')}: ${what}\n`);
-  }
 }
 
 function printText(

@@ -37,19 +37,14 @@ export interface Checks {
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];
-  /** The first time that each known finding has appeared, by its name. */
-  readonly known: ReadonlyMap<string, Violation>;
   /** Call this at the end of a run. The last `quietMs` must have been without faults. */
   checkEnd(quietMs: number): void;
 }
 
 export function createChecks(world: World): Checks {
   const violations: Violation[] = [];
-  const known = new Map<string, Violation>();
   const report = (violation: Omit<Violation, 'atMs'>): void => {
-    const dated = {...violation, atMs: world.clock.nowMs()};
-    if (dated.known === undefined) violations.push(dated);
-    else if (!known.has(dated.known)) known.set(dated.known, dated);
+    violations.push({...violation, atMs: world.clock.nowMs()});
   };
   const ledger = new Ledger(world);
   const contact = new Contact(world);
@@ -83,7 +78,6 @@ export function createChecks(world: World): Checks {
       orders,
     ],
     violations,
-    known,
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
       checkLiveness(world, report);

@@ -36,7 +36,7 @@ export type RuleId =
   | 'X1'
   | 'X2';
 
-/** A broken rule. It ends the run, unless it is a known finding. */
+/** A broken rule. It ends the run. */
 export interface Violation {
   readonly rule: RuleId;
   readonly atMs: number;
@@ -48,8 +48,6 @@ export interface Violation {
    * `isSameDefect` compares this name instead of `text`.
    */
   readonly kind?: string;
-  /** The name of the known finding that explains it (known-findings.ts). */
-  readonly known?: string | undefined;
 }
 
 export type Report = (violation: Omit<Violation, 'atMs'>) => void;

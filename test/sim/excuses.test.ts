@@ -1,18 +1,13 @@
-/** The known findings still happen, and neither they nor the excuses cover anything else. */
+/** Each excuse covers its case, and nothing else. */
 
-import {readFileSync, readdirSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
-import {knownFindings} from '../../src/sim/checks/known-findings.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import {parseScenario} from '../../src/sim/scenario.ts';
 import type {TimedAction} from '../../src/sim/schedule.ts';
 
-const directory = new URL('../scenarios/', import.meta.url);
-
 interface Played {
-  readonly known: readonly string[];
   readonly broken: string | null;
 }
 
@@ -26,10 +21,9 @@ function play(text: string, step: StepFunction = engineStep): Played {
     if (line.step.kind === 'do') actions.push({atMs: endMs, action: line.step.action});
     else endMs += line.step.ms;
   }
-  const known: string[] = [];
   const schedule = {seed: 1, shape: scenario.value.shape, actions, quietFromMs: endMs, endMs};
-  const violation = runSchedule(schedule, {step, onKnown: (name) => known.push(name)});
-  return {known, broken: violation !== null && violation.atMs < endMs ? violation.rule : null};
+  const violation = runSchedule(schedule, {step});
+  return {broken: violation !== null && violation.atMs < endMs ? violation.rule : null};
 }
 
 const up = 'boot node1; boot node2; run 20s';
@@ -44,22 +38,6 @@ const neverStops: StepFunction = (engine, input, nowMs) =>
       !(effect.type === 'run-plan' && effect.plan.kind === 'stop') &&
       !(effect.type === 'record' && effect.entry.data['to'] === 'STOPPING'),
   );
-
-describe('a known finding', () => {
-  it.each(knownFindings)('$name still happens', ({name}) => {
-    const [source = ''] = readFileSync(new URL(`known-${name}.txt`, directory), 'utf8').split(
-      '----',
-    );
-    const {known, broken} = play(source.replaceAll(/^#.*/gm, ''));
-    expect(known).toContain(name);
-    expect(broken).toBeNull();
-  });
-
-  it('has no scenario after it was removed', () => {
-    const files = readdirSync(directory).filter((name) => name.startsWith('known-'));
-    expect(files.toSorted()).toEqual(knownFindings.map(({name}) => `known-${name}.txt`).toSorted());
-  });
-});
 
 describe('an excuse', () => {
   it.each([
@@ -90,7 +68,7 @@ describe('an excuse', () => {
       }
       return effects;
     };
-    expect(play(`${text}; run 30s`, watched)).toEqual({known: [], broken: null});
+    expect(play(`${text}; run 30s`, watched)).toEqual({broken: null});
     expect(takers).toEqual(['node1 start', 'node2 start']);
   });
 
@@ -102,8 +80,8 @@ describe('an excuse', () => {
     ],
     ['a new owner beside release 0.2', `cluster old=2; service web; ${up}; kill-daemon node1`],
   ])('does not cover %s', (_title, text) => {
-    expect(play(`${text}; run 60s`)).toEqual({known: [], broken: null});
-    expect(play(`${text}; run 60s`, neverStops)).toEqual({known: [], broken: 'S1'});
+    expect(play(`${text}; run 60s`)).toEqual({broken: null});
+    expect(play(`${text}; run 60s`, neverStops)).toEqual({broken: 'S1'});
   });
 
   it('does not cover a machine that has woken and does not give way', () => {
