@@ -49,6 +49,7 @@ describe('an excuse', () => {
       `cluster reset=no; service web unkillable=1; ${up}; ` +
         'script node1 web stop fail; kill-daemon node1',
     ],
+    ['a reload of release 0.2', `cluster old=1; service web; ${up}; cut * *>*; edit node1 disks`],
     ['a paused machine', `cluster; service web; ${up}; suspend node1`],
     [
       'a false confirmation',

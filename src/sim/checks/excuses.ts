@@ -53,6 +53,11 @@ export const excuses: readonly Excuse[] = [
         (suspect.sight?.isSeenByOld === true && !mayReset(suspect))),
   },
   {
+    when: 'A node of release 0.2 reloads other links, disks, times or classes, and is not heard.',
+    remedy: 'Upgrade all nodes before such a change.',
+    covers: (suspect) => suspect.sight?.hasOldReload === true && isUnresolved(suspect),
+  },
+  {
     when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',
     remedy: 'Check its power first.',
     covers: ({sight}) => sight?.reason === 'operator-confirmed-dead' && !sight.contradicts,
