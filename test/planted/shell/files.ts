@@ -113,4 +113,18 @@ export const files: readonly Defect[] = [
     by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},
     fast: true,
   },
+  {
+    name: 'the old lease of a node counts that has decided for a change',
+    file: 'ownership/skew.ts',
+    find: 'word.digest !== config.digest || word.hasDecided',
+    replace: 'word.digest !== config.digest',
+    by: {test: 'test/sim/change.test.ts', title: 'lease node1'},
+  },
+  {
+    name: 'a change goes in force before the other node knows of the decision',
+    file: 'engine/change/change.ts',
+    find: "proposal.isReady && haveAll('ready')",
+    replace: 'proposal.decidedMs !== null',
+    by: {test: 'test/sim/change.test.ts', title: 'survives cut'},
+  },
 ];
