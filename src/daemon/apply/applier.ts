@@ -16,7 +16,7 @@ import {Member} from './member.ts';
 import {OwnFiles} from './own-files.ts';
 import {messageOf, type ApplyPorts} from './ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
-import {stepHere} from './steps.ts';
+import {ownStep} from './steps.ts';
 import {Survey} from './survey.ts';
 import {editedFiles, formerFiles, generationNumbered} from './wish.ts';
 
@@ -131,7 +131,7 @@ export class Applier {
   }
 
   async #step({change, author, step}: Of<'files-step'>, node: NodeName): Promise<Answer> {
-    const result = await stepHere(this.#parts, {change, node, author}, step);
+    const result = await ownStep(this.#parts, {change, node, author}, step);
     if (step === 'await' && result.ok) this.#survey.forgetFiles();
     if (step === 'lock' || step === 'release') this.look();
     return done(result);

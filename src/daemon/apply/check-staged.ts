@@ -13,6 +13,7 @@ import {stagedRoot, type Place} from './stage.ts';
 
 export interface Checked {
   readonly config: ClusterConfig;
+  /** Only those that the configuration in force does not have. */
   readonly warnings: readonly string[];
 }
 
@@ -47,7 +48,9 @@ export async function checkStaged(
   if (config.name !== name) return err(refusal('HA_APPLY_INVALID', otherName(name, config.name)));
   const lines = ports.barrier(config);
   if (lines !== null) return err(refusal('HA_APPLY_UNSAFE', ...lines));
-  return ok({config, warnings: warningLines(findings).map(plain)});
+  const known = new Set(ports.inForce().findings.map(({message}) => message));
+  const fresh = findings.filter(({message}) => !known.has(message));
+  return ok({config, warnings: warningLines(fresh).map(plain)});
 }
 
 function comingOf(place: Place, {changes, marks, contents}: Files): Coming {

@@ -336,13 +336,17 @@ async function installAll(
     const untilMs = performance.now() + reconnectMs;
     for (;;) {
       const result = await stepOn(parts, node, claim, 'await');
-      if (result.ok) return;
+      if (result.ok) return void failed.delete(node);
       if (result.error.code !== 'HA_APPLY_SILENT' || performance.now() > untilMs) {
         return void failed.set(node, result.error);
       }
       await sleep(retryMs);
     }
   };
+  // A node that moves to another port closes the connection, perhaps before it has answered.
+  await Promise.all(
+    others.filter((node) => failed.get(node)?.code === 'HA_APPLY_SILENT').map(waitFor),
+  );
   if (failed.size === 0) await Promise.all([parts.ports.node, ...others].map(waitFor));
   else {
     const waits = refusal(

@@ -39,7 +39,7 @@ const deadlinesMs: Readonly<Record<ApplyStep, number>> = {
 const resultOf = (refused: Refusal | null): Result<null, Refusal> =>
   refused === null ? ok(null) : err(refused);
 
-export async function stepHere(
+async function stepHere(
   parts: Parts,
   claim: Claim,
   step: ApplyStep,
@@ -72,6 +72,16 @@ export async function stepHere(
   });
 }
 
+/** Never rejects. */
+export function ownStep(
+  parts: Parts,
+  claim: Claim,
+  step: ApplyStep,
+): Promise<StepResult<ApplyStep>> {
+  const failed = (error: unknown) => err(refusal('HA_APPLY_STORAGE', messageOf(error)));
+  return stepHere(parts, claim, step).catch(failed);
+}
+
 /** Never rejects. The step `stage` is only for other nodes. */
 export async function stepOn<Step extends ApplyStep>(
   parts: Parts,
@@ -80,18 +90,13 @@ export async function stepOn<Step extends ApplyStep>(
   step: Step,
 ): Promise<StepResult<Step>> {
   const {ports} = parts;
-  if (node === ports.node) {
-    const failed = (error: unknown) => err(refusal('HA_APPLY_STORAGE', messageOf(error)));
-    return (await stepHere(parts, claim, step).catch(failed)) as StepResult<Step>;
-  }
+  if (node === ports.node) return (await ownStep(parts, claim, step)) as StepResult<Step>;
   const {change, author} = claim;
   const question = {op: 'files-step', change, author, step} as const;
   const {exit, text, data} = await askPeer(ports, node, question, deadlinesMs[step]);
   if (exit === exitCodes.done) return data as StepResult<Step>;
   if (exit === exitCodes.usage) return err(oldNode(node, ports.place.conf));
-  return err(
-    exit === exitCodes.failed ? refusal('HA_APPLY_STORAGE', text) : silentNode(node, text),
-  );
+  return err(silentNode(node, text));
 }
 
 export function silentNode(node: string, why: string): Refusal {

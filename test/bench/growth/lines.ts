@@ -78,6 +78,8 @@ export const unmeasured: Readonly<Record<string, string>> = {
   'init': 'the cluster is configured',
   'invite': 'no machine wants to join',
   'join': 'the cluster is configured',
+  'node': 'no machine joins or leaves',
+  'key': 'it costs what apply costs, three times',
   'witness': needsMore,
   'import': 'the cluster is configured',
   'demo': ownCluster,

@@ -6,6 +6,7 @@ import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {ApplyReport} from '../../../src/control/apply-types.ts';
 import {eventually} from '../../eventually.ts';
+import {freePorts} from '../../free-port.ts';
 import {naming} from '../../naming.ts';
 import {secret, type Site} from '../harness.ts';
 import {canMount, smallDisk, type SmallDisk} from '../small-disk.ts';
@@ -244,6 +245,15 @@ describe('ha apply', {timeout: 120_000}, () => {
       services: [{service: 'idle', change: 'renamed'}],
     });
     expect([one.read('idle.conf'), one.read('lazy.conf')]).toEqual([null, two.read('lazy.conf')]);
+  });
+
+  test('waits for a node that moves to another port', async () => {
+    const [port] = await freePorts(1);
+    one.write(
+      'cluster.conf',
+      one.read('cluster.conf')!.replace(/(peer_port@node2 =).*/, `$1 ${port}`),
+    );
+    expect(states(await one.report())).toEqual(['node1 in-force', 'node2 in-force']);
   });
 
   test('leaves ha sync able to send a service that is only proposed', async () => {
