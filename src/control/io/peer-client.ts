@@ -94,6 +94,8 @@ interface Connection extends Path {
   ping: {readonly id: number; readonly timers: readonly NodeJS.Timeout[]} | null;
   nextPing: NodeJS.Timeout | undefined;
   isDoubted: boolean;
+  /** The cluster key with which it was opened. */
+  readonly keyId: number | undefined;
 }
 
 export interface Trouble {
@@ -169,6 +171,14 @@ export class PeerClient {
     }
   }
 
+  /**
+   * Opens a new connection if another cluster key signs now. The peer will close the present one
+   * when it drops the old key, even in the middle of a command.
+   */
+  review(): void {
+    if (this.#isOutdated()) void this.#search();
+  }
+
   close(): void {
     this.#closing.abort();
     clearTimeout(this.#timer);
@@ -209,7 +219,16 @@ export class PeerClient {
   }
 
   #needsPath(): boolean {
-    return this.#connection === null || this.#connection.isDoubted || this.#connection.isNarrow;
+    const connection = this.#connection;
+    return connection === null || connection.isDoubted || connection.isNarrow || this.#isOutdated();
+  }
+
+  #keyId(): number | undefined {
+    return this.#options.identity.keys()[0]?.id;
+  }
+
+  #isOutdated(): boolean {
+    return this.#connection !== null && this.#connection.keyId !== this.#keyId();
   }
 
   /** Looks for a path. All waiting requests share one search. */
@@ -217,6 +236,7 @@ export class PeerClient {
     if (this.#isSearching) return;
     this.#isSearching = true;
     const sinceMs = this.#trouble?.sinceMs ?? performance.now();
+    const keyId = this.#keyId();
     const found = await settled<Path | string>(
       `connecting to ${this.node}`,
       () => this.#findPath(),
@@ -226,7 +246,7 @@ export class PeerClient {
     const [first, last] = this.#limits.backOffMs;
     this.#later(first);
     if (typeof found !== 'string') {
-      this.#consider(found, sinceMs);
+      this.#consider(found, sinceMs, keyId);
       return;
     }
     if (this.#needsPath()) this.#trouble = {why: found, sinceMs};
@@ -266,14 +286,15 @@ export class PeerClient {
   }
 
   /** Uses the path, unless the present one has recovered meanwhile and is as good. */
-  #consider(path: Path, sinceMs: number): void {
+  #consider(path: Path, sinceMs: number, keyId: number | undefined): void {
     const former = this.#connection;
     if (this.#closing.signal.aborted || path.socket.destroyed) {
       path.socket.destroy();
       this.#giveUpWaiting('the connection was closed');
       return;
     }
-    if (former !== null && !former.isDoubted && (path.isNarrow || !former.isNarrow)) {
+    const isSound = former !== null && !former.isDoubted && !this.#isOutdated();
+    if (isSound && (path.isNarrow || !former.isNarrow)) {
       path.socket.destroy();
       return;
     }
@@ -284,6 +305,7 @@ export class PeerClient {
       ping: null,
       nextPing: setTimeout(() => this.#ping(connection), this.#limits.pingMs[0]),
       isDoubted: false,
+      keyId,
     };
     this.#connection = connection;
     this.#connections.add(connection);

@@ -84,7 +84,7 @@ export class Peers {
       client.close();
       this.#clients.delete(name);
     }
-    for (const name of config.nodes) this.get(name);
+    for (const name of config.nodes) this.get(name)?.review();
     this.#server?.review();
     const port = config.peerPort.get(node) ?? 0;
     if (port === this.#port) return;

@@ -186,6 +186,29 @@ describe('the peer channel', () => {
     expect((await ask(peer)).at(-1)).toMatchObject({exit: 3});
   });
 
+  test('changes to the key that signs, so that dropping the old one cuts no command', async () => {
+    const [theirs, ours] = [
+      [keyB, keyA],
+      [keyA, keyB],
+    ];
+    const one: PeerServer = await server({
+      keys: theirs,
+      handle: (_peer, _request, exchange) => {
+        if (ours[0] === keyB) theirs.splice(1);
+        one.review();
+        exchange.reply({kind: 'end', exit: 0, text: '', data: null});
+      },
+    });
+    let count = 0;
+    const peer = client(one.port, {keys: ours, onConnected: () => (count += 1)});
+    await ask(peer);
+    ours.reverse();
+    peer.review();
+    await eventually(() => expect(count).toBe(2));
+    expect((await ask(peer)).at(-1)).toMatchObject({exit: 0});
+    expect([theirs, count]).toEqual([[keyB], 2]);
+  });
+
   test('speaks no TLS without the key, and survives whoever tries', async () => {
     const {port} = await server();
     const socket = connectTcp(port, '127.0.0.1');
