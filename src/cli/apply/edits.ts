@@ -8,6 +8,7 @@ import {isPresent} from '../../status/model.ts';
 import {printable} from '../../status/text.ts';
 import {ask, askView, viewOf} from '../ask-daemon/ask.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
+import {takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {Flags} from '../command-line/parse.ts';
 import {printJson} from '../terminal/print.ts';
@@ -68,10 +69,8 @@ export async function liveView(invocation: Invocation): Promise<DaemonView | num
 export async function reachesAll(invocation: Invocation): Promise<boolean> {
   const answer = await ask(invocation, {op: 'view', node: null});
   const view = answer.ok ? viewOf(answer.value) : null;
-  return (
-    view?.nodes.every((node) => node.local || (isPresent(node) && node.guard !== undefined)) ??
-    false
-  );
+  if (view === null || !takesOrders(view)) return false;
+  return view.nodes.every((node) => node.local || (isPresent(node) && !node.takesNoOrders));
 }
 
 /** The new texts in the form that `applyChange` takes. */

@@ -127,6 +127,10 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
   await note(invocation, result);
   const hasJoined = 'node' in joined;
   if (hasJoined && added?.isForAll === false) await tellDaemon(invocation);
+  if (hasJoined && added?.isForAll === true) {
+    const next = `When its daemon runs, let it have services: ha node add ${joined.node}`;
+    world.stderr.write(`${printable(next)}\n`);
+  }
   // Also after a failed attempt, which may already have added the new node to the local files. A
   // second attempt would then change no file, and so would not print this.
   if (added !== null && added.others.length > 0) {

@@ -12,7 +12,6 @@ import type {ConfigReading} from '../../config/io/read-directory.ts';
 import {parseAssignment} from '../../config/key-path.ts';
 import {changedTexts, sectionsOf} from '../../config/rewrite-ini.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
-import type {Command} from '../../engine/state/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {isName, type NodeName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
@@ -20,13 +19,13 @@ import {isPresent} from '../../status/model.ts';
 import {applyChange, tryChange, type Answer, type Change} from '../apply/apply-change.ts';
 import {previewText} from '../apply/report-text.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
-import {freezeInfo} from '../ask-daemon/freeze-info.ts';
-import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
+import {runSteps} from '../ask-daemon/run-orders.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {printJson} from '../terminal/print.ts';
 import {foreignFile, liveView, quietly, refuse, say} from '../apply/edits.ts';
 import {tellTrial, writesOf} from '../apply/edits.ts';
+import {drain, undrain} from './node.ts';
 
 type Texts = ReadonlyMap<string, string>;
 
@@ -34,6 +33,8 @@ type Texts = ReadonlyMap<string, string>;
 interface Exchange {
   readonly gone: string | null;
   readonly added: string | null;
+  /** True if the daemon of the new node is heard already. */
+  readonly hasJoined: boolean;
 }
 
 const goodbyeMs = 10_000;
@@ -67,9 +68,12 @@ export async function node(invocation: Invocation): Promise<number> {
     const unknown = {message: `no node is called "${gone}"`, hint: `Known: ${nodes.join(', ')}`};
     return refuse(invocation, unknown, exitCodes.noSuch);
   }
-  const exchange = {gone, added};
+  const hasJoined = view.nodes.some((one) => one.name === added && isPresent(one));
+  const exchange = {gone, added, hasJoined};
   const misfit = misfitOf(exchange, nodes, view.node);
   if (misfit !== null) return refuse(invocation, misfit, exitCodes.usage);
+  const doubt = doubtOf(view, gone);
+  if (doubt !== null) return refuse(invocation, doubt, exitCodes.unsafe);
   const edit = edited(texts, exchange, (flags['kw'] as readonly string[] | undefined) ?? []);
   if (!edit.ok) return refuse(invocation, edit.error);
   const changed = changedTexts(texts, (file) => edit.value.get(file)!);
@@ -89,6 +93,15 @@ function misfitOf({gone, added}: Exchange, nodes: readonly string[], own: string
       ? 'A new machine with the same name needs no change. Type "ha invite" here, "ha join" there.'
       : `To do without ${gone}, type: ha node remove ${gone}`;
   return {message: `${added} is a node of the cluster already`, hint};
+}
+
+function doubtOf({nodes}: DaemonView, gone: string | null): Refusal | null {
+  const state = nodes.find(({name}) => name === gone)?.state;
+  if (state !== 'silent' && state !== 'joining') return null;
+  return {
+    message: `${gone} is not heard, and not known to be off, so it may still run services`,
+    hint: `If it is off, type: ha confirm-dead ${gone} --i-have-checked`,
+  };
 }
 
 /** Returns all texts after the change. */
@@ -113,7 +126,8 @@ function edited(
   const listed = addNode(keyed.value, added);
   if (!listed.ok) return listed;
   const texts = over(keyed.value, listed.value);
-  return ok(over(texts, addToServices(texts, added)));
+  // A service is not taken over while one of its nodes has never been heard.
+  return ok(exchange.hasJoined ? over(texts, addToServices(texts, added)) : texts);
 }
 
 /** Writes `--kw` into cluster.conf. Outside a fence section a value is for the new node alone. */
@@ -184,7 +198,7 @@ async function faultOf(
 
 async function carryOut(
   invocation: Invocation,
-  {gone, added, view}: Exchange & {readonly view: DaemonView},
+  {gone, added, hasJoined, view}: Exchange & {readonly view: DaemonView},
   change: Change,
 ): Promise<number> {
   const isAlive = view.nodes.some((one) => one.name === gone && isPresent(one));
@@ -196,8 +210,13 @@ async function carryOut(
     say(invocation, `Keep the daemon of ${gone} from starting again: it has its old files.`);
     say(invocation, 'It also has the key. To lock it out, type: ha key change');
   }
-  if (added !== null && !view.nodes.some((one) => one.name === added && isPresent(one))) {
+  if (added !== null && !hasJoined) {
     say(invocation, `Next, type "ha invite" here, and "ha join ${view.node}" on ${added}.`);
+    const last =
+      gone === null
+        ? `When its daemon runs, let it have services: ha node add ${added}`
+        : `Until its daemon runs, takeovers need: ha confirm-dead ${added} --i-have-checked`;
+    say(invocation, last);
   }
   return exit;
 }
@@ -222,23 +241,16 @@ async function stopThenApply(
   }
   const refused = await confirm(invocation, {flag: 'yes', warning: effect});
   if (refused !== null) return refused;
-  const freeze = freezeInfo(invocation, await invocation.world.actor());
-  if (typeof freeze === 'number') return freeze;
-  const step = (command: Command, title: string): Step => ({
-    node: gone,
-    command,
-    title,
-    duty: 'needed',
-  });
   // The drain fails if a service finds no other node. It is ended again, so that it does not apply
   // to a later node of the same name.
-  const drain = [
-    step({verb: 'drain', freeze}, `drain ${gone}`),
-    step({verb: 'undrain'}, `undrain ${gone}`),
-  ];
-  const end = step({verb: 'shutdown', keep: false, keepMs: 600_000}, `stop the daemon of ${gone}`);
+  for (const verb of running.length === 0 ? [] : [drain, undrain]) {
+    const exit = await quietly({...invocation, operands: [gone]}, verb);
+    if (exit !== exitCodes.done) return exit;
+  }
+  const command = {verb: 'shutdown', keep: false, keepMs: 600_000} as const;
+  const title = `stop the daemon of ${gone}`;
   const stopped = await quietly(invocation, (quiet) =>
-    runSteps(quiet, [...(running.length === 0 ? [] : drain), {...end, endsDaemon: true}]),
+    runSteps(quiet, [{node: gone, command, title, duty: 'needed', endsDaemon: true}]),
   );
   if (stopped !== exitCodes.done) return stopped;
   say(invocation, `the daemon of ${gone} is stopped`);
