@@ -71,7 +71,7 @@ async function story(cluster: Cluster): Promise<void> {
   await untilStatus(node1, /^cluster ha: .*2\/2 nodes, 3\/3 links/);
 
   await node1.must(['sh', '-ec', block('launcher <<')]);
-  await node1.must(['sh', '-ec', block('ha sync nodes web')], {deadlineMs: 60_000});
+  await node1.must(['sh', '-ec', block('ha apply')], {deadlineMs: 60_000});
   await untilStatus(node2, /^cluster ha: OK .*takeover possible/);
   await waitFor('the service runs on node1', () => node1.must(['cat', '/run/web.pid']));
   await node1.powerOff();
