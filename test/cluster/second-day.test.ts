@@ -185,6 +185,8 @@ describe('the second day', () => {
 
     // A node that has not joined yet keeps nobody from a takeover.
     await day.type('node2', 'node add node3');
+    await pair.untilPeer('node2', 'node3', 'silent');
+    await pair.untilPeer('node2', 'node1', 'alive');
     await pair.powerOff('node1');
     await pair.untilSeen('node2', 'node2', 'STARTED', 'shop');
     await day.type('node2', 'confirm-dead node1 --i-have-checked');

@@ -17,5 +17,5 @@
     understudy_all_ran: "{{ ansible_play_hosts_all
       | map('extract', hostvars, ['understudy_daemon', 'stdout']) | unique == ['active'] }}"
     understudy_also_well: "{{ '^never$' if inventory_hostname == ansible_play_hosts_all[-1]
-      else 'CONFIG_(SKEW|PENDING): ' if understudy_all_ran
+      else 'CONFIG_SKEW: |new configuration ' if understudy_all_ran
       else 'cluster \\S+: (?!UNKNOWN)' }}"
