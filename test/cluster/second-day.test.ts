@@ -120,7 +120,7 @@ async function media(day: Day): Promise<void> {
   await day.untilWell();
 }
 
-async function key(day: Day): Promise<void> {
+async function newKey(day: Day): Promise<void> {
   const {pair} = day;
   const keys = (): readonly string[] => day.common('secret.key')!.match(/^\d.*/gm) ?? [];
   const [old] = keys();
@@ -135,7 +135,7 @@ async function key(day: Day): Promise<void> {
   await day.untilWell();
 }
 
-async function nodes(day: Day): Promise<void> {
+async function membership(day: Day): Promise<void> {
   const {pair} = day;
   expect(await day.type('node1', 'node add node3', 78)).toEqual(naming('--kw hb#8.slot=384'));
   await day.type('node1', 'node add node3 --kw hb#8.slot=384');
@@ -173,7 +173,7 @@ describe('the second day', () => {
     for (const name of day.members) pair.node(name).configure(Object.fromEntries(two));
     await pair.start(...day.members);
     await pair.untilRuns('node1', 'node2');
-    for (const step of [services, media, key, nodes]) await step(day);
+    for (const step of [services, media, newKey, membership]) await step(day);
     expect(pair.service.entries().map(({what}) => what)).toEqual(['start', 'started']);
 
     await day.type('node2', 'config remove store --dry-run');
