@@ -136,7 +136,6 @@ async function newKey(day: Day): Promise<void> {
 }
 
 async function membership(day: Day): Promise<void> {
-  const {pair} = day;
   expect(await day.type('node1', 'node add node3', 78)).toEqual(naming('--kw hb#8.slot=384'));
   await day.type('node1', 'node add node3 --kw hb#8.slot=384');
   await day.type('node1', 'key change --yes', 107);
