@@ -23,7 +23,7 @@ import type {Engine} from './state/state.ts';
 import {activeStates} from './state/types.ts';
 import {isAlive} from './state/peer.ts';
 import type {ServiceRuntime} from './state/service.ts';
-import {saveConfirmations} from '../ownership/endings.ts';
+import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
 import {hasNothing} from './change/agreement.ts';
 import {noteInForce} from './change/change.ts';
 
@@ -110,7 +110,9 @@ function mediaKey(config: ClusterConfig): string {
 
 function reloadPeers(engine: Engine, config: ClusterConfig): void {
   for (const name of config.nodes) {
-    if (name !== engine.node && !engine.peers.has(name)) addPeer(engine, name);
+    if (name === engine.node || engine.peers.has(name)) continue;
+    addPeer(engine, name);
+    awaitJoin(engine, engine.peers.get(name)!);
   }
   for (const peer of engine.peers.values()) {
     if (config.nodes.includes(peer.name)) continue;

@@ -30,3 +30,6 @@ export const serviceClassNames = Object.keys(proofNeeded);
 export function proofRank(proof: ProofClass): number {
   return proofClasses.indexOf(proof);
 }
+
+/** The author of the confirmation that a node is off because it has not joined yet. */
+export const byAddition = 'the change that added it';

@@ -17,6 +17,7 @@ import {mayAttestP3} from './rights.ts';
 import {remember} from './title.ts';
 import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../engine/state/saved-state.ts';
+import {byAddition} from '../kernel/proof.ts';
 
 /** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */
 export function savedEnding(
@@ -43,6 +44,16 @@ export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirm
   peer.stateSinceMs = engine.nowMs;
   saveConfirmations(engine);
   markAllDirty(engine);
+}
+
+/**
+ * A node that a change has just added has started nothing: it had other files than the cluster. So
+ * it counts as off until any source shows a daemon of it. If there are leases, that holds only
+ * while this node sees them, and does not replace its own.
+ */
+export function awaitJoin(engine: Engine, peer: PeerRuntime): void {
+  const bootId = leasesOf(engine.config).length === 0 ? engine.bootId : '';
+  confirm(engine, peer, {node: peer.name, by: byAddition, incarnation: 0, bootId});
 }
 
 /** Saves the confirmations of the nodes that belong to the cluster. */

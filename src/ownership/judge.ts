@@ -9,7 +9,7 @@
  * - Is there enough proof that the peer has stopped?
  */
 
-import {proofMeanings} from '../kernel/proof.ts';
+import {proofMeanings, byAddition} from '../kernel/proof.ts';
 import type {ReasonCode} from '../kernel/reasons.ts';
 import {judgeArbiter, judgeLeases} from './judge-arbiter.ts';
 import {judgeDisks} from './judge-disk.ts';
@@ -82,7 +82,11 @@ function judgeWords(peer: PeerEvidence): Part | null {
   }
   // A confirmation counts once this node has listened long enough to notice a sign of life.
   if (peer.confirmedDead !== null && peer.outdated !== true) {
-    const detail = `${peer.confirmedDead.by} confirmed that ${peer.node} is dead`;
+    const {by} = peer.confirmedDead;
+    const detail =
+      by === byAddition
+        ? `${peer.node} has not joined yet`
+        : `${by} confirmed that ${peer.node} is dead`;
     return briefSilence(peer) ?? take('P4', 'operator-confirmed-dead', detail, 'D23');
   }
   if (peer.keepingMs !== null && peer.keepingMs > 0) {

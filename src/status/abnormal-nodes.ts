@@ -138,7 +138,7 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
     node.heardAgeMs === null
       ? unheardSentence(view, node)
       : [`Its last heartbeat arrived ${formatAge(node.heardAgeMs)} ago.`];
-  const said = stateTexts[node.state];
+  const said = node.isNew === true ? notJoined : stateTexts[node.state];
   if (said === null) return [];
   return [
     {
@@ -166,8 +166,11 @@ const stateTexts: Readonly<
   joining: {title: 'has not sent a heartbeat yet', commands: []},
 };
 
+const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
+
 function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
-  if (!node.configSkew) return [];
+  // A node that is off holds nothing back, and may get the files before it returns.
+  if (!node.configSkew || node.state === 'left' || node.state === 'dead') return [];
   return [
     {
       ...base('CONFIG_SKEW', node.name, 'warning'),

@@ -63,6 +63,8 @@ export interface NodeView {
   /** Set if the node runs release 0.2, and so gets an order only by a request of its own. */
   readonly takesNoOrders?: true;
   readonly configSkew: boolean;
+  /** Set if the node was added to the cluster, and has not been heard yet. */
+  readonly isNew?: true;
   readonly decisionAgeMs: number;
   /** For each link, the address from which the last heartbeat of the node came. */
   readonly addresses: Readonly<Record<string, string>>;

@@ -16,6 +16,8 @@ import type {Engine} from '../state/state.ts';
 import type {TakeoverView} from '../state/view.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {spentMs} from '../state/fences.ts';
+import {Reading} from '../../ownership/evidence.ts';
+import {unprovenPeers} from '../../ownership/pass-peers.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 
@@ -23,9 +25,10 @@ export function takeoverView(engine: Engine): TakeoverView {
   const {frozen, drained, clusterFrozen} = engine.facts;
   if ((frozen ?? drained ?? clusterFrozen) !== null || engine.leaving !== 'no') return impossible;
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
+  const reading = new Reading(engine);
   const taken = possibleTakeovers(
     engine,
-    wanted.filter((service) => !lacksCopy(service)),
+    wanted.filter((service) => !lacksCopy(service) && !isHeldBack(engine, service, reading)),
   );
   const able = [...taken.values()];
   if (able.length === 0) return impossible;
@@ -40,6 +43,15 @@ export function takeoverView(engine: Engine): TakeoverView {
     worstMs: Math.max(...[...taken].map(([service, one]) => worstMs(engine, service, one))),
     except: wanted.filter((service) => !taken.has(service)).map(({config}) => config.name),
   };
+}
+
+/** True if a third node is silent, and waiting brings no proof that it is out. */
+function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+  const {nodes} = service.config;
+  if (nodes.length < 3) return false;
+  return unprovenPeers(engine, service, {reading, target: engine.node}).some(
+    ({peer, judged}) => peer.state === 'silent' && judged.verdict.decision === 'refuse',
+  );
 }
 
 /** Describes the possible takeover for each service that could be taken over now. */

@@ -30,6 +30,7 @@ import {lastOwner} from '../../ownership/title.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
 import {isNodeFrozen, nodeOrders, ordersAbout} from '../state/order-record.ts';
 import {hasOrdersOf} from '../state/standing.ts';
+import {byAddition} from '../../kernel/proof.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -145,6 +146,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     ...modesOf(engine, peer),
     leaving: peer.leaving,
     keeping: peer.keepingUntilMs !== null,
+    ...(peer.confirmedDead?.by === byAddition && {isNew: true}),
     configSkew: peer.configDigest !== '' && !agreesOnFiles(engine, peer),
     decisionAgeMs: peer.decisionAgeMs,
     addresses: Object.fromEntries(peer.addresses),
