@@ -46,6 +46,12 @@ export function isLeftOut(name: string): boolean {
   return name.startsWith('.') || name.endsWith('~') || name.endsWith('.core') || name === 'core';
 }
 
+/** True for hidden files, and for the backups of editors and package managers. */
+export function isBackup(name: string): boolean {
+  const pattern = /^#.*#$|\.(?:bak|old|orig|rej|sw[op]|rpm(?:save|new|orig)|(?:dpkg|ucf)-[a-z]+)$/;
+  return isLeftOut(name) || pattern.test(name);
+}
+
 /** The names in the configuration directory that can belong to the service. */
 export function rootNames(service: string): readonly string[] {
   return [`${service}.conf`, `${service}.env`, `${service}.d`];

@@ -9,7 +9,8 @@ import type {HostFacts} from './host-facts.ts';
 export interface ConfigFiles {
   /**
    * Maps the name of each file to its content. Names are relative to the configuration directory.
-   * `SERVICE.d/` stands for the folder of launchers, and `SERVICE.d/NAME` for one launcher.
+   * `SERVICE.d/` stands for the folder of launchers, and `SERVICE.d/NAME` for one launcher. The
+   * text of a folder is a checksum of its files.
    */
   readonly texts: ReadonlyMap<string, string>;
   /**

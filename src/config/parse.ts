@@ -24,6 +24,7 @@ import {needsOf, storedOf} from './resources/table.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import {finish, type Steps} from '../kernel/steps.ts';
 import type {StoredValue} from '../kernel/stored-values.ts';
+import type {ClusterConfig} from './types.ts';
 
 /**
  * Checks all files, and returns their findings. The result has a config only if no finding is an
@@ -62,7 +63,15 @@ export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
   yield* checkHost(whole, files, report);
   const findings = list();
   const refused = findings.some((finding) => finding.severity === 'error');
-  return {config: refused ? null : deepFreeze(draft.config), findings, inequalities};
+  const config = refused ? null : deepFreeze({...draft.config, ...folderSumsOf(files)});
+  return {config, findings, inequalities};
+}
+
+function folderSumsOf({texts}: ConfigFiles): Pick<ClusterConfig, 'folderSums'> {
+  const sums = [...texts].flatMap(([path, sum]) =>
+    path.endsWith('.d/') && sum !== '' ? [[path.slice(0, -'.d/'.length), sum] as const] : [],
+  );
+  return sums.length === 0 ? {} : {folderSums: new Map(sums)};
 }
 
 /**

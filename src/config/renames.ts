@@ -1,15 +1,15 @@
 /**
  * Finds the services that a change of the configuration renames. A service that disappears and one
- * that appears are one service if they have the same nodes, and on each of these the same
- * resources, apart from timeouts and from what follows from the name. If that is true of more than
- * one pair with the same service, none of these pairs is a rename.
+ * that appears are one service if they have the same files in their folders, the same nodes, and on
+ * each of these the same resources, apart from timeouts and from what follows from the name. If
+ * that is true of more than one pair with the same service, none of these pairs is a rename.
  *
- * The resources of all nodes are compared, so every node comes to the same answer.
+ * The resources of all nodes are compared, so nodes with the same files come to the same answer.
  */
 
 import type {ServiceName} from '../kernel/ids.ts';
 import {asText, fromText} from './as-text.ts';
-import type {ResourceConfig, ServiceConfig} from './types.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from './types.ts';
 
 export interface Rename {
   readonly from: ServiceName;
@@ -23,19 +23,24 @@ export interface Rename {
   readonly warnings: readonly string[];
 }
 
-interface Services {
-  readonly services: readonly ServiceConfig[];
-}
+type Services = Pick<ClusterConfig, 'services' | 'folderSums'>;
 
-export function renamesBetween(before: Services, after: Services): readonly Rename[] {
+/** The services that go and come with the same settings, whatever their scripts do. */
+export function alikeBetween(before: Services, after: Services): readonly Pair[] {
   const [gone, added] = [onlyIn(before, after), onlyIn(after, before)];
   if (gone.length === 0 || added.length === 0) return [];
   const texts = added.map((one) => textOf(one));
-  const pairs = gone.flatMap((old) => {
+  return gone.flatMap((old) => {
     const parts = textOf(old).split(old.name);
     const fits = added.filter((next, at) => follows(parts, texts[at]!, {old, next}));
     return fits.map((next) => ({old, next}));
   });
+}
+
+export function renamesBetween(before: Services, after: Services): readonly Rename[] {
+  const pairs = alikeBetween(before, after).filter(
+    ({old, next}) => before.folderSums?.get(old.name) === after.folderSums?.get(next.name),
+  );
   const counts = new Map<ServiceConfig, number>();
   for (const {old, next} of pairs) {
     for (const one of [old, next]) counts.set(one, (counts.get(one) ?? 0) + 1);

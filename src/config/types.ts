@@ -394,6 +394,8 @@ export interface ClusterConfig {
   readonly links: readonly LinkConfig[];
   readonly disks: readonly DiskConfig[];
   readonly services: readonly ServiceConfig[];
+  /** Maps a service to the checksum of its `NAME.d` on this node, when the files were read. */
+  readonly folderSums?: ReadonlyMap<string, string>;
   /** The watchdog settings by node. Nodes with `mode = off` have no entry. */
   readonly watchdogs: ReadonlyMap<NodeName, WatchdogConfig>;
   /** The fence devices, by node and level. */

@@ -132,7 +132,7 @@ export interface GenerationView {
   /** RFC 3339. */
   readonly at: string;
   readonly what: string;
-  /** `replaced`: the files of a node before `--force` overwrote them. They were never in force. */
+  /** `replaced`: files that only some nodes had, before a change overwrote them. */
   readonly kind: 'apply' | 'reload' | 'replaced';
 }
 

@@ -74,6 +74,16 @@ it('finds several renames at once, but none that is ambiguous', () => {
   expect(names({'a.conf': plain}, {'a.conf': plain, 'c.conf': plain})).toEqual([]);
 });
 
+it('takes services with the same settings for one only if their folders are the same', () => {
+  const service = (name: string, sum: string): Texts => ({
+    [`${name}.conf`]: app('{initd}/run'),
+    [`${name}.d/`]: sum,
+  });
+  expect(between(service('mail', 'a1'), service('dns', 'b2'))).toEqual([]);
+  const after = {...service('dns', 'b2'), ...service('post', 'a1')};
+  expect(between(service('mail', 'a1'), after)).toMatchObject([{from: 'mail', to: 'post'}]);
+});
+
 it('knows each real service file under another name', () => {
   const folder = new URL('opensvc-services/', import.meta.url);
   const found = readdirSync(folder)

@@ -47,7 +47,15 @@ export async function rename(invocation: Invocation): Promise<number> {
     (await hindrance(directory, from, to));
   if (refusal !== null) return refuse(invocation, refusal);
   const what = `rename the service ${from} to ${to}`;
-  return applyChange(invocation, {what, move, write: writesOf(edit.value)});
+  const change = {what, move, write: writesOf(edit.value)};
+  const tried = await tryChange(invocation, change);
+  if (typeof tried === 'number') return tried;
+  if (tried.report.services.some((one) => one.service === from && one.change === 'removed')) {
+    const message = `files were edited, so ${to} would not be the service that is now ${from}`;
+    const hint = 'Type "ha apply" and "ha daemon reload", then repeat this command.';
+    return refuse(invocation, {message, hint}, exitCodes.unsafe);
+  }
+  return applyChange(invocation, change);
 }
 
 /** A file in the way, or a script that would no longer find its folder. Scripts are not edited. */

@@ -39,7 +39,7 @@ async function report(asked: Invocation, program: Program): Promise<number> {
     say(`ha ${line.join(' ')}`, await said(invocation, line, program));
   }
   for (const [file, text] of (await loadConfiguration(paths)).files.texts) {
-    if (text !== '') say(`${paths.conf}/${file}`, withoutSecrets(text));
+    if (text !== '' && !file.endsWith('/')) say(`${paths.conf}/${file}`, withoutSecrets(text));
   }
   return exitCodes.done;
 }

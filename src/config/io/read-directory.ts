@@ -30,6 +30,7 @@ import {
   secretFact,
   watchdogFact,
 } from './host.ts';
+import {folderSum} from './folder-sum.ts';
 import {inSlices} from './in-slices.ts';
 import {launchFacts} from './launch-facts.ts';
 import {storedFacts} from './stored-facts.ts';
@@ -52,6 +53,8 @@ export interface ReadOptions {
 export interface Coming {
   /** Returns the place where the future content of a path is now. */
   locate(path: string): string;
+  /** The same, but a link is not followed. */
+  locateLink(path: string): string;
   /** True if the path, or something below it, changes. */
   isTouched(path: string): boolean;
   /** Returns the future names in a folder. `list` returns the present ones, or why it can not. */
@@ -62,6 +65,7 @@ type Names = readonly string[] | string;
 
 const asItIs: Coming = {
   locate: (path) => path,
+  locateLink: (path) => path,
   isTouched: () => false,
   namesIn: (path, list) => list(path),
 };
@@ -266,7 +270,7 @@ async function listNames(path: string, deadlineMs: number): Promise<readonly str
 interface Folders {
   /**
    * Has one key for each launcher folder (`NAME.d/`) and one for each launcher in it
-   * (`NAME.d/LAUNCHER`). Only the names matter, so all values are empty.
+   * (`NAME.d/LAUNCHER`). The value of a folder is its `folderSum`. The others are empty.
    */
   readonly texts: ReadonlyMap<string, string>;
   /**
@@ -283,14 +287,16 @@ async function readFolders(reader: Reader, files: ReadonlyMap<string, string>): 
   const present = new Set(reader.names);
   const wanted = [...new Set(services)].map((name) => `${name}.d`);
   const folders = wanted.filter((name) => present.has(name));
-  const lists = await mapBounded(folders, parallelMax, (folder) =>
-    reader.coming.namesIn(`${reader.directory}/${folder}`, (at) =>
-      listNames(at, reader.deadlineMs),
-    ),
-  );
+  const {directory, coming, deadlineMs} = reader;
+  const list = (path: string) => coming.namesIn(path, (at) => listNames(at, deadlineMs));
+  const ports = {list, locate: (path: string) => coming.locateLink(path)};
+  const lists = await mapBounded(folders, parallelMax, (folder) => {
+    const path = `${directory}/${folder}`;
+    return Promise.all([list(path), within(deadlineMs, folderSum(path, ports))]);
+  });
   for (const [index, folder] of folders.entries()) {
-    const names = lists[index]!;
-    texts.set(`${folder}/`, '');
+    const [names, sum = ''] = lists[index]!;
+    texts.set(`${folder}/`, sum);
     if (typeof names === 'string') lost.push(`${reader.directory}/${folder}`);
     else for (const name of launchersOf(names)) texts.set(`${folder}/${name}`, '');
   }

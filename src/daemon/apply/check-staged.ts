@@ -2,12 +2,14 @@
 
 import {posix} from 'node:path';
 import {loadConfig, type Coming} from '../../config/io/read-directory.ts';
+import {renamesBetween} from '../../config/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {otherName} from '../config-files/judge-files.ts';
 import {findingLine, warningLines} from '../log/findings-text.ts';
 import {foldersAbove, isFolder, partsOf} from './marks.ts';
-import type {Change, Contents, Marks} from './marks.ts';
+import type {Change, Contents} from './marks.ts';
+import {alikeFolders, movesFor, type Move, type Sides} from './moves.ts';
 import {refusal, type ApplyPorts, type Refusal} from './ports.ts';
 import {stagedRoot, type Place} from './stage.ts';
 
@@ -15,12 +17,11 @@ export interface Checked {
   readonly config: ClusterConfig;
   /** Only those that the configuration in force does not have. */
   readonly warnings: readonly string[];
+  readonly moves: readonly Move[];
 }
 
-interface Files {
+interface Files extends Sides {
   readonly changes: readonly Change[];
-  /** All files after the changes. */
-  readonly marks: Marks;
   readonly contents: Contents;
 }
 
@@ -32,12 +33,28 @@ export async function checkStaged(
   ports: ApplyPorts,
   files: Files,
 ): Promise<Result<Checked, Refusal>> {
+  const {conf} = ports.place;
+  // Only the check finds the renames, and it may need the files that move with them.
+  const guessed = await movesFor(conf, alikeFolders(files), files);
+  const checked = await checkWith(ports, files, guessed);
+  if (!checked.ok) return checked;
+  const renames = renamesBetween(ports.config(), checked.value.config);
+  const folders = renames.map(({from, to}): Move => [`${from}.d`, `${to}.d`]);
+  const moves = await movesFor(conf, folders, files);
+  return moves.join('\0') === guessed.join('\0') ? checked : checkWith(ports, files, moves);
+}
+
+async function checkWith(
+  ports: ApplyPorts,
+  files: Files,
+  moves: readonly Move[],
+): Promise<Result<Checked, Refusal>> {
   const {place} = ports;
   const {conf: directory, nodeName} = place;
   const {config, findings} = await loadConfig({
     directory,
     nodeName,
-    coming: comingOf(place, files),
+    coming: comingOf(place, files, moves),
   });
   const plain = (line: string): string => line.replaceAll(stagedRoot(place), directory);
   if (config === null) {
@@ -50,10 +67,10 @@ export async function checkStaged(
   if (lines !== null) return err(refusal('HA_APPLY_UNSAFE', ...lines));
   const known = new Set(ports.inForce().findings.map(({message}) => message));
   const fresh = findings.filter(({message}) => !known.has(message));
-  return ok({config, warnings: warningLines(fresh).map(plain)});
+  return ok({config, moves, warnings: warningLines(fresh).map(plain)});
 }
 
-function comingOf(place: Place, {changes, marks, contents}: Files): Coming {
+function comingOf(place: Place, {changes, marks, contents}: Files, moves: readonly Move[]): Coming {
   const prefix = `${place.conf}/`;
   const changed = new Map(changes);
   const touched = new Set(changes.flatMap(([path]) => [path, ...foldersAbove(path)]));
@@ -68,16 +85,20 @@ function comingOf(place: Place, {changes, marks, contents}: Files): Coming {
     const start = posix.resolve(posix.dirname(prefix + link), target);
     return resolved(`${start}${own.slice(link.length)}`, count + 1);
   };
+  const unmoved = (path: string): string => {
+    const move = moves.find(([, to]) => `${path}/`.startsWith(`${prefix}${to}/`));
+    return move === undefined ? path : prefix + move[0] + relative(path).slice(move[1].length);
+  };
+  const locateLink = (path: string): string =>
+    changed.has(relative(path)) ? `${stagedRoot(place)}/${relative(path)}` : unmoved(path);
   return {
-    locate(path) {
-      const real = resolved(path);
-      return changed.has(relative(real)) ? `${stagedRoot(place)}/${relative(real)}` : real;
-    },
+    locate: (path) => locateLink(resolved(path)),
+    locateLink,
     isTouched: (path) => touched.has(relative(path)),
     async namesIn(path, list) {
       const real = resolved(path);
       const own = real === place.conf ? '.' : relative(real);
-      if (own !== '.' && !touched.has(own)) return list(real);
+      if (own !== '.' && !touched.has(own)) return list(unmoved(real));
       const found = await list(real);
       if (typeof found === 'string' && !isFolder(changed.get(own))) return found;
       const names = new Set(typeof found === 'string' ? [] : found);
@@ -86,6 +107,7 @@ function comingOf(place: Place, {changes, marks, contents}: Files): Coming {
         if (mark === null) names.delete(posix.basename(one));
         else names.add(posix.basename(one));
       }
+      for (const [, to] of moves) if (posix.dirname(to) === own) names.add(posix.basename(to));
       return [...names];
     },
   };

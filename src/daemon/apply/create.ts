@@ -2,6 +2,7 @@
 
 import {performance} from 'node:perf_hooks';
 import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
+import {standingOrders} from '../../engine/state/order-record.ts';
 import {activeStates} from '../../engine/state/types.ts';
 import type {ConfFiles, ConfFilesPorts} from '../config-files/conf-files.ts';
 import type {Log} from '../log/log.ts';
@@ -31,6 +32,8 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
           return node === undefined ? [] : [[name, node] as const];
         }),
       ),
+    frozen: () =>
+      new Set(standingOrders(engine().standing.record).flatMap(({service}) => service ?? [])),
     barrier: (config) => reloadBarrier(engine(), config),
     warn: (text) => log.warn(text),
     note: (detail, data) => note({reason: 'operator-order', detail}, data),

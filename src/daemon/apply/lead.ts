@@ -12,12 +12,14 @@ import type {NodeName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {adopt, nodeAhead, record, withLoaded, type Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';
+import {lastCommon, withFork} from './forks.ts';
 import {
   continues,
   filesOf,
   headOf,
   lastApplied,
   withGeneration,
+  type History,
   type Overwrite,
 } from './history.ts';
 import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from './marks.ts';
@@ -122,10 +124,10 @@ function castOf({parts, wish, order}: Lead) {
 async function leadLocked(run: Lead, states: States, start: ApplyReport): Promise<Outcome> {
   const {parts, order} = run;
   const base = await baseOf(parts, states);
-  let staging = await stageAll(run, states, withWish(run, states, base));
+  let staging = await stageAll(run, states, withWish(run, base));
   if (order.force && [...staging.refusals.values()].some(({conflicts}) => conflicts)) {
     const replaced = await withReplaced(run, base, staging.refusals);
-    staging = await stageAll(run, states, withWish(run, states, replaced));
+    staging = await stageAll(run, states, withWish(run, replaced));
   }
   const report = described(run, base, staging, start);
   if (staging.refusals.size > 0) return refused(report, staging.refusals);
@@ -157,6 +159,8 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
 
 interface Base extends Offer {
   readonly overwrites: readonly Overwrite[];
+  /** The histories of nodes that have made generations on their own. */
+  readonly forks: readonly History[];
 }
 
 /** Returns the history to which the change is added. */
@@ -166,36 +170,45 @@ async function baseOf(parts: Parts, states: States): Promise<Base> {
     await adopt(parts, states);
     if (nodeAhead(parts, states) === null) await record(parts, states);
   });
+  const {history, basis} = await latestOf(parts, states);
+  const forks = [files.history];
+  for (const [node, {head}] of states) {
+    if (head === null || continues(history.generations, head)) continue;
+    forks.push((await fetchOffer(ports, {node, change: null}, files.history)).history);
+  }
+  const isApart = (one: History): boolean =>
+    headOf(one) !== null && !continues(history.generations, headOf(one)!);
+  return {history, basis, overwrites: [], forks: forks.filter(isApart)};
+}
+
+async function latestOf(parts: Parts, states: States): Promise<Offer> {
+  const {ports, files} = parts;
   const own = headOf(files.history);
   const ahead = nodeAhead(parts, states);
   if (ahead !== null) {
     const {history} = await fetchOffer(ports, {node: ahead, change: null}, files.history);
-    const begun = history.generations.findLast(({id, digest}) =>
-      own === null ? digest === files.first?.files.digest : id === own.id,
-    );
+    const found = history.generations.findLast(({digest}) => digest === files.first?.files.digest);
     // Without a common generation, the author has seen none of the files of the other nodes.
-    return {history, basis: begun?.id ?? '', overwrites: []};
+    return {history, basis: own === null ? (found?.id ?? '') : lastCommon(history, files.history)};
   }
   const history =
     own === null && files.first !== null
       ? withLoaded(files.history, files.first, ports.node)
       : files.history;
-  return {history, basis: headOf(history)?.id ?? '', overwrites: []};
+  return {history, basis: headOf(history)?.id ?? ''};
 }
 
 /** Adds the wished files as a generation, unless they are the head already. */
-function withWish({parts, claim, order, wish}: Lead, states: States, base: Base): Offer {
-  const {history, basis} = base;
+function withWish({parts, claim, order, wish}: Lead, base: Base): Offer {
+  const {history, basis, forks} = base;
   const head = headOf(history);
-  const heads = [headOf(parts.files.history), ...[...states.values()].map((one) => one.head)];
-  const isOneLine = heads.every((one) => one === null || continues(history.generations, one));
   const isSame = head?.digest === wish.files.digest && wish.key === undefined;
   const overwrites = [...wish.overwrites, ...base.overwrites];
-  if (isSame && isOneLine && overwrites.length === 0) return base;
+  if (isSame && forks.length === 0 && overwrites.length === 0) return base;
   const paths = pathsOf(
     changesBetween(filesOf(history.generations, basis ?? ''), wish.files.marks),
   );
-  const next = withGeneration(history, wish.files, {
+  const next = withGeneration(forks.reduce(withFork, history), wish.files, {
     kind: 'apply',
     author: claim.author,
     node: claim.node,
@@ -217,7 +230,7 @@ async function withReplaced({parts, claim}: Lead, base: Base, refusals: Refusals
   for (const [node, {conflicts = []}] of refusals) {
     overwrites.push(...conflicts.map(([path, mark]): Overwrite => [node, path, mark]));
     const isKept = ([path, mark]: Change): boolean =>
-      path !== keyFile && !/^file .* -$/.test(mark ?? '');
+      path !== keyFile && !/^(?:file|link) .* -$/.test(mark ?? '');
     const lost = conflicts.filter(isKept);
     if (lost.length === 0) continue;
     const sums = sumsIn(lost);
@@ -238,7 +251,7 @@ async function withReplaced({parts, claim}: Lead, base: Base, refusals: Refusals
       },
     );
   }
-  return {history, basis: base.basis, overwrites};
+  return {...base, history, overwrites};
 }
 
 async function stageAll(run: Lead, states: States, offer: Offer): Promise<Staging> {
@@ -251,26 +264,40 @@ async function stageAll(run: Lead, states: States, offer: Offer): Promise<Stagin
       async (node) => [node, await stepOn(parts, node, claim, 'stage')] as const,
     ),
   ]);
-  const digest = own.ok ? own.value.config.digest : null;
   const here: Result<StepValues['stage'], StageRefusal> = own.ok
-    ? ok({...own.value, digest: digest!})
+    ? ok({...own.value, digest: own.value.config.digest})
     : own;
   const accepted = new Map<NodeName, StepValues['stage']>();
   const refusals = new Map<NodeName, StageRefusal>();
   for (const [node, result] of [[ports.node, here] as const, ...others]) {
-    const agrees = !result.ok || digest === null || result.value.digest === digest;
-    const judged = agrees ? result : err(otherReading(ports.node));
+    const other = result.ok && here.ok ? otherReading(ports.node, here.value, result.value) : null;
+    const judged = other === null ? result : err(other);
     if (judged.ok) accepted.set(node, judged.value);
     else refusals.set(node, judged.error);
   }
   return {offer, own: own.ok ? own.value : null, accepted, refusals};
 }
 
-function otherReading(node: string): Refusal {
+function otherReading(
+  node: string,
+  own: StepValues['stage'],
+  theirs: StepValues['stage'],
+): Refusal | null {
+  if (theirs.digest !== own.digest) {
+    return refusal(
+      'HA_APPLY_INVALID',
+      `it reads the same files differently than ${node}, so they would never come into force`,
+      'Compare the versions of ha, and the output of: ha config print',
+    );
+  }
+  const split = theirs.gone.find(({service, change}) =>
+    own.gone.some((one) => one.service === service && one.change !== change),
+  );
+  if (split === undefined) return null;
   return refusal(
-    'HA_APPLY_INVALID',
-    `it reads the same files differently than ${node}, so they would never come into force`,
-    'Compare the versions of ha, and the output of: ha config print',
+    'HA_APPLY_UNSAFE',
+    `it takes ${split.service} for ${split.change}, and ${node} does not: its folder has changed`,
+    'Put the old files back, type "ha daemon reload" on each node, and try again',
   );
 }
 
@@ -288,10 +315,10 @@ function described(
   const files = [...fileChanges(before, wish.files.marks, history.contents), ...key];
   const after = staging.own?.config;
   const paths = files.map(({path}) => path);
-  const services =
-    after === undefined
-      ? []
-      : serviceChanges({before: ports.config(), after, running: ports.running(), paths});
+  const own = after === undefined ? [] : serviceChanges(ports, after, paths);
+  // Another node may have services that this one has never had.
+  const all = [...own, ...[...staging.accepted.values()].flatMap(({gone}) => gone)];
+  const services = [...Map.groupBy(all, ({service}) => service).values()].map((one) => one[0]!);
   const warnings = warningsOf(staging);
   const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({
     node,

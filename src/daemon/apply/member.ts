@@ -7,6 +7,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {settled} from '../../drivers/host/faults.ts';
+import type {ServiceChange} from '../../control/apply-types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
@@ -17,11 +18,12 @@ import {headOf, pruned, type History} from './history.ts';
 import {writeNext} from './history-file.ts';
 import {keyFile, pathsOf, somePaths, sumsIn} from './marks.ts';
 import type {Change, Contents, Marks} from './marks.ts';
-import {neededFor, targetOf} from './overwrite.ts';
+import {linkMark, neededFor, targetOf} from './overwrite.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from './ports.ts';
+import {serviceChanges} from './service-changes.ts';
 import {fetchContents, type Offer} from './source.ts';
-import {finishStage, installStaged, stageFiles} from './stage.ts';
+import {finishStage, installStaged, stageFiles, stageMoves} from './stage.ts';
 
 export interface Claim {
   readonly change: string;
@@ -33,6 +35,8 @@ export interface Claim {
 export interface Accepted extends Checked {
   /** True if this node has nothing to install and nothing to reload. */
   readonly isDone: boolean;
+  /** The services that this node takes for removed or renamed. */
+  readonly gone: readonly ServiceChange[];
 }
 
 export interface StageRefusal extends Refusal {
@@ -198,14 +202,16 @@ export class Member {
     const marks = targetOf(offer, own);
     const beside = [...marks.keys()].filter((path) => !disk.marks.has(path));
     const held = new Map([...disk.marks, ...(await readMarks(this.#files.tree, beside)).marks]);
-    const {changes, conflicts} = neededFor(offer, {node, own, held});
+    const links = new Set([...held.keys()].filter((path) => this.#files.tree.get(path)?.isLinked));
+    const {changes, conflicts} = neededFor(offer, {node, own, held, links});
     if (conflicts.length > 0) return err({...changedHere(conflicts), conflicts});
     const key = sumsIn(changes.filter(([path]) => path === keyFile));
     const contents: Contents = await fetchContents(this.#ports, from, key, offer.history.contents);
     const history = pruned(offer.history);
     await stageFiles(place, changes, contents);
-    const checked = await checkStaged(this.#ports, {changes, marks, contents});
+    const checked = await checkStaged(this.#ports, {changes, held, marks, contents});
     if (!checked.ok) return checked;
+    await stageMoves(place, checked.value.moves);
     const head = headOf(history)!;
     const isKnown = head.id === headOf(own)?.id;
     if (!isKnown) await writeNext(place.state, history);
@@ -216,7 +222,10 @@ export class Member {
     // A node takes a generation that reloads have made by itself.
     const isRecorded = isKnown || head.kind === 'reload';
     const isDone = changes.length === 0 && isRecorded && isLoaded && isInForce;
-    return ok({...checked.value, isDone});
+    const gone = serviceChanges(this.#ports, checked.value.config, pathsOf(changes)).filter(
+      ({change}) => change === 'removed' || change === 'renamed',
+    );
+    return ok({...checked.value, isDone, gone});
   }
 
   /** Returns the paths that somebody has changed since they were staged. */
@@ -237,9 +246,21 @@ export class Member {
 }
 
 function changedHere(conflicts: readonly Change[]): Refusal {
+  const lines = (isLink: boolean, what: string, hint: string): readonly string[] => {
+    const paths = pathsOf(conflicts.filter(([, mark]) => (mark === linkMark) === isLink));
+    return paths.length === 0 ? [] : [`${somePaths(paths)}: ${what}`, hint];
+  };
   return refusal(
     'HA_APPLY_CHANGED',
-    `${somePaths(pathsOf(conflicts))}: changed on this node, and the change would be lost`,
-    'To see it, type: ha config diff. To overwrite it, add --force',
+    ...lines(
+      false,
+      'changed on this node, and the change would be lost',
+      'To see it, type: ha config diff. To overwrite it, add --force',
+    ),
+    ...lines(
+      true,
+      'a symbolic link on this node, which would be replaced by a file',
+      'Change its target yourself, or put a copy in its place, as "ha apply --force" does',
+    ),
   );
 }

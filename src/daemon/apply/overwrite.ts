@@ -1,7 +1,8 @@
 /** Decides what a node must change to have the files of a generation, and whether it may. */
 
 import {continues, filesOf, headOf, type Generation, type History} from './history.ts';
-import {changesBetween, foldersAbove, isFolder, keyFile, type Change, type Marks} from './marks.ts';
+import {changesBetween, foldersAbove, isFolder, keyFile, markOf, noSum} from './marks.ts';
+import type {Change, Marks} from './marks.ts';
 import type {Offer} from './source.ts';
 
 export interface Needed {
@@ -9,6 +10,17 @@ export interface Needed {
   /** The local changes that would be lost, each with the mark that the node has now. */
   readonly conflicts: readonly Change[];
 }
+
+interface Holder {
+  readonly node: string;
+  readonly own: History;
+  readonly held: Marks;
+  /** The configuration files that are symbolic links. `held` has the marks of their targets. */
+  readonly links: ReadonlySet<string>;
+}
+
+/** The mark of a conflict in which the link is lost, and not the content. */
+export const linkMark = markOf('link', 0, noSum);
 
 /** Returns the generations of the offer that the node does not have. */
 export function missedOf({history}: Offer, own: History): readonly Generation[] {
@@ -30,10 +42,7 @@ export function targetOf(offer: Offer, own: History): Marks {
  * `held` has the files that the node carries, and those at the paths of the target. A file may be
  * replaced if the author of the change has seen it, which is so if it is as in an older generation.
  */
-export function neededFor(
-  offer: Offer,
-  {node, own, held}: {readonly node: string; readonly own: History; readonly held: Marks},
-): Needed {
+export function neededFor(offer: Offer, {node, own, held, links}: Holder): Needed {
   const {generations} = offer.history;
   const spared = new Set(generations.at(-1)!.spared);
   const isSpared = (path: string): boolean =>
@@ -58,19 +67,27 @@ export function neededFor(
       // A node that has never had a generation loses nothing by getting a file that it lacks.
       return mark !== null || own.generations.length > 0;
     });
-  return {changes, conflicts};
+  // A link may go with its service, but a renamed one would come back as a file.
+  const comes = (path: string): boolean => changes.some(([, mark]) => mark === held.get(path));
+  const unlinked = changes
+    .filter(([path, mark]) => links.has(path) && (mark !== null || comes(path)))
+    .filter(([path]) => !overwrites.has(`${path}\0${linkMark}`))
+    .map(([path]): Change => [path, linkMark]);
+  return {changes, conflicts: [...conflicts, ...unlinked]};
 }
 
 function seenFiles({history: {generations}, basis}: Offer, own: History, held: Marks): Marks[] {
   const head = headOf(own);
   const begun = generations.find(({id}) => id === basis);
+  // A node that only catches up takes every generation that follows its own.
+  const seenUpTo = basis === null ? Infinity : (begun?.number ?? 0);
   const seen = begun === undefined ? [] : [filesOf(generations, begun.id)];
   if (head === null) {
     // The node has lost its history, or has never had one. Its files may be an old generation.
-    const older = generations.filter(({number}) => number <= (begun?.number ?? Infinity));
+    const older = generations.filter(({number}) => number <= seenUpTo);
     const all = older.map(({id}) => filesOf(generations, id));
     return [...seen, ...all.filter((files) => changesBetween(files, held).length === 0)];
   }
-  const isOlder = continues(generations, head) && head.number <= (begun?.number ?? Infinity);
+  const isOlder = continues(generations, head) && head.number <= seenUpTo;
   return isOlder ? [...seen, filesOf(own.generations)] : seen;
 }

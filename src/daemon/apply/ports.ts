@@ -21,6 +21,8 @@ export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' |
   readonly peers: () => ReadonlyMap<NodeName, NodeState>;
   /** The services that run, or may run, each with its node. */
   readonly running: () => ReadonlyMap<ServiceName, NodeName>;
+  /** The services with a standing freeze or stop. That outlasts their removal. */
+  readonly frozen: () => ReadonlySet<ServiceName>;
   /** Returns why this configuration may not be used now, or null. */
   readonly barrier: (config: ClusterConfig) => readonly string[] | null;
   readonly warn: (text: string) => void;

@@ -1,21 +1,20 @@
 /** Says what a new configuration will do to the services. */
 
-import {renamesBetween, type Rename} from '../../config/renames.ts';
+import {alikeBetween, renamesBetween, type Rename} from '../../config/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ServiceChange} from '../../control/apply-types.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-
-export interface Circumstances {
-  readonly before: ClusterConfig;
-  readonly after: ClusterConfig;
-  readonly running: ReadonlyMap<ServiceName, NodeName>;
-  /** The paths of the files that change. */
-  readonly paths: readonly string[];
-}
+import type {ApplyPorts} from './ports.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 
-export function serviceChanges({before, after, running, paths}: Circumstances): ServiceChange[] {
+/** `paths` has the files that change. */
+export function serviceChanges(
+  ports: Pick<ApplyPorts, 'config' | 'running' | 'frozen'>,
+  after: ClusterConfig,
+  paths: readonly string[],
+): ServiceChange[] {
+  const [before, running, frozen] = [ports.config(), ports.running(), ports.frozen()];
   const old = new Map(before.services.map((service) => [service.name, service]));
   const kept = new Set(after.services.map(({name}) => name));
   const renames = new Map(renamesBetween(before, after).map((one) => [one.from, one]));
@@ -24,17 +23,29 @@ export function serviceChanges({before, after, running, paths}: Circumstances): 
   const effectOf = (service: ServiceConfig): Effect | null => {
     const {name} = service;
     const was = old.get(name);
-    if (was === undefined) return renamed.has(name) ? null : ['added', startText(service)];
+    if (was === undefined) return renamed.has(name) ? null : ['added', startText(service, frozen)];
     const files = {
       hasFile: roots.has(service.place.file),
       hasScripts: roots.has(`${name}.d`),
     };
     return changeOf(was, service, running.get(name), files);
   };
+  const alike = alikeBetween(before, after).filter(({next}) => !renamed.has(next.name));
+  const endOf = (name: ServiceName): Effect => {
+    const [rename, node] = [renames.get(name), running.get(name)];
+    if (rename !== undefined) return renameOf(rename, node);
+    const removal = removalOf(name, node, roots.has(`${name}.d`));
+    const twin = alike.find((pair) => pair.old.name === name)?.next.name;
+    if (twin === undefined) return removal;
+    const doubt =
+      `${twin} has the same settings, but counts as another service: their scripts differ, ` +
+      'or more than one would fit. If it is a rename, make that a change of its own';
+    return ['removed', `${removal[1]}. ${doubt}`, true];
+  };
   const effects = [
     ...before.services
       .filter(({name}) => !kept.has(name))
-      .map(({name}) => [name, removalOf(name, renames.get(name), running.get(name))] as const),
+      .map(({name}) => [name, endOf(name)] as const),
     ...after.services.map((service) => [service.name, effectOf(service)] as const),
   ];
   return effects.flatMap(([service, effect]) =>
@@ -44,8 +55,9 @@ export function serviceChanges({before, after, running, paths}: Circumstances): 
   );
 }
 
-function startText({name, orchestrate, origin}: ServiceConfig): string {
-  if (origin === 'openha') return `added, and frozen. To start it: ha unfreeze ${name}`;
+function startText({name, orchestrate, origin}: ServiceConfig, frozen: ReadonlySet<string>) {
+  if (origin === 'openha' || frozen.has(name))
+    return `added, and frozen. To start it: ha unfreeze ${name}`;
   return orchestrate === 'no' ? `added. To start it: ha start ${name}` : 'added; it starts';
 }
 
@@ -62,12 +74,11 @@ function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): 
   return ['renamed', [renamed, `it keeps running on ${node}`, ...warnings].join('; ')];
 }
 
-function removalOf(name: string, rename: Rename | undefined, node: string | undefined): Effect {
-  if (rename !== undefined) return renameOf(rename, node);
+function removalOf(name: string, node: string | undefined, losesScripts: boolean): Effect {
   if (node === undefined) return ['removed', 'removed; it does not run'];
   const text =
     `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
-    `To stop it: ha stop ${name}`;
+    `${losesScripts ? 'Its scripts go too, so stop it first' : 'To stop it'}: ha stop ${name}`;
   return ['removed', text, true];
 }
 

@@ -8,12 +8,14 @@
 import type {Stats} from 'node:fs';
 import {chmod, lstat, mkdir, open, readdir, readFile, rename, rm, symlink} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {isMissing, mapBounded} from '../../config/io/bounded.ts';
+import {isBackup} from '../../config/bundle.ts';
+import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
 import {replaceWhole, syncDirectory} from '../../drivers/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';
 import {foldersAbove, isFolder, partsOf, type Change, type Contents} from './marks.ts';
-import {isBackup, parallelMax} from './tree.ts';
+import type {Move} from './moves.ts';
+import {parallelMax} from './tree.ts';
 
 export type Place = Pick<DaemonOptions, 'conf' | 'state' | 'nodeName'>;
 
@@ -73,6 +75,13 @@ async function writeStaged(
   }
 }
 
+/** Adds to the staged files what the installation is to move. */
+export async function stageMoves(place: Place, moves: readonly Move[]): Promise<void> {
+  if (moves.length === 0) return;
+  await replaceWhole(`${stageOf(place)}/moves`, JSON.stringify(moves));
+  await syncDirectory(stageOf(place));
+}
+
 /** Installs the staged files and the next history. */
 export async function installStaged(place: Place, changes: readonly Change[]): Promise<void> {
   if (changes.length === 0) return useNext(place.state);
@@ -87,15 +96,16 @@ export async function installStaged(place: Place, changes: readonly Change[]): P
 export async function finishStage(place: Place): Promise<void> {
   const {conf, state} = place;
   const stage = stageOf(place);
-  const removing = await readChanges(`${stage}/remove`);
+  const removing = await readList<Change>(`${stage}/remove`);
   if (removing !== null) {
+    for (const one of (await readList<Move>(`${stage}/moves`)) ?? []) await move(conf, one);
     const gone = removing.filter(([, mark]) => mark === null);
     for (const [path] of gone.toReversed()) await remove(`${conf}/${path}`);
     await syncParents(conf, gone);
     // The removals must not be repeated later: a folder in their paths may have become a link.
     await advance(stage, 'remove', 'place');
   }
-  const placing = removing ?? (await readChanges(`${stage}/place`));
+  const placing = removing ?? (await readList<Change>(`${stage}/place`));
   if (placing === null) await dropNext(state);
   else {
     const coming = placing.filter(([, mark]) => mark !== null);
@@ -113,10 +123,19 @@ async function advance(stage: string, from: string, to: string): Promise<void> {
   await syncDirectory(stage);
 }
 
-async function readChanges(path: string): Promise<readonly Change[] | null> {
-  return (await lookAt(path)) === null
-    ? null
-    : (JSON.parse(await readFile(path, 'utf8')) as Change[]);
+async function readList<One>(path: string): Promise<readonly One[] | null> {
+  return (await lookAt(path)) === null ? null : (JSON.parse(await readFile(path, 'utf8')) as One[]);
+}
+
+async function move(conf: string, paths: Move): Promise<void> {
+  const [from, to] = [`${conf}/${paths[0]}`, `${conf}/${paths[1]}`];
+  if ((await lookAt(from)) === null || (await lookAt(to)) !== null) return;
+  await mkdir(dirname(to), {recursive: true, mode: 0o700});
+  await rename(from, to).catch((error: unknown) => {
+    // A mount point can never be moved, and must not keep the daemon from starting.
+    if (!['EBUSY', 'EXDEV'].includes(codeOf(error))) throw error;
+  });
+  await syncDirectory(dirname(to));
 }
 
 /** A folder stays if it still holds a file of this node. */

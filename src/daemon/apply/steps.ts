@@ -1,6 +1,6 @@
 /** Carries out one step of a change on one node, which may be this one. */
 
-import type {ApplyStep} from '../../control/apply-types.ts';
+import type {ApplyStep, ServiceChange} from '../../control/apply-types.ts';
 import {unreachable} from '../../kernel/assert.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
@@ -19,6 +19,7 @@ export interface StepValues {
     readonly digest: string;
     readonly warnings: readonly string[];
     readonly isDone: boolean;
+    readonly gone: readonly ServiceChange[];
   };
   readonly install: null;
   readonly await: null;
@@ -58,8 +59,8 @@ async function stepHere(
         if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
-        const {config, warnings, isDone} = staged.value;
-        return ok({digest: config.digest, warnings, isDone});
+        const {config, warnings, isDone, gone} = staged.value;
+        return ok({digest: config.digest, warnings, isDone, gone});
       }
       case 'install':
         return resultOf(await member.install(change));

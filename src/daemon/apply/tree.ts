@@ -5,7 +5,7 @@
 
 import type {Stats} from 'node:fs';
 import {lstat, readdir, readlink, stat} from 'node:fs/promises';
-import {isLeftOut} from '../../config/bundle.ts';
+import {isBackup} from '../../config/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import {fileBytesMax} from '../../config/limits.ts';
@@ -21,6 +21,8 @@ export interface Item {
   readonly source: string;
   /** Changes when the file changes. Empty if the file is too new for that to be certain. */
   readonly stamp: string;
+  /** True if `source` is a symbolic link that was followed. */
+  readonly isLinked?: boolean;
   content?: Content;
 }
 
@@ -37,12 +39,6 @@ export const parallelMax = 3;
 /** The kernel stamps a file with its last timer tick. Two changes within one tick look alike. */
 const tickMs = 20;
 const nothing: Content = {bytes: Buffer.alloc(0), sum: noSum};
-
-/** True for hidden files, and for the backups of editors and package managers. */
-export function isBackup(name: string): boolean {
-  const pattern = /^#.*#$|\.(?:bak|old|orig|rej|sw[op]|rpm(?:save|new|orig)|(?:dpkg|ucf)-[a-z]+)$/;
-  return isLeftOut(name) || pattern.test(name);
-}
 
 /** Rejects if the directory can not be read, or has too many entries. */
 export async function listTree(directory: string, before: Tree): Promise<Tree> {
@@ -79,8 +75,11 @@ async function pathsIn(directory: string, folder: string): Promise<readonly stri
 /** Returns `known` if it is still true. Null if there is no file, folder or link. */
 export async function itemAt(source: string, follows: boolean, known?: Item): Promise<Item | null> {
   let found: Stats;
+  let isLinked: boolean;
   try {
-    found = await (follows ? stat : lstat)(source);
+    found = await lstat(source);
+    isLinked = follows && found.isSymbolicLink();
+    if (isLinked) found = await stat(source);
   } catch (error) {
     if (isMissing(error)) return null;
     throw error;
@@ -88,8 +87,8 @@ export async function itemAt(source: string, follows: boolean, known?: Item): Pr
   const {ino, size, mtimeMs, ctimeMs} = found;
   const isNew = Math.abs(Date.now() - ctimeMs) < tickMs;
   const stamp = isNew ? '' : `${ino} ${found.mode} ${size} ${mtimeMs} ${ctimeMs}`;
-  if (stamp !== '' && known?.stamp === stamp) return known;
-  const item = {mode: found.mode & 0o777, size, source, stamp};
+  if (stamp !== '' && known?.stamp === stamp && known.isLinked === isLinked) return known;
+  const item = {mode: found.mode & 0o777, size, source, stamp, isLinked};
   if (found.isSymbolicLink()) return {...item, kind: 'link', mode: 0};
   if (found.isDirectory()) return {...item, kind: 'folder'};
   return found.isFile() ? {...item, kind: 'file'} : null;

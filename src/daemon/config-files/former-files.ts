@@ -157,8 +157,11 @@ function clusterNamed(refused: RefusedConf): string | null {
   return entry === undefined ? null : unquote(entry.raw);
 }
 
+/** What the scripts contain does not count. */
 function isSame(left: ReadonlyMap<string, string>, right: ReadonlyMap<string, string>): boolean {
-  return left.size === right.size && [...left].every(([name, text]) => right.get(name) === text);
+  const isKept = ([name, text]: readonly [string, string]): boolean =>
+    name.endsWith('/') ? right.has(name) : right.get(name) === text;
+  return left.size === right.size && [...left].every(isKept);
 }
 
 /**

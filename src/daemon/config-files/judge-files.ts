@@ -60,7 +60,9 @@ export function otherName(expected: string, found: string): string {
   );
 }
 
+/** What the scripts contain does not count. */
 export function textsDigest({texts}: Pick<ConfigFiles, 'texts'>): string {
-  const sorted = [...texts].toSorted(([left], [right]) => (left < right ? -1 : 1));
+  const all = [...texts].map(([name, text]) => [name, name.endsWith('/') ? '' : text] as const);
+  const sorted = all.toSorted(([left], [right]) => (left < right ? -1 : 1));
   return sha256Text(JSON.stringify(sorted));
 }

@@ -1,7 +1,15 @@
 /** `ha apply` and the generations, on two daemons that run. Each test goes on from the last. */
 
 import {chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
-import {statSync, symlinkSync, watch, writeFileSync} from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {ApplyReport} from '../../../src/control/apply-types.ts';
@@ -285,6 +293,71 @@ describe('ha apply', {timeout: 120_000}, () => {
     await one.alarms();
   });
 
+  test('moves what it does not carry with a renamed service, which keeps running', async () => {
+    // The file has a hole, so it fits on the small disk.
+    for (const machine of [one, two]) {
+      machine.write('app.d/lib/.own', machine.daemon.place.node);
+      machine.write('app.d/server', '');
+      truncateSync(machine.path('app.d/server'), 600_000);
+      expect((await machine.ha('daemon reload')).exit).toBe(0);
+    }
+    const hasMoved = async (from: string, to: string): Promise<void> => {
+      for (const machine of [one, two]) {
+        expect(machine.read(`${to}.d/lib/.own`)).toBe(machine.daemon.place.node);
+        expect(statSync(machine.path(`${to}.d/server`)).size).toBe(600_000);
+        expect(existsSync(machine.path(`${from}.d`))).toBe(false);
+      }
+      await two.daemon.reaches(to, 'STARTED', 'node1');
+    };
+    for (const end of ['conf', 'd']) renameSync(one.path(`app.${end}`), one.path(`shop.${end}`));
+    expect(await one.report()).toMatchObject({exit: 0, services: [{change: 'renamed'}]});
+    await hasMoved('app', 'shop');
+    const before = two.read('shop.d/run')!;
+    two.write('shop.d/run', script(8));
+    expect((await two.ha('config rename shop app --yes')).exit).toBe(107);
+    two.write('shop.d/run', before);
+    expect((await two.ha('config rename shop app')).exit).toBe(0);
+    await hasMoved('shop', 'app');
+    expect(site.calls('app')).toEqual(['start']);
+  });
+
+  test('takes a service with other files for another one, on all nodes or on none', async () => {
+    for (const end of ['conf', 'd']) renameSync(one.path(`app.${end}`), one.path(`dns.${end}`));
+    const before = one.read('dns.d/run')!;
+    one.write('dns.d/run', script(9));
+    expect(await one.report()).toMatchObject({
+      result: 'unconfirmed',
+      services: [{change: 'removed', text: naming('dns')}, {change: 'added'}],
+    });
+    one.write('dns.d/run', before);
+    one.remove('dns.d/server');
+    expect(states(await one.report('apply --yes'))).toContain('node2 refuses HA_APPLY_UNSAFE');
+    for (const end of ['conf', 'd']) renameSync(one.path(`dns.${end}`), one.path(`app.${end}`));
+    for (const name of ['server', 'lib']) two.remove(`app.d/${name}`);
+    one.remove('app.d/lib');
+  });
+
+  test('replaces a symbolic link only with --force', async () => {
+    const target = join(site.path, 'lazy.kept');
+    const before = two.read('lazy.conf')!;
+    writeFileSync(target, before, {mode: 0o644});
+    two.remove('lazy.conf');
+    symlinkSync(target, two.path('lazy.conf'));
+    expect((await two.edit({move: [['lazy.conf', 'slow.conf']]})).exit).toBe(107);
+    one.write('lazy.conf', `${before}# more\n`);
+    expect(states(await one.report())).toEqual(['node1 accepts', 'node2 refuses HA_APPLY_CHANGED']);
+    expect(lstatSync(two.path('lazy.conf')).isSymbolicLink()).toBe(true);
+    expect((await one.report('apply --force')).exit).toBe(0);
+    expect(two.read('lazy.conf')).toBe(one.read('lazy.conf'));
+    expect(readFileSync(target, 'utf8')).toBe(before);
+  });
+
+  test('says that a service comes back with its freeze', async () => {
+    expect((await one.ha('config remove lazy --yes')).exit).toBe(0);
+    const {services} = await one.report('config rollback');
+    expect(services).toMatchObject([{change: 'added', text: naming('ha unfreeze lazy')}]);
+  });
+
   test('asks before it removes a service that runs', async () => {
     renameSync(one.path('app.conf'), one.path('app.conf.old'));
     one.remove('app.d');
@@ -294,6 +367,35 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect((await one.ha('apply', {terminal: true, answer: 'yes'})).exit).toBe(0);
     expect([two.read('app.conf'), two.read('app.d/run')]).toEqual([null, null]);
     expect(site.calls('app')).toEqual(['start']);
+  });
+
+  test('loses nothing if the nodes have made generations without each other', async () => {
+    const end = async ({daemon}: Machine): Promise<void> => {
+      daemon.signal('SIGTERM');
+      await daemon.ended();
+    };
+    await end(two);
+    await one.daemon.sees('node2', 'left');
+    one.write('secrets/first', 'of node1', 0o600);
+    expect((await one.report('apply --why first')).exit).toBe(0);
+    await end(one);
+    await two.daemon.up();
+    await eventually(async () => {
+      expect((await two.ha('confirm-dead node1 --i-have-checked')).exit).toBe(0);
+    }, 40_000);
+    two.write('secrets/second', 'of node2', 0o600);
+    expect((await two.report('apply --why second')).exit).toBe(0);
+    await one.daemon.up();
+    await one.daemon.sees('node2', 'alive');
+    await two.daemon.sees('node1', 'alive');
+    await one.alarms('FILES_DIFFER');
+    expect(states(await one.report())).toEqual(['node1 accepts', 'node2 refuses HA_APPLY_CHANGED']);
+    expect(states(await two.report())).toEqual(['node1 refuses HA_APPLY_CHANGED', 'node2 accepts']);
+    one.write('secrets/second', 'of node2', 0o600);
+    expect((await one.report('apply --why both')).exit).toBe(0);
+    expect(two.read('secrets/first')).toBe('of node1');
+    const whats = (await two.history()).map(({what}) => what.split(' ')[0]);
+    expect(whats.slice(-3)).toEqual(['second', 'first', 'both']);
   });
 
   test.each([
