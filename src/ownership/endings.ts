@@ -155,7 +155,8 @@ function seesLease(engine: Engine, peer: PeerRuntime): boolean {
   const seen = config.disks.filter(({id, deadMs}) => {
     const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
     const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(peer, id);
-    return nowMs - readMs < deadMs && fault === null;
+    // A new node may get the slot of one that was removed, with that node's last heartbeat in it.
+    return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });
   return isHeld(engine) || seen.length * 2 > config.disks.length;
 }

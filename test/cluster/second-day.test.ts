@@ -143,7 +143,6 @@ async function membership(day: Day): Promise<void> {
   for (const name of ['secret.key', 'witness.pem', 'store.d/run']) {
     expect(day.common(name)).not.toBeNull();
   }
-  await day.type('node2', 'node add node3');
   expect(day.common('shop.conf')).toContain('node1 node2 node3');
   await day.type('node3', 'node remove node2 --yes');
   day.members = ['node1', 'node3'];
@@ -183,16 +182,15 @@ describe('the second day', () => {
     await day.untilWell();
 
     // A node that has not joined yet keeps nobody from a takeover.
-    await day.type('node2', 'node add node3');
-    await pair.untilPeer('node2', 'node3', 'silent');
+    await day.type('node2', 'node add node4');
+    expect(day.common('shop.conf')).toContain('node4');
     await pair.untilPeer('node2', 'node1', 'alive');
     await pair.powerOff('node1');
     await pair.untilSeen('node2', 'node2', 'STARTED', 'shop');
+    await day.type('node2', 'node remove node1', 107);
     await day.type('node2', 'confirm-dead node1 --i-have-checked');
-    await day.type('node2', 'node remove node3', 107);
-    await day.type('node2', 'confirm-dead node3 --i-have-checked');
-    await day.type('node2', 'node remove node3');
     await day.type('node2', 'node remove node1');
+    await day.type('node2', 'node remove node4');
     expect(Object.keys((await pair.status('node2')).nodes)).toEqual(['node2']);
     expect([pair.starts(), pair.doubleOwners()]).toEqual([['node1', 'node2'], []]);
   });

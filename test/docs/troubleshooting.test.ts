@@ -38,7 +38,12 @@ describe('the page of troubleshooting', () => {
       'host-ids.ts',
     );
     const alarms = [...given.matchAll(/(?:critical|warning)\('([A-Z_]+)'/g)];
-    const tables = sourceOf('health-alarms.ts', 'reach-alarm.ts', 'node/peers.ts');
+    const tables = sourceOf(
+      'health-alarms.ts',
+      'reach-alarm.ts',
+      'node/peers.ts',
+      'change-view.ts',
+    );
     const ofServices = [...tables.matchAll(/code: '([A-Z_]+)'/g)];
     const codes = [...alarms, ...ofServices].map((match) => match[1]!);
     expect(codes.length).toBeGreaterThan(5);

@@ -53,7 +53,7 @@ export const setupCommands: readonly CommandSpec[] = [
     needed: 2,
     options: [...base, 'json', 'dry-run', 'yes', 'kw'],
     examples: [
-      ['ha node add node3', 'add node3 to the cluster; once it has joined, also to the services'],
+      ['ha node add node3', 'add node3 to the cluster and to its services'],
       ['ha node add node3 --kw hb#2.address=10.0.0.3', 'also set a value for the new node'],
       ['ha node replace node2 node3', 'give node3 the place of node2 in all files'],
       ['ha node remove node3', 'move its services away, stop its daemon, and remove it'],

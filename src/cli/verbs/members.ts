@@ -126,8 +126,7 @@ function edited(
   const listed = addNode(keyed.value, added);
   if (!listed.ok) return listed;
   const texts = over(keyed.value, listed.value);
-  // A service is not taken over while one of its nodes has never been heard.
-  return ok(exchange.hasJoined ? over(texts, addToServices(texts, added)) : texts);
+  return ok(over(texts, addToServices(texts, added)));
 }
 
 /** Writes `--kw` into cluster.conf. Outside a fence section a value is for the new node alone. */
@@ -212,11 +211,6 @@ async function carryOut(
   }
   if (added !== null && !hasJoined) {
     say(invocation, `Next, type "ha invite" here, and "ha join ${view.node}" on ${added}.`);
-    const last =
-      gone === null
-        ? `When its daemon runs, let it have services: ha node add ${added}`
-        : `Until its daemon runs, takeovers need: ha confirm-dead ${added} --i-have-checked`;
-    say(invocation, last);
   }
   return exit;
 }

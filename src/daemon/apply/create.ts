@@ -8,6 +8,7 @@ import type {ConfFiles, ConfFilesPorts} from '../config-files/conf-files.ts';
 import type {Log} from '../log/log.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from './ports.ts';
+import {isAlive} from '../../engine/state/peer.ts';
 
 export interface ApplierSetup extends Pick<
   ApplyPorts,
@@ -24,6 +25,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
     ...ports,
     inForce: () => files().inForce,
     isProposing: () => files().proposed !== null,
+    isSkewed: () => [...engine().peers.values()].some((peer) => isAlive(peer) && peer.isSkewed),
     peers: () => new Map([...engine().peers.values()].map(({name, state}) => [name, state])),
     running: () =>
       new Map(

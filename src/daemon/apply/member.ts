@@ -177,7 +177,8 @@ export class Member {
     const {exit, text} = await installed.reload;
     if (exit !== exitCodes.done) return refusal('HA_APPLY_NOT_IN_FORCE', ...text.split('\n'));
     const untilMs = performance.now() + inForceMs;
-    while (this.#ports.config().digest !== installed.digest) {
+    // Until this node has heard the others with it, it could not take over from them.
+    while (this.#ports.config().digest !== installed.digest || this.#ports.isSkewed()) {
       if (performance.now() > untilMs) {
         return refusal('HA_APPLY_NOT_IN_FORCE', 'it still waits for another node');
       }

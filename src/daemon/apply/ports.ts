@@ -17,6 +17,8 @@ export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' |
   readonly inForce: () => Conf;
   /** True while this node has proposed another configuration than the one in force. */
   readonly isProposing: () => boolean;
+  /** True while a living node has not been heard with the configuration in force. */
+  readonly isSkewed: () => boolean;
   /** The other nodes of the configuration in force. */
   readonly peers: () => ReadonlyMap<NodeName, NodeState>;
   /** The services that run, or may run, each with its node. */
