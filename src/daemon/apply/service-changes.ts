@@ -78,7 +78,10 @@ function removalOf(name: string, node: string | undefined, losesScripts: boolean
   if (node === undefined) return ['removed', 'removed; it does not run'];
   const text =
     `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
-    `${losesScripts ? 'Its scripts go too, so stop it first' : 'To stop it'}: ha stop ${name}`;
+    (losesScripts
+      ? `Without its scripts it can not be stopped, so first type: ha stop ${name}. ` +
+        'To get them back afterwards: ha config rollback'
+      : `To stop it, type on ${node}: ha stop ${name}`);
   return ['removed', text, true];
 }
 
