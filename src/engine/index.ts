@@ -110,11 +110,11 @@ export function mayRunHere(engine: Engine, name: ServiceName): boolean {
   return !['STOPPED', 'START_READY', 'START_FAILED', 'FROZEN_STOP'].includes(state);
 }
 
-/** The peers whose configuration differs from this node's, according to their last heartbeat. */
-export function skewedPeers(engine: Engine): readonly NodeName[] {
-  const {digest} = engine.config;
-  const skewed = [...engine.peers.values()].filter(
-    ({configDigest}) => configDigest !== '' && configDigest !== digest,
+/** The peers that have loaded other files than this node, according to their last heartbeat. */
+export function skewedPeers({config, change, peers}: Engine): readonly NodeName[] {
+  const {digest} = change.proposal?.config ?? config;
+  const skewed = [...peers.values()].filter(
+    ({configWord: word}) => word !== null && (word.proposal ?? word).digest !== digest,
   );
   return skewed.map(({name}) => name);
 }

@@ -134,7 +134,8 @@ export class Copies {
     this.#ports = ports;
     this.#arrays = arrays;
     this.#records = new SyncRecords(ports.state);
-    this.#compare = new Compare(ports);
+    // The files on disk are those of a proposal, if there is one.
+    this.#compare = new Compare({...ports, config: () => ports.proposed?.() ?? ports.config()});
     this.#data = new DataCopies(ports);
     this.#timetable = new Timetable(ports, () => this.#timed());
   }
