@@ -151,6 +151,11 @@ async function membership(day: Day): Promise<void> {
   expect(day.common('cluster.conf')).toContain('slot@node2 = 320');
   await day.type('node1', 'node remove node2 --yes');
   await day.type('node1', 'switch store --to node3');
+  await day.type('node1', 'freeze store');
+  const kept = await day.type('node1', 'node replace node3 node2 --yes', 1);
+  expect(kept).toEqual(naming('ha undrain node3'));
+  await day.type('node1', 'undrain node3');
+  await day.type('node1', 'unfreeze store');
   await day.type('node1', 'node replace node3 node2 --dry-run');
   await day.type('node1', 'node replace node3 node2', 107);
   expect([await day.hasStore('node1'), await day.hasStore('node3')]).toEqual([false, true]);

@@ -239,7 +239,9 @@ async function stopThenApply(
   // to a later node of the same name.
   for (const verb of running.length === 0 ? [] : [drain, undrain]) {
     const exit = await quietly({...invocation, operands: [gone]}, verb);
-    if (exit !== exitCodes.done) return exit;
+    if (exit === exitCodes.done) continue;
+    say(invocation, `${gone} stays in the cluster. If it is to run services: ha undrain ${gone}`);
+    return exit;
   }
   const command = {verb: 'shutdown', keep: false, keepMs: 600_000} as const;
   const title = `stop the daemon of ${gone}`;
