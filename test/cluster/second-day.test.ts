@@ -144,6 +144,8 @@ async function membership(day: Day): Promise<void> {
     expect(day.common(name)).not.toBeNull();
   }
   expect(day.common('shop.conf')).toContain('node1 node2 node3');
+  // Its last round closes the connections that were opened with the old key.
+  await day.type('node3', 'key change --yes');
   await day.type('node3', 'node remove node2 --yes');
   day.members = ['node1', 'node3'];
   await day.untilWell();
