@@ -293,7 +293,7 @@ describe('the log behind the snapshot', () => {
     ['a line twice', (text: string) => text.slice(0, text.indexOf('\n') + 1) + text],
     ['a line that is none of ours', (text: string) => `${text}{}\n`],
     ['zeros in the middle', (text: string) => text.replace('"epoch":4', '\0\0')],
-    ['nothing but its length', () => ' '.repeat(5 * 1_024 * 1_024)],
+    ['nothing but its length', () => ' '.repeat(65 * 1_024 * 1_024)],
   ])('damaged by %s is kept aside and nothing is believed', async (_name, damage) => {
     const {log, text} = await snapshotAndLog();
     writeFileSync(log, damage(text));
