@@ -91,6 +91,8 @@ export class PeerTrack {
   strangerMs = never;
   /** The nonce in the stranger's heartbeats. Null if there were several strangers. */
   #strangerNonce: number | null = 0;
+  /** The last heartbeat that the previous daemon had sent when the present one appeared. */
+  #former: KnownLife = noLife;
 
   constructor(
     node: NodeName,
@@ -131,6 +133,8 @@ export class PeerTrack {
     // incarnation number. So if the nonces are equal, the stranger's heartbeats came from this same
     // daemon, under its old number.
     if (life.nonce === this.#strangerNonce) this.strangerMs = never;
+    const sequence = Math.max(0, ...this.tracks.map((track) => track.sequence));
+    this.#former = {incarnation: this.incarnation, sequence};
     this.incarnation = life.incarnation;
     this.nonce = life.nonce;
     this.lifeSinceMs = nowMs;
@@ -163,6 +167,16 @@ export class PeerTrack {
   isStranger(life: {readonly incarnation: number; readonly nonce: number}): boolean {
     if (life.incarnation < this.incarnation) return true;
     return life.incarnation === this.incarnation && life.nonce !== this.nonce;
+  }
+
+  /**
+   * Call this with a valid heartbeat of an earlier daemon. If it is a new one, that daemon has not
+   * fallen silent yet: wait until its next heartbeat can show whether it still runs.
+   */
+  noteEarlier({incarnation, sequence}: KnownLife, beatMs: number, nowMs: number): void {
+    const isNew = incarnation === this.#former.incarnation && sequence > this.#former.sequence;
+    if (!isNew || nowMs >= this.youngUntilMs) return;
+    this.youngUntilMs = Math.max(this.youngUntilMs, this.lifeSinceMs + beatsToFallSilent * beatMs);
   }
 
   /** Records that another machine, or an earlier daemon, uses the name of the node. */

@@ -269,6 +269,7 @@ export class Receiver {
     // The sender may in turn discard our heartbeats, because it has heard a clone of this node. Its
     // acknowledgements are then the only hint that our incarnation is too low.
     this.#own.later.hear(frame, this.#own, nowMs);
+    peer.noteEarlier(frame, track.medium.beatMs, nowMs);
     if (sameLife || this.#isStillRunning(seat, frame)) {
       peer.noteStranger(header.nonce, nowMs);
       track.noteUnreadable(nowMs);
