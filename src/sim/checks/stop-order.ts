@@ -62,7 +62,9 @@ export class StopOrder implements Observer {
       if (holders === undefined) continue;
       // The service is running again, so the other nodes no longer regard it as stopped.
       this.#holders.delete(service);
-      if (!holders.has(node) && !this.#hearsAny(node, holders)) continue;
+      // A node of release 0.2 learns no order from the others (docs/safety.md).
+      const learns = !this.#ledger.isLikeOld(node) && this.#hearsAny(node, holders);
+      if (!holders.has(node) && !learns) continue;
       const text = 'the service was started although an operator has stopped it';
       this.#report({rule: 'S15', node, service, text});
     }
