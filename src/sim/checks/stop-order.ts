@@ -24,6 +24,8 @@ export class StopOrder implements Observer {
   /** For each stopped service, the nodes that have saved the order and still have that state. */
   readonly #holders = new Map<ServiceName, Set<NodeName>>();
   readonly #liftedMs = new Map<ServiceName, number>();
+  /** The nodes that ran release 0.2 at the last stop of each service. */
+  readonly #old = new Map<ServiceName, readonly NodeName[]>();
 
   constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
@@ -46,6 +48,8 @@ export class StopOrder implements Observer {
       (node) => (this.#ledger.facts(node, service)?.frozen ?? null) !== null,
     );
     this.#holders.set(service, new Set(holders));
+    const old = this.#ledger.world.nodes.filter((node) => this.#ledger.isLikeOld(node));
+    this.#old.set(service, old);
   }
 
   onStateReplaced(node: NodeName): void {
@@ -62,8 +66,9 @@ export class StopOrder implements Observer {
       if (holders === undefined) continue;
       // The service is running again, so the other nodes no longer regard it as stopped.
       this.#holders.delete(service);
-      // A node of release 0.2 learns no order from the others (docs/safety.md).
-      const learns = !this.#ledger.isLikeOld(node) && this.#hearsAny(node, holders);
+      // A node of release 0.2 keeps its orders alone, and loses them with its state.
+      const learns =
+        this.#old.get(service)?.includes(node) !== true && this.#hearsAny(node, holders);
       if (!holders.has(node) && !learns) continue;
       const text = 'the service was started although an operator has stopped it';
       this.#report({rule: 'S15', node, service, text});
