@@ -51,6 +51,8 @@ async function costsAt(count: number, lines: typeof measuredLines): Promise<Cost
   );
   const costs = new Map<string, Cost[]>();
   try {
+    // A daemon notes its first generation just after its start, and an edit must not get into that.
+    if (lines.some(({isAfterEdit}) => isAfterEdit === true)) await cluster.cost('apply');
     for (let round = 0; round < repetitions; round += 1) {
       for (const one of lines.filter(({isLong}) => isLong !== true || round === 0)) {
         const cost = await costOf(cluster, one, round);
