@@ -11,6 +11,8 @@ const options = {
   disk: 'none',
   serviceClass: 'none',
   timeout: '2s',
+  // The killed daemon must be back before the other node may take over.
+  dead: '15s',
   resources: ['[app#2]', 'type = simple', 'start = /etc/ha/serve'],
   extra: {serve},
 } as const;
