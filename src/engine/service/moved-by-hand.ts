@@ -16,7 +16,7 @@ import {sendEvent} from './machine.ts';
 import {owesStop} from './owed-stop.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import {hasLooked} from '../../ownership/fresh-probe.ts';
 import {takeTitle} from '../../ownership/title.ts';
 
@@ -60,7 +60,10 @@ export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
   if (owner === undefined) return;
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
-  leaveStopped(engine, service, why);
+  // If the daemon over there has started it, nobody has moved it by hand. Then a freeze of this
+  // node does not save it the stop, just as it would not if the probe said "up" (conflict.ts).
+  const isTakenOver = state === 'STARTED' && claimOf(service, owner)?.owner === true;
+  leaveStopped(engine, service, {why, mayStop: isTakenOver || !isHandsOff(engine, service)});
 }
 
 /**
@@ -76,12 +79,16 @@ export function isFoundStopped(
 ): boolean {
   if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
-  return leaveStopped(engine, service, why);
+  return leaveStopped(engine, service, {why, mayStop: true});
 }
 
-/** Lets a service that was found down count as stopped. Unless frozen, it first gets its stop. */
-function leaveStopped(engine: Engine, service: ServiceRuntime, why: Cause): boolean {
-  if (owesStop(engine, service) && !isHandsOff(engine, service)) {
+/** Lets a service that was found down count as stopped, after the stop that it is owed. */
+function leaveStopped(
+  engine: Engine,
+  service: ServiceRuntime,
+  {why, mayStop}: {readonly why: Cause; readonly mayStop: boolean},
+): boolean {
+  if (mayStop && owesStop(engine, service)) {
     return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   }
   return sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
