@@ -109,7 +109,9 @@ function onRepaired(
     );
     return;
   }
-  const why = cause('resource-failed', `the restart on this node failed: ${outcome.detail}`);
+  // This reason keeps a probe from ending STOP_FAILED: see `isStopUnconfirmed`.
+  const reason = event.type === 'plan.unknown' ? 'outcome-unknown' : 'resource-failed';
+  const why = cause(reason, `the restart on this node failed: ${outcome.detail}`);
   sendEvent(engine, service, {...event, cause: why});
 }
 

@@ -203,7 +203,7 @@ class PlanRun {
       // So add it to `#touched`, the resources that a rollback stops. If only some resources are
       // being started (`within`), a rollback leaves it up.
       if (!this.#execution.plan.within) {
-        this.#touched.set(step.rid, {step, certain: true, lingering: false});
+        this.#touched.set(step.rid, {step, certain: true, lingering: false, wasUp: true});
       }
       actor.log(`${actor.driver.label(actor.resource)} is already up`);
       const detail = `already up, start skipped (${before.detail})`;
@@ -230,7 +230,7 @@ class PlanRun {
     }
     // Add the resource to `#touched` BEFORE starting it, so that a rollback stops it even if its
     // start is interrupted.
-    this.#touched.set(step.rid, {step, certain: false, lingering: false});
+    this.#touched.set(step.rid, {step, certain: false, lingering: false, wasUp: false});
     const hasFailed = before.broken === true || (step.owesStop && isDown(before));
     const outcome =
       (hasFailed ? yield* this.#clearBroken(actor, step) : null) ??
@@ -239,7 +239,8 @@ class PlanRun {
     if (outcome.untouched === true) this.#touched.delete(step.rid);
     else {
       const lingering = outcome.lingering === true;
-      this.#touched.set(step.rid, {step, certain: outcome.kind !== 'unknown', lingering});
+      const wasUp = outcome.seen?.state === 'up';
+      this.#touched.set(step.rid, {step, certain: outcome.kind !== 'unknown', lingering, wasUp});
     }
     return this.#reports.close(step, index, {action: 'start', outcome});
   }

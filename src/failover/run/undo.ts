@@ -8,6 +8,7 @@ import {clearLeftovers, look, lookText, stopTwice, type Actor} from './act.ts';
 import type {Ended, Execution} from './execution.ts';
 import {Standing} from './still-running.ts';
 import type {StepReports} from './step-reports.ts';
+import {mayLiveUnseen} from '../plan.ts';
 
 /** A resource that the start has handled, with what the rollback must know about it. */
 export interface Touch {
@@ -18,6 +19,8 @@ export interface Touch {
    */
   readonly certain: boolean;
   readonly lingering: boolean;
+  /** True if a probe has found it up. Otherwise "down" does not confirm a stop that times out. */
+  readonly wasUp: boolean;
 }
 
 /** A start that did not succeed, with the steps that it has done. */
@@ -39,6 +42,8 @@ export interface BrokenStart {
 
 export class Undo {
   readonly #start: BrokenStart;
+  /** True if a stop has timed out, and only a probe that said "down" all along speaks for it. */
+  #isUnconfirmed = false;
 
   constructor(start: BrokenStart) {
     this.#start = start;
@@ -78,7 +83,7 @@ export class Undo {
     const text = clean ? undoText : `may still run here: ${left.join('; ')}`;
     const detail = [reason, ...notes, text].join('; ');
     return {
-      kind: 'failed',
+      kind: this.#isUnconfirmed && !clean ? 'unknown' : 'failed',
       clean,
       detail,
       ...(clean && undone.length === 0 ? {untouched: true} : {}),
@@ -120,8 +125,10 @@ export class Undo {
       if (!seen.verifiable || isQuiet) return null;
     }
     this.#start.reports.begin(step, index, 'undo');
-    const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs};
+    const wasDown = touch?.wasUp === false && mayLiveUnseen(actor.resource);
+    const limits = {deadlineMs: actor.resource.stopMs, probeMs: step.probeMs, wasDown};
     const outcome = yield* stopTwice(actor, limits, signal);
+    this.#isUnconfirmed ||= outcome.kind === 'unknown' && outcome.seen?.state === 'down';
     this.#start.reports.close(step, index, {action: 'undo', outcome});
     if (touch?.lingering === true) return 'its start left a process that can not be killed';
     if (outcome.kind !== 'done') return outcome.detail;
