@@ -90,3 +90,13 @@ describe('an excuse', () => {
     expect(play(text, neverStops).broken).toBe('S1');
   });
 });
+
+describe('the rule against needless ends', () => {
+  it('notices a guard that ends a service whose node could renew its lease', () => {
+    const text = `cluster; service web; ${up}; run 60s`;
+    const hasty: StepFunction = (engine, input, nowMs) =>
+      engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < 40_000);
+    expect(play(text)).toEqual({broken: null});
+    expect(play(text, hasty)).toEqual({broken: 'S17'});
+  });
+});

@@ -41,6 +41,8 @@ export class FrozenSilence implements Observer {
   readonly #running = new Set<string>();
   /** The record of orders that each node saved last. */
   readonly #orders = new Map<NodeName, readonly OrderRow[]>();
+  /** For `node/id` of an order: `Ledger.turn` when the node first saved it. */
+  readonly #saved = new Map<string, number>();
   /**
    * Services that were being stopped when the daemon exited. The restarted daemon completes the
    * stop, even if the service is frozen.
@@ -142,6 +144,9 @@ export class FrozenSilence implements Observer {
   #noteLifts(node: NodeName, rows: readonly OrderRow[] = []): void {
     const before = this.#orders.get(node) ?? [];
     this.#orders.set(node, rows);
+    for (const {id} of rows) {
+      if (!this.#saved.has(`${node}/${id}`)) this.#saved.set(`${node}/${id}`, this.#ledger.turn);
+    }
     for (const row of before) {
       if (!stands(row) || row.service === undefined || rows.some((one) => one === row)) continue;
       this.#overruled.set(`${node}/${row.service}`, this.#ledger.turn);
@@ -150,8 +155,11 @@ export class FrozenSilence implements Observer {
 
   /** True if `node` knows that each freeze of `over` that it has heard of was lifted. */
   #isLifted(node: NodeName, over: NodeName): boolean {
-    const lifted = new Set(this.#orders.get(node)?.flatMap((row) => (stands(row) ? [] : row.id)));
-    return (this.#orders.get(over) ?? []).every(
+    const [own = [], theirs = []] = [node, over].map((one) => this.#orders.get(one));
+    const {turn} = this.#ledger.heardMade(node, over);
+    const lifted = new Set(own.flatMap((row) => (stands(row) ? [] : row.id)));
+    const heard = theirs.filter(({id}) => this.#saved.get(`${over}/${id}`)! <= turn);
+    return [...own, ...heard].every(
       (row) =>
         !stands(row) ||
         row.kind !== 'freeze' ||

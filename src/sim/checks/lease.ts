@@ -58,6 +58,8 @@ export class LeaseMonotony implements Observer {
     const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
     const sight = start?.sights.get(machine);
     if (sight?.hasOldReload === true || sight?.hasUnseenCopy === true) return;
+    // The holder was told that this node is dead, and so needs no lease: see `excuses.ts`.
+    if (sight?.believesUsDead === true && !sight.isHeard) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;
     this.#report({

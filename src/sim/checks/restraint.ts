@@ -17,8 +17,8 @@ import type {Report} from './rule.ts';
 interface Taken {
   readonly atMs: number;
   /**
-   * The other nodes that have started the service since this takeover. Each is mapped to the time
-   * of its start, on the logical clock `Ledger.turn`.
+   * The other nodes that have started the service since this node last did. Each is mapped to the
+   * time of its start, on the logical clock `Ledger.turn`.
    */
   readonly since: Map<NodeName, number>;
 }
@@ -105,8 +105,10 @@ export class Restraint implements Observer {
     const key = `${node}/${service}`;
     if (to === 'STARTED') {
       for (const other of this.#ledger.world.nodes) {
-        const taken = other === node ? undefined : this.#taken.get(`${other}/${service}`);
-        taken?.since.set(node, this.#ledger.turn);
+        const since = this.#taken.get(`${other}/${service}`)?.since;
+        // The node that ran the service last takes it from nobody.
+        if (other === node) since?.clear();
+        else since?.set(node, this.#ledger.turn);
       }
       if (this.#taking.has(key)) this.#taken.set(key, {atMs, since: new Map()});
     }
