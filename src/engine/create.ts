@@ -29,7 +29,7 @@ import type {ServiceFacts} from './state/saved-state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
 import {onGuard} from './proof/guard.ts';
 import {createGuard} from './state/guard.ts';
-import {factsOf} from './state/facts.ts';
+import {factsOf, noFacts} from './state/facts.ts';
 import type {PeerRuntime} from './state/peer.ts';
 import type {ServiceRuntime, StartedAs} from './state/service.ts';
 import {savedEnding} from '../ownership/endings.ts';
@@ -283,18 +283,6 @@ export function addPeer(engine: Engine, name: NodeName): void {
   engine.peers.set(name, peer);
   engine.peersByHash.set(peer.hash, peer);
 }
-
-const noFacts: ServiceFacts = {
-  epoch: 0,
-  owner: false,
-  frozen: null,
-  freeze: null,
-  failed: null,
-  lastAction: null,
-  bootId: '',
-  peerLatch: null,
-  underWay: null,
-};
 
 /** Initial values for the fields of a service that track a planned move or a wait in progress. */
 const nothingPending = {

@@ -17,11 +17,12 @@ import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {hostConfigOf} from '../state/host-names.ts';
 import type {ServiceRuntime, StartedAs} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
+import {noFacts} from '../state/facts.ts';
 
 /** Makes `service` the service `next`, and saves that. Its orders need `renameOrders`. */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
   const [from, to] = [service.config.name, next.name];
-  const left = {...leftBehind, epoch: service.epoch, renamedTo: to};
+  const left = {...noFacts, epoch: service.epoch, renamedTo: to};
   const claims = [...engine.peers.values()].map((peer) => [peer, peer.claims.get(from)] as const);
   for (const [peer] of claims) forgetClaim(peer, from, service.hash);
   service.startedAs = startedAs(hostConfigOf(service), next, from);
@@ -46,17 +47,6 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   engine.out.push({type: 'persist-service', service: from, facts: left});
   announceService(engine, service);
 }
-
-const leftBehind = {
-  owner: false,
-  frozen: null,
-  freeze: null,
-  failed: null,
-  lastAction: null,
-  bootId: '',
-  peerLatch: null,
-  underWay: null,
-} as const;
 
 /** Keeps the settings that the new name changes. Only the folder of the service has moved. */
 function startedAs(old: ServiceConfig, next: ServiceConfig, from: ServiceName): StartedAs {

@@ -71,3 +71,16 @@ export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tr
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };
 }
+
+/** The facts of a service that this node has never seen. */
+export const noFacts: ServiceFacts = {
+  epoch: 0,
+  owner: false,
+  frozen: null,
+  freeze: null,
+  failed: null,
+  lastAction: null,
+  bootId: '',
+  peerLatch: null,
+  underWay: null,
+};
