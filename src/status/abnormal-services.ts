@@ -23,7 +23,6 @@ import {whereaboutsText} from './whereabouts.ts';
 export function serviceItems(view: DaemonView): readonly Item[] {
   return view.services.flatMap((service) => [
     ...dualItem(service),
-    ...droppedItem(service),
     ...failedItems(view, service),
     ...downItem(view, service),
     ...service.instances.filter(isMoving).map((instance) => movingItem(service, instance)),
@@ -61,29 +60,6 @@ function dualItem(service: ServiceView): readonly Item[] {
       ageMs: null,
       sentences: ['Choose the node with the right data, and stop the service on the other:'],
       commands: nodes.map((node) => `ha freeze-stop ${service.name} --node ${node}`),
-    },
-  ];
-}
-
-/**
- * Reports a service that still runs although its configuration file was deleted. Such a service
- * does not fail over, and can not be started again once it stops.
- */
-function droppedItem({name, dropped, instances}: ServiceView): readonly Item[] {
-  const own = instances.find(({local}) => local !== null);
-  if (dropped !== true || own === undefined) return [];
-  return [
-    {
-      kind: 'NOT_CONFIGURED',
-      severity: 'warning',
-      subject: name,
-      title: `${name} is no longer configured, but is still ${own.state} on ${own.node}`,
-      ageMs: null,
-      sentences: [
-        'The daemon does not repair the running service, and no other node would take it over.',
-        'Stop the service, or restore its configuration file and reload the daemon:',
-      ],
-      commands: [`ha stop ${name}`, 'ha daemon reload'],
     },
   ];
 }

@@ -286,7 +286,6 @@ export function isFenceUnsure(node: NodeView): boolean {
 }
 
 function isQuietService(service: ServiceView): boolean {
-  if (service.dropped === true) return false;
   return service.instances.every(({local, state}) => {
     if (local === null) return true;
     const isWhole =

@@ -116,8 +116,10 @@ describe('a daemon', {timeout: 60_000}, () => {
     await node1.reaches('db', 'FROZEN_START');
     site.writeServices(['web']);
     expect(await node1.ask({op: 'reload', node: null, actor: 'test'})).toMatchObject({exit: 0});
-    const dropped = (await node1.view()).services.filter((one) => one.dropped === true);
-    expect(dropped.map(({name}) => name)).toEqual(['db']);
+    await eventually(async () => {
+      const found = (await node1.view()).alarms.filter(({code}) => code === 'NOT_CONFIGURED');
+      expect(found.map(({service}) => service)).toEqual(['db']);
+    });
     await node1.command({verb: 'stop', service: db}, 'node1');
     await eventually(async () =>
       expect((await node1.view()).services.map(({name}) => name)).toEqual(['web']),

@@ -249,7 +249,6 @@ describe('a quiet cluster', () => {
     ['of two minds', healthy({nodes: [node(), peerNode({configSkew: true})]}), false],
     ['partly up', healthy({services: [service('web', {instances: [partial]})]}), false],
     ['not whole', healthy({services: [service('web', {instances: [impaired]})]}), false],
-    ['not configured any more', healthy({services: [service('web', {dropped: true})]}), false],
     ['restarting', healthy({services: [service('web', {instances: [repaired]})]}), false],
     ['drained', healthy({nodes: [node({drained: true}), peerNode()]}), false],
   ])('%s has nothing to say exactly where it is quiet', (_title, view, quiet) => {
@@ -262,16 +261,6 @@ describe('a quiet cluster', () => {
     const view = healthy({services: [service('web', {instances: [idle, other('STARTED')]})]});
     expect(isQuiet(view)).toBe(true);
     expect(abnormal(view)).toEqual([]);
-  });
-
-  test('that runs what no file names any more says how to end that', () => {
-    expect(abnormal(healthy({services: [service('web', {dropped: true})]}))).toMatchObject([
-      {
-        kind: 'NOT_CONFIGURED',
-        title: naming('web', 'STARTED', 'node1'),
-        commands: ['ha stop web', 'ha daemon reload'],
-      },
-    ]);
   });
 
   test('that stands on half a mirror names the half that is gone', () => {

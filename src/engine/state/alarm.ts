@@ -22,6 +22,7 @@ export const alarmReasons = {
   GUARD_FAILED: 'guard-failed',
   IMPAIRED: 'resource-impaired',
   JEOPARDY: 'links-degraded',
+  NOT_CONFIGURED: 'service-removed',
   NO_QUORUM: 'no-quorum',
   PEER_SILENT: 'peer-not-proven-dead',
   PERSIST_FAILED: 'journal-refused',

@@ -182,11 +182,6 @@ export interface ServiceView {
   readonly serviceClass: ServiceClass;
   /** True if the service is in OpenHA's services file. Absent if it is not. */
   readonly openha?: true;
-  /**
-   * True if the service is not in the configuration any more, but still runs. Absent for a
-   * configured service.
-   */
-  readonly dropped?: true;
   readonly orchestrate: 'ha' | 'start' | 'no';
   /**
    * Describes the placement policy, the order of nodes, and the relations to other services. Absent

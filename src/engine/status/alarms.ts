@@ -20,6 +20,7 @@ import type {AlarmView} from '../state/view.ts';
 import {pingReachable} from '../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
+import {isUpState} from '../placement/relations.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -103,7 +104,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const key = `down/${service.config.name}`;
     const down = downAlarm(engine, service, engine.alarms.has(key));
     if (down !== null) standing.set(key, down);
-    addOfService(standing, service);
+    addOfService(standing, engine, service);
     for (const alarm of healthAlarms(engine, service)) {
       standing.set(`${alarm.code}/${service.config.name}`, alarm);
     }
@@ -154,8 +155,15 @@ function duplicateAlarm(text: string): Alarm {
   return critical('DUP_NODE', text, ['uname -n', 'ha check']);
 }
 
-function addOfService(standing: Map<string, Alarm>, service: ServiceRuntime): void {
-  const {name} = service.config;
+function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: ServiceRuntime): void {
+  const {name, removed} = service.config;
+  if (removed === true && isUpState(service.state)) {
+    const text =
+      `${name} is no longer configured, but still runs on ${node}; ` +
+      'it is neither repaired nor taken over';
+    const remedies = [`ha stop ${name} --node ${node}`, 'ha config rollback'];
+    standing.set(`removed/${name}`, {...warning('NOT_CONFIGURED', text, remedies), service: name});
+  }
   if (service.dual) {
     const text =
       service.freeze === null

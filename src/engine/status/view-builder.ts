@@ -213,7 +213,6 @@ export function serviceView(engine: Engine, service: ServiceRuntime): ServiceVie
     ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,
     ...(service.config.origin === 'openha' ? {openha: true} : {}),
-    ...(isDropped(engine, service) ? {dropped: true} : {}),
     orchestrate: service.config.orchestrate,
     nodes: service.config.nodes,
     ...(service.config.drpnodes.length === 0 ? {} : {drpnodes: service.config.drpnodes}),
@@ -223,15 +222,6 @@ export function serviceView(engine: Engine, service: ServiceRuntime): ServiceVie
     avail: availOf(instances),
     instances,
   };
-}
-
-/**
- * True if the service was removed from the configuration, but still runs. The engine then has more
- * services than the configuration. Comparing the two counts first usually saves the search by name.
- */
-function isDropped({services, config}: Engine, service: ServiceRuntime): boolean {
-  const isOneTooMany = services.length > config.services.length;
-  return isOneTooMany && config.services.every(({name}) => name !== service.config.name);
 }
 
 function isRunning(state: ServiceState): boolean {

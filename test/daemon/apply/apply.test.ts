@@ -367,6 +367,12 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect((await one.ha('apply', {terminal: true, answer: 'yes'})).exit).toBe(0);
     expect([two.read('app.conf'), two.read('app.d/run')]).toEqual([null, null]);
     expect(site.calls('app')).toEqual(['start']);
+    for (const {daemon} of [one, two]) {
+      await eventually(async () => {
+        const alarm = (await daemon.view()).alarms.find(({code}) => code === 'NOT_CONFIGURED');
+        expect(alarm?.remedies).toContain('ha stop app --node node1');
+      }, 40_000);
+    }
   });
 
   test('loses nothing if the nodes have made generations without each other', async () => {
