@@ -169,7 +169,7 @@ describe.runIf(canMount)('a state directory whose disk', {timeout: 60_000}, () =
         scope: {kind: 'service', service: serviceName('db')},
       });
       expect(refused).toMatchObject({exit: 1});
-      expect(refused.text).toEqual(naming(/\bdb .*\bunfrozen /, /saved.*ENOSPC/));
+      expect(refused.text).toEqual(naming(/^node1: db .*\bunfrozen .*\n(?:.*\n)*.*saved.*ENOSPC/));
       await eventually(async () => {
         const alarms = (await node1.view()).alarms.map((alarm) => alarm.text).join();
         expect(alarms).toContain('ENOSPC');

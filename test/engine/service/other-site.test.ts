@@ -186,7 +186,7 @@ describe('a reload while the other node is silent', () => {
     one.give({type: 'reload', config: configOf(after, 'b')});
     one.runUntil(60_000);
     expect(isStarted(one)).toBe(false);
-    expect(one.engine.peers.get(node2)?.isSkewed).toBe(true);
+    expect(one.waiting()).toBe('config-skew');
   });
 
   it('does not rely on what a node said that may start the service by its old files', () => {
