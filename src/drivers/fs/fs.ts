@@ -19,8 +19,9 @@ import {hasDevice, inspectMount, keyOf, type Kept, type Order, type Seen} from '
 import type {Mount} from './mount-table.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from './zfs-dataset.ts';
 import {ownerCommands} from './owner.ts';
-import {mountAnswers} from './read-mounts.ts';
+import {askMount} from './read-mounts.ts';
 import {unmount} from './unmount.ts';
+import {isOnDisk} from './judge-mount.ts';
 
 export function createFsDriver(host: DriverHost): Driver<FsResource> {
   const known: Order['known'] = new Map();
@@ -69,7 +70,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
         'mismatch',
       );
     case 'mounted':
-      return judgeHealth(resource, verdict.mount.isReadOnly, seen);
+      return judgeHealth(resource, verdict.mount, seen);
   }
 }
 
@@ -90,7 +91,7 @@ function keptText({device, mountPoint}: FsResource, {how}: Kept): string {
  */
 async function judgeHealth(
   resource: FsResource,
-  isReadOnly: boolean,
+  {isReadOnly, isShutDown}: Mount,
   {identity, place}: Seen,
 ): Promise<ProbeOutcome> {
   const {device, mountPoint, options, statMs} = resource;
@@ -100,11 +101,16 @@ async function judgeHealth(
     return {...answer('unknown', `${text} ${why}`), unfit: true};
   }
   const disks = identity?.numbers ?? [];
-  const [answers, ...ofDisks] = await Promise.all([
-    mountAnswers(`${place.root}${mountPoint}`, statMs),
+  const [said, ...ofDisks] = await Promise.all([
+    askMount(`${place.root}${mountPoint}`, statMs),
     ...disks.map((numbers) => diskAnswers(numbers, statMs)),
   ]);
-  if (!answers)
+  // A network share also answers EIO while its server is away, and then recovers by itself.
+  if (isShutDown === true || (said === 'io-error' && isOnDisk(resource))) {
+    const why = 'fails every access: the kernel has shut it down, usually after a disk error';
+    return {...answer('unknown', `${text} ${why}`), unfit: true};
+  }
+  if (said !== 'answers')
     return answer('unknown', `${text} is mounted, but is not responding to stat`, 'unreachable');
   if (ofDisks.every((one) => one)) return answer('up', text);
   const waited = formatDuration(statMs);

@@ -19,6 +19,8 @@ export interface Mount {
   readonly source: string;
   /** True if this mount or its file system is read-only. */
   readonly isReadOnly: boolean;
+  /** Set if the kernel says that it has shut the file system down, as newer versions of ext4 do. */
+  readonly isShutDown?: true;
 }
 
 /** The mounts in the order of the mount table. A mount that covers another one comes after it. */
@@ -41,6 +43,7 @@ function mountOf(line: string): Mount | null {
     source: unescaped(source),
     // After an error, newer versions of ext4 add `emergency_ro` but still show `rw`.
     isReadOnly: words.includes('ro') || words.includes('emergency_ro'),
+    ...(words.includes('shutdown') && {isShutDown: true}),
   };
 }
 

@@ -23,17 +23,24 @@ export async function mountsOf(process: string): Promise<MountsRead> {
   }
 }
 
+/** `io-error` is the answer EIO. `silent` is any other error, or no answer in time. */
+export type MountAnswer = 'answers' | 'io-error' | 'silent';
+
 /**
- * Returns false if the file system at a mount point reports an error or times out. statfs(2) alone
- * is not enough: after an XFS error it still succeeds, whereas stat(2) fails.
+ * Asks the file system at a mount point. statfs(2) alone is not enough: after an XFS error it still
+ * succeeds, whereas stat(2) fails.
  */
-export async function mountAnswers(path: string, deadlineMs: number): Promise<boolean> {
-  const ask = (): Promise<boolean> =>
+export async function askMount(path: string, deadlineMs: number): Promise<MountAnswer> {
+  const ask = (): Promise<MountAnswer> =>
     Promise.all([statfs(path), stat(path)]).then(
-      () => true,
-      () => false,
+      () => 'answers',
+      (error: unknown) => ((error as NodeJS.ErrnoException).code === 'EIO' ? 'io-error' : 'silent'),
     );
-  return inTime({name: `mount ${path}`, deadlineMs, late: false}, ask);
+  return inTime({name: `mount ${path}`, deadlineMs, late: 'silent' as const}, ask);
+}
+
+export async function mountAnswers(path: string, deadlineMs: number): Promise<boolean> {
+  return (await askMount(path, deadlineMs)) === 'answers';
 }
 
 /**
