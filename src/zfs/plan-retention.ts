@@ -55,12 +55,13 @@ function keptBy(own: readonly Point[], {period, count, all}: KeepRule): readonly
     if (number !== current) {
       current = number;
       points = periods.get(number) ?? [];
+      // The period of the latest snapshot comes last, even if a wrong clock has filled later ones.
+      periods.delete(number);
       periods.set(number, points);
     }
     if (all || points.length === 0) points.push(point);
   }
-  const newest = [...periods.keys()].sort((one, other) => other - one).slice(0, count);
-  return newest.flatMap((number) => periods.get(number)!);
+  return [...periods.values()].toReversed().slice(0, count).flat();
 }
 
 /** Returns the index of the period (such as the day or week) in which the snapshot was made. */

@@ -57,6 +57,14 @@ describe('what stays', () => {
     ]);
   });
 
+  test('follows the order of the snapshots after the clock was ahead', () => {
+    const ahead = series(2, hourMs).map(({createdMs}) => pointAt(createdMs + 2_400 * hourMs));
+    expect(kept([...ahead, ...series(3, hourMs)], 'hourly=2')).toEqual([
+      '11-01T01:00 2 hourly',
+      '11-01T02:00 the latest, 2 hourly',
+    ]);
+  });
+
   test('does not run out where no new ones are made', () => {
     const old = [pointAt(midnightMs), pointAt(midnightMs + hourMs)];
     expect(kept(old, 'hourly=2')).toHaveLength(2);

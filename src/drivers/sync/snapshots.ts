@@ -24,7 +24,10 @@ interface Job {
 interface Source {
   /** Returns null if the snapshot was taken, else the reason. */
   take(): Promise<string | null>;
-  /** Returns this resource's snapshots, oldest first, or an error message if listing fails. */
+  /**
+   * Returns this resource's snapshots in the order in which they were taken, or an error message.
+   * The order is that of the file system, because the clock may have been wrong.
+   */
   list(): Promise<readonly string[] | string>;
   drop(name: string): Promise<string | null>;
 }
@@ -107,7 +110,7 @@ function datasetOf(job: Job, dataset: string): Source {
     take: () =>
       act(job, ['zfs', 'snapshot', ...all, `${dataset}@${snapshotName(copy, Date.now())}`]),
     async list() {
-      const words = ['-H', '-r', '-t', 'snapshot', '-o', 'name', '-s', 'creation', dataset];
+      const words = ['-H', '-r', '-t', 'snapshot', '-o', 'name', '-s', 'createtxg', dataset];
       const said = await ask(job, ['zfs', 'list', ...words]);
       if (typeof said === 'string') return said;
       const start = `${dataset}@`;
@@ -161,9 +164,13 @@ function subvolumeAt(job: Job, path: string): Source {
     async list() {
       const said = await ask(job, ['ls', '-1', place]);
       if (typeof said === 'string') return said;
+      const made = await ask(job, ['btrfs', 'subvolume', 'list', '-o', '--sort=rootid', place]);
+      if (typeof made === 'string') return made;
       const isOwn = (name: string): boolean =>
         ends.some((one) => name.endsWith(one) && isTime(name.slice(0, name.length - one.length)));
-      return linesOf(said.text).filter(isOwn).toSorted();
+      const own = new Set(linesOf(said.text).filter(isOwn));
+      const names = linesOf(made.text).map((line) => line.slice(line.lastIndexOf('/') + 1));
+      return names.filter((name) => own.delete(name));
     },
     drop: (name) => act(job, ['btrfs', 'subvolume', 'delete', `${place}/${name}`]),
   };

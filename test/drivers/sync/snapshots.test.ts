@@ -39,6 +39,21 @@ describe.skipIf(!hasBtrfs)('snapshots of btrfs', {timeout: 120_000}, () => {
     expect(away[0]?.detail).toEqual(naming('btrfs', 'label other', 'node1'));
   });
 
+  test('go in the order in which they were taken, whatever the clock said', async () => {
+    const pair = await makeBtrfsPair();
+    ends.push(() => pair.remove());
+    await pair.at('node1', 'btrfs subvolume create web && mkdir web/.snap');
+    for (const year of [2999, 2998]) {
+      const name = `${year}-03-09T10:09:52.123Z,weekly`;
+      await pair.at('node1', `btrfs subvolume snapshot -r web web/.snap/${name}`);
+    }
+    await pair.node1.drive(btrfs(''), {}, 'copy sync#2');
+    expect((await pair.at('node1', 'ls web/.snap')).trim().split('\n')).toEqual([
+      expect.stringMatching(/Z,weekly,web\.sync\.2$/),
+      '2998-03-09T10:09:52.123Z,weekly',
+    ]);
+  });
+
   test('of two sections without a name do not delete each other', async () => {
     const pair = await makeBtrfsPair();
     ends.push(() => pair.remove());
