@@ -29,6 +29,8 @@ const latenessMsMax = 3;
 
 export class Daemon implements ShellProcess {
   readonly engine: Engine;
+  /** True if it plays release 0.2. */
+  readonly isOld: boolean;
   readonly #ports: DaemonPorts;
   readonly #executor: WriteAheadExecutor;
   readonly #shell: SimShell;
@@ -54,6 +56,7 @@ export class Daemon implements ShellProcess {
 
   constructor(ports: DaemonPorts, incarnation: number) {
     this.#ports = ports;
+    this.isOld = ports.isOld;
     const {machine, config, auth} = ports;
     this.#bootId = machine.bootId;
     this.#rough = new Roughness(ports.rough);

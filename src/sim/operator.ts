@@ -64,6 +64,7 @@ export class SimOperator {
   /**
    * Gives an order to the cluster, as `ha` does without TCP. Other commands, and all if a node runs
    * release 0.2, go to each node that `node` hears and reaches; a stop to the passive nodes first.
+   * A stop is an order even then, if the daemon of `node` takes orders.
    */
   orderAll(node: NodeName, text: string): void {
     const command = parseCommand(text);
@@ -85,10 +86,15 @@ export class SimOperator {
     const active = heard.filter(
       (one) => command.verb === 'stop' && cluster.machine(one).isActive(command.service),
     );
-    const passive = heard.filter((one) => !active.includes(one));
-    this.#orderEach(passive, text, () => {
-      this.#orderEach(active, text, () => this.#observer.onObeyed(command, askedMs));
-    });
+    const isOrder = order !== null && command.verb === 'stop' && !daemon.isOld;
+    const told = heard.filter(
+      (one) => !isOrder || nodes.some(({name, takesNoOrders}) => name === one && takesNoOrders),
+    );
+    const first = told.filter((one) => !active.includes(one));
+    const last = told.filter((one) => active.includes(one));
+    const onDone = (): void =>
+      this.#orderEach(last, text, () => this.#observer.onObeyed(command, askedMs));
+    this.#orderEach(first, text, isOrder ? () => this.#give(node, order, {text, onDone}) : onDone);
   }
 
   #orderEach(nodes: readonly NodeName[], text: string, onDone: () => void): void {

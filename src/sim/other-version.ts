@@ -81,7 +81,7 @@ export function asRelease02(step: typeof engineStep): typeof engineStep {
 
 /** An effect as a daemon of release 0.2 would have it. */
 export function said02(effect: Effect, auth: Authenticator): Effect {
-  if (effect.type !== 'send' && effect.type !== 'write-slot') return effect;
+  if (!('bytes' in effect)) return effect;
   return {...effect, bytes: withoutOrders(effect.bytes, auth, effect.type === 'write-slot')};
 }
 

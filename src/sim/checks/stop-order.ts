@@ -67,8 +67,9 @@ export class StopOrder implements Observer {
       // The service is running again, so the other nodes no longer regard it as stopped.
       this.#holders.delete(service);
       // A node of release 0.2 keeps its orders alone, and loses them with its state.
-      const learns =
-        this.#old.get(service)?.includes(node) !== true && this.#hearsAny(node, holders);
+      const old = this.#old.get(service) ?? [];
+      const tellers = new Set([...holders].filter((one) => !old.includes(one)));
+      const learns = !old.includes(node) && this.#hearsAny(node, tellers);
       if (!holders.has(node) && !learns) continue;
       const text = 'the service was started although an operator has stopped it';
       this.#report({rule: 'S15', node, service, text});
