@@ -48,6 +48,8 @@ export interface Start {
 interface Knowledge {
   heardMs: number;
   confirmedMs: number;
+  /** When a confirmation was typed that has no answer yet. It may start a service before that. */
+  confirmingMs: number;
   /** When etcd last showed its lease. -Infinity if the newest answer showed none. */
   leasedMs: number;
   /** Since when it has been heard without a gap, while both had working copies of a disk. */
@@ -61,6 +63,7 @@ export class Circumstances implements Observer {
   readonly #known = new PairMap<Knowledge>(() => ({
     heardMs: -Infinity,
     confirmedMs: Infinity,
+    confirmingMs: -Infinity,
     leasedMs: -Infinity,
     comparedSinceMs: Infinity,
     isCopyEvident: false,
@@ -131,14 +134,18 @@ export class Circumstances implements Observer {
     }
   }
 
-  onAsked(_node: NodeName, id: number, command: Command): void {
-    if (command.verb === 'confirm-dead') this.#confirming.set(id, command.node);
+  onAsked(node: NodeName, id: number, command: Command, atMs: number): void {
+    if (command.verb !== 'confirm-dead') return;
+    this.#confirming.set(id, command.node);
+    this.#known.of(node, command.node).confirmingMs = atMs;
   }
 
   onReply(node: NodeName, id: number, exit: number): void {
     const over = this.#confirming.get(id);
-    if (over === undefined || exit !== 0) return;
-    this.#known.of(node, over).confirmedMs = this.#ledger.world.clock.nowMs();
+    if (over === undefined) return;
+    const known = this.#known.of(node, over);
+    known.confirmingMs = -Infinity;
+    if (exit === 0) known.confirmedMs = this.#ledger.world.clock.nowMs();
   }
 
   onWire(from: Sender, to: Sender, atMs: number): void {
@@ -231,7 +238,7 @@ export class Circumstances implements Observer {
       isCloned,
       isOld: ledger.isLikeOld(other.node),
       isSeenByOld: ledger.isLikeOld(own.node),
-      contradicts: heardMs > known.confirmedMs || renews,
+      contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
       hasOldReload:
         mine.config.digest !== world.configured(other.node).config.digest &&
