@@ -86,6 +86,8 @@ export class Resource {
   #entered: Entered[] = [];
   #unaskableUntilMs = -Infinity;
   #stoppedMs = Infinity;
+  /** `survived`: a stop script has exited and left it up. `hidden`: a probe then said "down". */
+  #afterStop: 'survived' | 'hidden' | null = null;
 
   constructor(clock: VirtualClock, behaviour: Behaviour, onChange: () => void) {
     this.#clock = clock;
@@ -114,6 +116,18 @@ export class Resource {
   /** When a stop script last reported success. Infinity if a start has begun since, or none has. */
   get stoppedMs(): number {
     return this.#stoppedMs;
+  }
+
+  /** True if it has outlived its stop script, and its status script has denied that. */
+  get isHidden(): boolean {
+    return this.#afterStop === 'hidden';
+  }
+
+  /** What a status script with a clear answer says now, if it began in `mode`. */
+  ask(mode: ProbeMode): 'up' | 'down' {
+    if (this.#up && mode !== 'down') return 'up';
+    if (this.#afterStop === 'survived') this.#afterStop = 'hidden';
+    return 'down';
   }
 
   get refusesStart(): boolean {
@@ -269,6 +283,7 @@ export class Resource {
     this.#processes.clear();
     this.#entered = [];
     this.#up = false;
+    this.#afterStop = null;
     this.#foreignSinceMs = null;
     this.#onChange();
   }
@@ -289,6 +304,7 @@ export class Resource {
 
   #end(process: Running, onExit: (exit: Exit) => void, exit: Exit): void {
     this.#processes.delete(process);
+    if (process.action === 'stop' && exit !== 'killed' && this.#up) this.#afterStop ??= 'survived';
     if (process.action === 'stop' && exit === 'ok') this.#stoppedMs = this.#clock.nowMs();
     this.#onChange();
     onExit(exit);
@@ -296,6 +312,7 @@ export class Resource {
 
   #set(up: boolean): void {
     this.#up = up;
+    this.#afterStop = null;
     if (!up) this.#foreignSinceMs = null;
     this.#onChange();
   }

@@ -45,13 +45,13 @@ export class SimScripts implements WorkDriver {
     const resource = this.#ports.resource(service.name, config.rid);
     const mode = resource.behaviour.probe;
     yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
-    const state = resource.up && mode !== 'down' ? 'up' : 'down';
     if (mode === 'lost' && resource.up) {
       return {state: 'unknown', verifiable: true, detail: 'held by another node', lost: true};
     }
     if (mode === 'unknown' || mode === 'hang') {
       return {state: 'unknown', verifiable: true, detail: 'no clear answer'};
     }
+    const state = resource.ask(mode);
     return {state, verifiable: true, detail: `status says ${state}`};
   }
 

@@ -85,6 +85,13 @@ describe('an excuse', () => {
     expect(play(`${text}; run 60s`, neverStops)).toEqual({broken: 'S1'});
   });
 
+  it('covers a stop and a check that are both wrong, but not a check alone', () => {
+    const lying = `cluster; service web loose=1; ${up}; probe-answers node1 web down`;
+    const move = 'ha node1 switch web; run 30s';
+    expect(play(`${lying}; script node1 web stop fail; ${move}`)).toEqual({broken: null});
+    expect(play(`${lying}; ${isolate}; run 60s`, neverStops).broken).toBe('S1');
+  });
+
   it('does not cover a machine that has woken and does not give way', () => {
     const text = `cluster; service web; ${up}; suspend node1; run 20s; wake node1; run 60s`;
     expect(play(text, neverStops).broken).toBe('S1');

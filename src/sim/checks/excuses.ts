@@ -87,6 +87,13 @@ export const excuses: readonly Excuse[] = [
     covers: ({sight}) => sight !== null && sight.hasUnseenCopy && !sight.isHeard,
   },
   {
+    when:
+      'A stop command exits and leaves the program running outside the cgroup of the service, ' +
+      'and the check wrongly says "down".',
+    remedy: 'Let the check look for the process, or use `type = systemd` or `simple`.',
+    covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.isHidden),
+  },
+  {
     when: 'Somebody starts a second copy by hand, until a probe finds it or while it is frozen.',
     remedy: 'Use `ha start`.',
     covers: ({byHand, service, machine, rival}) =>

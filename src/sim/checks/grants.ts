@@ -108,7 +108,10 @@ export class Grants implements Observer {
     for (const other of service.nodes) {
       if (other === start.node) continue;
       this.#checkPeer(start, service, {other, verdict: verdictOver(other, start.plan, effects)});
-      if (reason === 'handed-over' && world.machine(other).isActive(service.name)) {
+      const machine = world.machine(other);
+      // See `excuses.ts`.
+      if (machine.resourcesOf(service.name).some((one) => one.isHidden)) continue;
+      if (reason === 'handed-over' && machine.isActive(service.name)) {
         this.#fail(
           'S9',
           start,
