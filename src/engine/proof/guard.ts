@@ -92,6 +92,7 @@ function tend(
   const {name} = service.config;
   const isLeased = rights.presumed.bind(service);
   if (isDown(service.state) || service.state === 'START_READY') {
+    if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.loose]) known.delete(name);
   }
   if (guard.doomed.has(name) && isUp(service)) {

@@ -121,6 +121,9 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
   if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
+  // The guard has acted on the last instance. It lets go at the end of this turn, and would end one
+  // that began before that.
+  if (engine.guard.doomed.has(service.config.name)) return;
   const refusal = proposeStart(engine, service, reading);
   if (refusal?.isOurs === true) service.unableSinceMs ??= engine.nowMs;
   else service.unableSinceMs = null;
