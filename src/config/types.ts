@@ -294,6 +294,8 @@ export interface ServiceConfig {
   readonly usesName?: true;
   /** The time between two probes of a running service. 0 disables these probes. */
   readonly monitorMs: number;
+  /** The time between two checks of readiness. Absent if the configuration names none. */
+  readonly readyMs?: number;
   /**
    * How many times a failed resource is restarted on this node before the service leaves the node.
    */

@@ -7,6 +7,7 @@
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
 import {noGrip} from '../kernel/grip.ts';
+import type {Readiness} from '../kernel/readiness.ts';
 import {attempt, settled} from './host/faults.ts';
 
 const code = 'defect';
@@ -66,6 +67,14 @@ function guardedExtras(driver: Driver, what: (action: string) => string): Partia
           what('start check'),
           async () => driver.obstacle!(resource, context),
           () => null,
+        ),
+    }),
+    ...(driver.ready && {
+      ready: (resource, context) =>
+        settled<Readiness>(
+          what('check'),
+          async () => driver.ready!(resource, context),
+          (detail) => ({word: 'unknown', detail}),
         ),
     }),
     ...(driver.grip && {

@@ -37,6 +37,7 @@ import {savedSlots} from '../ownership/slot-trust.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {enterNodeFreezes} from './orders/obey-node.ts';
 import {createStanding} from './state/standing.ts';
+import {createReady} from './state/readiness.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -342,6 +343,7 @@ export function addService(
     freeze: facts.freeze,
     failed: facts.failed,
     retry: createRetry(facts, engine.nowMs),
+    ready: createReady(),
     lastAction: facts.lastAction,
     bootId: facts.bootId,
     peerLatch: facts.peerLatch,

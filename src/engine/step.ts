@@ -36,7 +36,8 @@ import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
 import {yieldAdopted} from './service/removed.ts';
 import {followFolders} from './service/renamed.ts';
-import {onObstacle} from './service/retry.ts';
+import {onReadyResult} from './readiness/ask.ts';
+import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
 import type {Rights} from '../ownership/rights.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
 import {detectStall, endGraceEarly, isReviewing, onDrained} from './turn/stall.ts';
@@ -93,8 +94,10 @@ function handle(engine: Engine, input: Input): void {
       return;
     case 'probe-result':
       return onProbeResult(engine, input);
-    case 'obstacle':
-      return onObstacle(engine, input);
+    case 'ready-result':
+      return onReadyResult(engine, input);
+    case 'peer-checks':
+      return onPeerChecks(engine, input);
     case 'leftover':
       return onLeftover(engine, input);
     case 'watchdog':
@@ -215,6 +218,7 @@ function lookAtDirty(engine: Engine, reading: Reading): void {
   engine.reviewLeft = Math.max(0, engine.reviewLeft - looked.length);
   for (const service of looked) service.dirty = false;
   for (const service of looked) lookUntilCalm(engine, service, reading);
+  for (const service of looked) tendReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.

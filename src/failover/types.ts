@@ -11,6 +11,7 @@ import type {Hint} from '../kernel/hint.ts';
 import type {ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {Grounds} from './grounds.ts';
 import type {OutcomeCode} from './outcome-codes.ts';
+import type {Readiness} from '../kernel/readiness.ts';
 
 /** `SERVICE/EPOCH/KIND/COUNT`. It is unique until the daemon is restarted. */
 export type PlanId = string;
@@ -245,13 +246,18 @@ export interface DriverContext extends Grounds {
   readonly log: (line: string) => void;
 }
 
-/** The data that a driver gets when it looks for an obstacle to a start. */
-export interface ObstacleContext extends DriverContext {
+/** The data that a driver gets when it is asked whether its resource could start. */
+export interface ReadyContext extends DriverContext {
   /**
-   * True if another node runs the service. The service's IP addresses are then expected to be in
-   * use, so they do not count as an obstacle.
+   * True if the question is about a start after another node has stopped the service or is out.
+   * What that node holds, such as an address or a reservation, is then no obstacle.
    */
   readonly isElsewhere: boolean;
+  /**
+   * True if an earlier part of the start may provide what the resource needs: another resource, or
+   * a command such as `pre_start`. A device or a file that is missing now may then be normal.
+   */
+  readonly standsOnOthers: boolean;
 }
 
 /**
@@ -308,7 +314,12 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    * Changes nothing. If a driver does not have this function, only a start can show whether an
    * obstacle exists.
    */
-  obstacle?(resource: Config, context: ObstacleContext): Promise<string | null>;
+  obstacle?(resource: Config, context: ReadyContext): Promise<string | null>;
+  /**
+   * Says whether the resource could start on this node, and with which data. It is asked again and
+   * again while the service does not run here, so it must be cheap, and must change nothing.
+   */
+  ready?(resource: Config, context: ReadyContext): Promise<Readiness>;
   /**
    * Returns how the guard can end the resource as it is now, also before and during its start.
    * Changes nothing. Without this function, only the resource's own stop or a reset ends it.

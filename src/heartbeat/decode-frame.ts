@@ -10,6 +10,7 @@ import type {Result} from '../kernel/result.ts';
 import type {NodeLoad} from '../kernel/node-load.ts';
 import {reachWords} from '../kernel/reach.ts';
 import type {Reach} from '../kernel/reach.ts';
+import {readyClaimOf} from '../kernel/readiness.ts';
 import {serviceStates} from '../kernel/words.ts';
 import * as layout from './layout.ts';
 import type {
@@ -214,6 +215,7 @@ interface Extensions {
   readonly unableAt: number | null;
   readonly unguardedAt: number | null;
   readonly reachAt: number | null;
+  readonly readyAt: number | null;
   readonly looksAt: readonly number[];
 }
 
@@ -228,10 +230,12 @@ function readClaims(
     unableAt,
     unguardedAt,
     reachAt,
+    readyAt,
     looksAt,
   }: Extensions & {start: number; count: number},
 ): ServiceClaim[] | null {
   const claims: ServiceClaim[] = [];
+  const checks = (view.getUint16(layout.at.flags) & layout.flagBit.checks) !== 0;
   let position = start;
   for (let index = 0; index < count; index += 1) {
     const state = view.getUint8(position + 4);
@@ -249,6 +253,7 @@ function readClaims(
       looks: looksAt.length === 0 ? noLooks : readLooks(view, looksAt, index),
       reach: reachAt === null ? 'unknown' : readReach(view, reachAt, index),
       ...(unguardedAt !== null && hasBit(view, unguardedAt, index) && {unguarded: true}),
+      ...(checks && {ready: readyClaimOf(readyAt === null ? 0 : view.getUint8(readyAt + index))}),
     });
     position += layout.claimBytes;
   }
@@ -295,6 +300,7 @@ function readExtensions(
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
   let reachAt: number | null = null;
+  let readyAt: number | null = null;
   let looksAt: readonly number[] = noRows;
   const ofNode: {load: NodeLoad | null; proposal?: ProposalWord} = {load: null};
   let mandatory = false;
@@ -309,6 +315,7 @@ function readExtensions(
     // This data is ignored.
     if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
+    else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;
     } else if (type === layout.extensionLooks && claimsCount > 0) {
@@ -321,7 +328,8 @@ function readExtensions(
       ofNode.proposal = {digest, step: proposalSteps[view.getUint8(valueAt + 8) - 1] ?? 'decided'};
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
-  return mandatory ? 'unknown-mandatory-field' : {unableAt, unguardedAt, reachAt, looksAt, ofNode};
+  if (mandatory) return 'unknown-mandatory-field';
+  return {unableAt, unguardedAt, reachAt, readyAt, looksAt, ofNode};
 }
 
 /**

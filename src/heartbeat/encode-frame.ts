@@ -8,6 +8,7 @@ import {mix32} from '../kernel/hash.ts';
 import {frameBytesMax, servicesMax} from '../kernel/limits.ts';
 import type {NodeLoad} from '../kernel/node-load.ts';
 import {reachWords} from '../kernel/reach.ts';
+import {readyBitsOf} from '../kernel/readiness.ts';
 import type {ServiceState} from '../kernel/words.ts';
 import {serviceStates} from '../kernel/words.ts';
 import {takePiece} from './arena.ts';
@@ -101,6 +102,7 @@ function writeFrame(
   const extras = {
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
     hasReach: frame.claims.some(tellsReach),
+    hasReady: frame.claims.some(tellsReady),
     lookCount: namedInLooks(frame.claims).length,
   };
   const reserved = bytesOfClaims(Math.min(claimsLeft, claimsReserved), extras);
@@ -117,6 +119,7 @@ function writeFrame(
     if (claims.some(bitmap.isSet)) position = writeBitmap(position, claims, bitmap);
   }
   if (claims.some(tellsReach)) position = writeReach(position, claims);
+  if (claims.some(tellsReady)) position = writeReady(position, claims);
   const named = namedInLooks(claims);
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
@@ -146,7 +149,9 @@ function writeHeader(frame: Frame, auth: Authenticator): void {
   view.setUint32(at.cluster + 4, auth.cluster[1]);
   view.setUint16(at.keyId, auth.signingKeyId);
   const ordersBit = frame.orders === undefined ? 0 : layout.flagBit.orders;
-  view.setUint16(at.flags, flagsToBits(frame.flags) | ordersBit | guardBits[frame.guard ?? 'none']);
+  const checksBit = frame.claims[0]?.ready === undefined ? 0 : layout.flagBit.checks;
+  const told = ordersBit | checksBit | guardBits[frame.guard ?? 'none'];
+  view.setUint16(at.flags, flagsToBits(frame.flags) | told);
   view.setUint32(at.sender, frame.sender);
   view.setUint32(at.medium, frame.medium);
   view.setUint32(at.nonce, frame.nonce);
@@ -173,16 +178,22 @@ function writeClaim(position: number, claim: ServiceClaim): void {
 /** The size of the data about the services, including its extensions. */
 function bytesOfClaims(
   count: number,
-  extras: {readonly bitmapCount: number; readonly hasReach: boolean; readonly lookCount: number},
+  extras: {
+    readonly bitmapCount: number;
+    readonly hasReach: boolean;
+    readonly hasReady: boolean;
+    readonly lookCount: number;
+  },
 ): number {
   if (count === 0) return 0;
-  const {bitmapCount, hasReach, lookCount} = extras;
+  const {bitmapCount, hasReach, hasReady, lookCount} = extras;
   const bitmapBytes = bitmapCount * (layout.extensionHeadBytes + Math.ceil(count / 8));
   const wordBytes = Math.ceil(count / layout.reachPerByte);
   const reachBytes = hasReach ? layout.extensionHeadBytes + wordBytes : 0;
+  const readyBytes = hasReady ? layout.extensionHeadBytes + count : 0;
   const rowBytes = layout.lookHeadBytes + count * layout.lookBytes;
   const looksBytes = lookCount > 0 ? layout.extensionHeadBytes + lookCount * rowBytes : 0;
-  return count * layout.claimBytes + bitmapBytes + reachBytes + looksBytes;
+  return count * layout.claimBytes + bitmapBytes + reachBytes + readyBytes + looksBytes;
 }
 
 const nobody: readonly number[] = [];
@@ -254,6 +265,18 @@ function writeReach(start: number, claims: readonly ServiceClaim[]): number {
     scratch[valueAt + (index >> 2)]! |= reachWords.indexOf(reach) << (6 - 2 * (index & 3));
   }
   return valueAt + bytes;
+}
+
+const readyBits = ({ready}: ServiceClaim): number => (ready === undefined ? 0 : readyBitsOf(ready));
+const tellsReady = (claim: ServiceClaim): boolean => readyBits(claim) !== 0;
+
+/** Writes the extension `ready` and returns the position after it. */
+function writeReady(start: number, claims: readonly ServiceClaim[]): number {
+  view.setUint16(start, layout.extensionReady);
+  view.setUint16(start + 2, claims.length);
+  const valueAt = start + layout.extensionHeadBytes;
+  for (const [index, claim] of claims.entries()) scratch[valueAt + index] = readyBits(claim);
+  return valueAt + claims.length;
 }
 
 /** Writes the extension `load` and returns the position after it. */

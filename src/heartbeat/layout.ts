@@ -84,6 +84,13 @@ export const ordersDigestBytes = 4;
 /** Extension `parcel`: id and length of a parcel of orders, the place of a piece, and its bytes. */
 export const extensionParcel = 0x8008;
 export const pieceHeadBytes = 12;
+
+/**
+ * Extension `ready`: one byte per service (`ReadyClaim`). It is left out if all bytes are 0. It
+ * only counts together with the flag `checks`.
+ */
+export const extensionReady = 0x8009;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 
@@ -137,6 +144,7 @@ export const flagBit = {
   guard: 0x0080,
   unguarded: 0x0100,
   orders: 0x0200,
+  checks: 0x0400,
 } as const;
 
 /** One row of the table of fields. */
@@ -159,7 +167,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
-      'diskless=64, guard=128, unguarded=256, orders=512',
+      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {

@@ -7,6 +7,7 @@
 import type {NodeLoad} from '../kernel/node-load.ts';
 import type {Reach} from '../kernel/reach.ts';
 import type {ServiceState} from '../kernel/words.ts';
+import type {ReadyClaim} from '../kernel/readiness.ts';
 
 export interface FrameFlags {
   /** The sender shuts down. All its services are stopped, and probes have confirmed this. */
@@ -95,6 +96,8 @@ export interface ServiceClaim {
   readonly reach: Reach;
   /** Set if the service may outlive the sender's lease, because its guard could not end it. */
   readonly unguarded?: true;
+  /** Whether the sender could take the service. Absent if it does not check, as release 0.2. */
+  readonly ready?: ReadyClaim;
 }
 
 /**

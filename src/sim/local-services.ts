@@ -2,7 +2,7 @@
 
 import type {ServiceConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
-import type {ObstacleQuestion} from '../failover/run/obstacles.ts';
+import type {ReadyQuestion} from '../failover/run/readiness.ts';
 import {PlanRunner} from '../failover/run/runner.ts';
 import type {ActionPlan, PlanId} from '../failover/types.ts';
 import type {ServiceName} from '../kernel/ids.ts';
@@ -94,9 +94,9 @@ export class LocalServices {
     );
   }
 
-  lookForObstacle(question: ObstacleQuestion): void {
-    drive(this.#process, this.#runner.obstacle(question), (detail) =>
-      this.#process.give({type: 'obstacle', service: question.service.name, detail}),
+  checkReady(question: ReadyQuestion): void {
+    drive(this.#process, this.#runner.ready(question), (checks) =>
+      this.#process.give({type: 'ready-result', service: question.service.name, checks}),
     );
   }
 }

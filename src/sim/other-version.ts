@@ -85,7 +85,7 @@ export function said02(effect: Effect, auth: Authenticator): Effect {
   return {...effect, bytes: withoutOrders(effect.bytes, auth, effect.type === 'write-slot')};
 }
 
-/** Clears the flag `orders` in a valid heartbeat, or in each valid record of a slot. */
+/** Clears the flags `orders` and `checks` in a valid heartbeat, or in each record of a slot. */
 export function withoutOrders(bytes: Uint8Array, auth: Authenticator, isSlot: boolean): Uint8Array {
   const copy = bytes.slice();
   const size = isSlot ? recordBytes : copy.length;
@@ -93,7 +93,10 @@ export function withoutOrders(bytes: Uint8Array, auth: Authenticator, isSlot: bo
     const record = copy.subarray(start, start + size);
     const header = peekHeader(record, isSlot);
     if (typeof header === 'string' || verifyTag(record, header, auth) !== 'ok') continue;
-    header.view.setUint16(at.flags, header.view.getUint16(at.flags) & ~flagBit.orders);
+    header.view.setUint16(
+      at.flags,
+      header.view.getUint16(at.flags) & ~(flagBit.orders | flagBit.checks),
+    );
     auth.sign(header, record, header.frameBytes - tagBytes);
   }
   return copy;
@@ -102,7 +105,11 @@ export function withoutOrders(bytes: Uint8Array, auth: Authenticator, isSlot: bo
 const deaf = {get: () => null, set: () => undefined};
 
 function older(frame: Frame, auth: Authenticator): Uint8Array {
-  const claims = frame.claims.map((claim) => ({...claim, looks: [], reach: 'unknown' as const}));
+  const claims = frame.claims.map(({ready: _ready, ...claim}) => ({
+    ...claim,
+    looks: [],
+    reach: 'unknown' as const,
+  }));
   return encode({...frame, claims, load: null}, auth);
 }
 

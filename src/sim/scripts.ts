@@ -7,6 +7,7 @@ import type {ResourceConfig} from '../config/types.ts';
 import type {WorkDriver} from '../failover/run/act.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome, TriggerCall} from '../failover/types.ts';
 import type {ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {Readiness} from '../kernel/readiness.ts';
 import {sleep, wait, type Work} from '../kernel/work.ts';
 import type {Life} from './life.ts';
 import type {Resource} from './resource.ts';
@@ -63,9 +64,11 @@ export class SimScripts implements WorkDriver {
     return this.#call('stop', rid, context);
   }
 
-  *obstacle({rid}: ResourceConfig, {service}: DriverContext): Work<string | null> {
+  *ready({rid}: ResourceConfig, {service}: DriverContext): Work<Readiness> {
     yield* sleep(this.#ports.life, lookTakesMs);
-    return this.#ports.resource(service.name, rid).refusesStart ? refusal : null;
+    return this.#ports.resource(service.name, rid).refusesStart
+      ? {word: 'not-ready', detail: refusal}
+      : {word: 'ready', detail: 'its script is there'};
   }
 
   /** Runs the service's triggers. They are all blocking, which only a start heeds. */

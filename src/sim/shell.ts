@@ -76,8 +76,8 @@ export class SimShell {
         if (service !== undefined) this.runner.probe(service);
         return;
       }
-      case 'look-for-obstacle':
-        return this.#lookForObstacle(effect);
+      case 'check-ready':
+        return this.#checkReady(effect);
       case 'run-plan': {
         const {plan} = effect;
         const service = this.#process.service(plan.service);
@@ -122,9 +122,9 @@ export class SimShell {
     }
   }
 
-  #lookForObstacle(effect: OutwardEffect & {type: 'look-for-obstacle'}): void {
+  #checkReady(effect: OutwardEffect & {type: 'check-ready'}): void {
     const service = this.#process.service(effect.service);
-    if (service !== undefined) this.runner.lookForObstacle({...effect, service});
+    if (service !== undefined) this.runner.checkReady({...effect, service});
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
@@ -197,7 +197,7 @@ export class SimShell {
       case 'look-power':
       case 'ask-arbiter':
       case 'probe':
-      case 'look-for-obstacle':
+      case 'check-ready':
       case 'drain':
       case 'adopt':
       case 'open-beside':

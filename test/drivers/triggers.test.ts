@@ -49,7 +49,7 @@ test('commands around a resource leave its driver what else it can do', async ()
   const command = ['/bin/true'];
   const triggers: Trigger[] = [{action: 'start', moment: 'pre', command}];
   const one = fsResource({device, mountPoint: folder.path, triggers});
-  const context = {...contextFor(one), isElsewhere: false};
+  const context = {...contextFor(one), isElsewhere: false, standsOnOthers: false};
   expect(await driverFor(one).obstacle?.(one, context)).toEqual(
     naming(`${device}:`, 'no such device'),
   );

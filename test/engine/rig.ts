@@ -21,6 +21,7 @@ import type {GuardReport} from '../../src/guard/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 import type {NodeName, ServiceName} from '../../src/kernel/ids.ts';
+import type {Readiness} from '../../src/kernel/readiness.ts';
 
 /** What an operator's freeze says. */
 export const freeze = {
@@ -156,6 +157,8 @@ export class Desk {
   readonly engine: Engine;
   readonly effects: Effect[] = [];
   nowMs: number;
+  /** What each resource answers at once to a check of readiness. Null leaves it to the test. */
+  ready: Readiness | null = {word: 'ready', detail: 'as told'};
   #commands = 0;
   #plan = '';
 
@@ -196,9 +199,17 @@ export class Desk {
   }
 
   give(input: Input): void {
+    const asked: ServiceName[] = [];
     for (const effect of step(this.engine, input, this.nowMs)) {
       if (effect.type === 'run-plan') this.#plan = effect.plan.id;
-      this.effects.push(effect);
+      if (effect.type === 'check-ready' && !('only' in effect) && this.ready !== null) {
+        asked.push(effect.service);
+      } else this.effects.push(effect);
+    }
+    for (const service of asked) {
+      const {resources} = this.engine.byName.get(service)!.config;
+      const checks = resources.map(({rid}) => ({...this.ready!, about: rid}));
+      this.give({type: 'ready-result', service, checks});
     }
   }
 

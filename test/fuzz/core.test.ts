@@ -13,6 +13,7 @@ import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 import {clusterConfig, Desk, freeze, link, node1, node2, serviceConfig} from '../engine/rig.ts';
 import {play} from './play.ts';
+import {readyWords} from '../../src/kernel/readiness.ts';
 
 const [web, db] = [serviceName('web'), serviceName('db')];
 const services = [web, db, serviceName('gone')];
@@ -111,8 +112,10 @@ function answerOf(effect: Effect, draw: number): Input | null {
     }
     case 'probe':
       return {type: 'probe-result', service: effect.service, probe: seen(draw)};
-    case 'look-for-obstacle':
-      return {type: 'obstacle', service: effect.service, detail: draw % 2 === 0 ? null : 'busy'};
+    case 'check-ready': {
+      const check = {about: 'script', word: pick(readyWords, draw), detail: 'as told'};
+      return {type: 'ready-result', service: effect.service, checks: draw % 9 === 0 ? [] : [check]};
+    }
     case 'fence': {
       const report = {off: draw % 2 === 0, level: null, detail: 'as told', durationMs: 1};
       return {type: 'fence-result', node: effect.node, attempt: effect.attempt, report};

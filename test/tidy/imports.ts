@@ -158,6 +158,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'placement',
     'service',
     'resources',
+    'readiness',
     'orders',
     'commands',
     'status',

@@ -22,6 +22,7 @@ import type {OutwardEffect} from './executor.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from './waiting-clients.ts';
 import type {OwnLink} from '../../config/own-link.ts';
+import type {Check} from '../../kernel/readiness.ts';
 
 export interface EffectPorts {
   readonly log: Log;
@@ -103,8 +104,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return ports.media.writeSlot(effect.disk, effect.bytes);
     case 'probe':
       return probe(effect.service, ports);
-    case 'look-for-obstacle':
-      return lookForObstacle(effect, ports);
+    case 'check-ready':
+      return checkReady(effect, ports);
     case 'run-plan':
       return runPlan(effect.plan, ports);
     case 'abort-plan':
@@ -190,7 +191,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'look-power':
     case 'ask-arbiter':
     case 'probe':
-    case 'look-for-obstacle':
+    case 'check-ready':
     case 'drain':
     case 'notice':
     case 'progress':
@@ -219,8 +220,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'probe':
       ports.give({type: 'probe-result', service: effect.service, probe: unseen});
       return;
-    case 'look-for-obstacle':
-      ports.give({type: 'obstacle', service: effect.service, detail: null});
+    case 'check-ready':
+      ports.give({type: 'ready-result', service: effect.service, checks: []});
       return;
     case 'fence': {
       const report = {off: false, level: null, detail: why, durationMs: 0};
@@ -284,26 +285,20 @@ function probe(name: ServiceName, ports: EffectPorts): void {
   void looking.then((result) => ports.give({type: 'probe-result', service: name, probe: result}));
 }
 
-/**
- * Checks, ahead of a start, whether anything would prevent the service from starting. If the check
- * itself fails, the result is "no obstacle". That is safe, because a real obstacle would still make
- * the start fail.
- */
-function lookForObstacle(
-  {service: name, refusedBy, isElsewhere}: Extract<Effect, {readonly type: 'look-for-obstacle'}>,
-  ports: EffectPorts,
-): void {
+/** The engine always gets an answer. A resource that it does not name counts as unknown. */
+function checkReady(effect: Effect & {readonly type: 'check-ready'}, ports: EffectPorts): void {
+  const {service: name} = effect;
   const service = ports.service(name);
   assert(
     service !== undefined,
     `can not check whether ${name} can start: this service was never configured`,
   );
-  const looking = settled<string | null>(
+  const checking = settled<readonly Check[]>(
     `checking whether ${name} can start`,
-    () => ports.runner.obstacle({service, refusedBy, isElsewhere}),
-    () => null,
+    () => ports.runner.ready({...effect, service}),
+    () => [],
   );
-  void looking.then((detail) => ports.give({type: 'obstacle', service: name, detail}));
+  void checking.then((checks) => ports.give({type: 'ready-result', service: name, checks}));
 }
 
 function runPlan(plan: ActionPlan, ports: EffectPorts): void {

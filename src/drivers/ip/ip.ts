@@ -8,7 +8,7 @@ import type {IpResource} from '../../config/resources/ip.ts';
 import type {
   Driver,
   DriverContext,
-  ObstacleContext,
+  ReadyContext,
   ProbeOutcome,
   StepOutcome,
 } from '../../failover/types.ts';
@@ -198,7 +198,7 @@ class IpDriver {
    * Returns why a start would be refused now, or null. The check for address conflicts is skipped
    * while the service runs on another node, because that node has the addresses.
    */
-  async obstacle(resource: IpResource, context: ObstacleContext): Promise<string | null> {
+  async obstacle(resource: IpResource, context: ReadyContext): Promise<string | null> {
     if (resource.encap) return null;
     const found = await this.#find(resource, context);
     if (typeof found === 'string') return found;

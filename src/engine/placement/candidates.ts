@@ -9,6 +9,7 @@ import {isShut, isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {withReady} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/title.ts';
 
@@ -65,6 +66,6 @@ export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRunti
     const peer = engine.peers.get(node);
     return peer === undefined ? node === engine.node : isCandidate(engine, service, peer);
   });
-  const [first] = withClients(engine, service, able);
+  const [first] = withReady(engine, service, withClients(engine, service, able));
   return first === undefined ? null : (engine.peers.get(first) ?? null);
 }

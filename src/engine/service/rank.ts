@@ -5,6 +5,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.ts';
 import {isReadyThere, placedAmong, placementText, unfitFor} from '../placement/relations.ts';
+import {withReady} from '../placement/ready-nodes.ts';
 import {withClients} from '../placement/with-clients.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive} from '../state/peer.ts';
@@ -95,7 +96,7 @@ export function orderNow(engine: Engine, service: ServiceRuntime): readonly Node
     if (peer === undefined) return node === engine.node;
     return isCandidate(engine, service, peer) && isFit(engine, service, node);
   });
-  const reached = withClients(engine, service, able);
+  const reached = withReady(engine, service, withClients(engine, service, able));
   return placedAmong(engine, service, {able: reached, lastOwner: lastOwner(engine, service)});
 }
 

@@ -6,17 +6,14 @@
  * switched off. Such a check changes nothing and is not recorded.
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {Check} from '../../kernel/readiness.ts';
 import type {Cause} from '../../kernel/words.ts';
-import {claimsToRun} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import type {Obstacle, ServiceRuntime} from '../state/service.ts';
 import {countOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
-import {isAlive} from '../state/peer.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
-import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
@@ -53,21 +50,16 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   }
 }
 
-/**
- * Handles the result of checking whether something still prevents the start of the service.
- * `detail` describes that obstacle, or is null if the check found none.
- */
-export function onObstacle(
-  engine: Engine,
-  input: {readonly service: ServiceName; readonly detail: string | null},
-): void {
-  const service = engine.byName.get(input.service);
-  const obstacle = service?.retry.obstacle ?? null;
-  if (service === undefined || obstacle === null || !obstacle.isAsked) return;
-  const {detail} = input;
-  const seen = detail === null ? {isGone: true} : {isGone: false, isSeen: true, detail};
+/** Takes the answers of the resources that have refused the last start. */
+export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
+  const {obstacle} = service.retry;
+  if (obstacle?.isAsked !== true) return;
+  const found = checks.find(({word}) => word === 'not-ready');
+  const seen =
+    found === undefined
+      ? {isGone: true}
+      : {isGone: false, isSeen: true, detail: `${found.about}: ${found.detail}`};
   service.retry.obstacle = {...obstacle, ...seen, isAsked: false};
-  markDirty(engine, service);
 }
 
 function tendObstacle(
@@ -103,16 +95,6 @@ function tendObstacle(
   const nextLookMs = nowMs + lookMs;
   retry.obstacle = {...obstacle, isAsked: true, nextLookMs, probeAtMs};
   wait(service, waits, nextLookMs);
-  engine.out.push({
-    type: 'look-for-obstacle',
-    service: config.name,
-    refusedBy: obstacle.refusedBy,
-    isElsewhere: isElsewhere(engine, service),
-  });
-}
-
-function isElsewhere(engine: Engine, service: ServiceRuntime): boolean {
-  return [...engine.peers.values()].some((peer) => isAlive(peer) && claimsToRun(service, peer));
 }
 
 function tryAgain(engine: Engine, service: ServiceRuntime): void {

@@ -49,8 +49,9 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const unable = isUnable(engine, service);
   const looks = service.look.told;
   const reach = reachTold(service);
+  const ready = service.ready.told;
   const isSame =
-    said !== null && said.unable === unable && said.looks === looks && said.reach === reach;
+    said?.unable === unable && said.looks === looks && said.reach === reach && said.ready === ready;
   const unguarded = engine.guard.unguarded.has(service.config.name);
   if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
   const {hash, state, epoch, owner, handTo} = service;
@@ -64,6 +65,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     unable,
     looks,
     reach,
+    ready,
     ...(unguarded && {unguarded}),
     part,
   };

@@ -64,7 +64,7 @@ export function toHost(engine: Engine, effects: readonly Effect[]): readonly Eff
 
 function effectWithNames(effect: Effect, names: Names): Effect {
   const {type} = effect;
-  if (type === 'probe' || type === 'look-for-obstacle' || type === 'abort-plan') {
+  if (type === 'probe' || type === 'check-ready' || type === 'abort-plan') {
     return named(effect, names);
   }
   if (type === 'run-plan') return {...effect, plan: named(effect.plan, names)};

@@ -10,6 +10,7 @@ import type {ResourceId, NodeName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState, Cause} from '../../kernel/words.ts';
 import type {LeftoverKind} from './ports.ts';
+import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 
 /** What a renamed service keeps on this host until it is down. */
@@ -136,6 +137,7 @@ export interface ServiceRuntime {
   nextProbeMs: number | null;
   readonly look: LookRuntime;
   readonly reach: ReachRuntime;
+  readonly ready: ReadyRuntime;
   /**
    * For each resource: how often it was restarted on this node since the last start of the service,
    * and when it was last restarted.
@@ -430,6 +432,7 @@ export interface Obstacle {
   readonly isSeen: boolean;
   /** True if the last check found no obstacle. */
   readonly isGone: boolean;
+  /** True from when a check of the obstacle is due until its answer. */
   readonly isAsked: boolean;
   readonly nextLookMs: number;
   /**

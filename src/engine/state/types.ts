@@ -18,6 +18,7 @@ import type {
 import type {GuardOrder, GuardReport} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
+import type {AgedCheck, Check} from '../../kernel/readiness.ts';
 import type {Selection} from '../../kernel/selection.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
@@ -141,8 +142,22 @@ export type Input =
       readonly outcome: PlanOutcome;
     }
   | {readonly type: 'probe-result'; readonly service: ServiceName; readonly probe: ServiceProbe}
-  /** The response to `look-for-obstacle`: a message that says what prevents a start, or null. */
-  | {readonly type: 'obstacle'; readonly service: ServiceName; readonly detail: string | null}
+  /** The response to `check-ready`. A resource that was asked and is missing counts as unknown. */
+  | {
+      readonly type: 'ready-result';
+      readonly service: ServiceName;
+      readonly checks: readonly Check[];
+    }
+  /**
+   * The checks behind what `node` says in its heartbeats. They only supply words, and decide
+   * nothing.
+   */
+  | {
+      readonly type: 'peer-checks';
+      readonly node: NodeName;
+      readonly service: ServiceName;
+      readonly checks: readonly AgedCheck[];
+    }
   /**
    * Says whether the actions that the previous daemon left running have ended. `lingers` means that
    * one may still be running. In that case, another input of this type may follow.
@@ -281,18 +296,13 @@ export type Effect =
       readonly sequence: number;
     }
   | {readonly type: 'probe'; readonly service: ServiceName}
-  /**
-   * Asks the resources that refused a start whether they would still refuse it. The answer comes
-   * back to the engine as an input of type `obstacle`.
-   */
+  /** Asks the resources whether they could start. The result is the input `ready-result`. */
   | {
-      readonly type: 'look-for-obstacle';
+      readonly type: 'check-ready';
       readonly service: ServiceName;
-      readonly refusedBy: readonly ResourceId[];
-      /**
-       * True if another node runs the service. It is then normal that the service's addresses are
-       * in use, so this does not count as an obstacle.
-       */
+      /** The resources to ask. Absent for all. */
+      readonly only?: readonly ResourceId[];
+      /** True if what another node holds, such as an address, is no obstacle. */
       readonly isElsewhere: boolean;
     }
   /** A resource of a removed service now belongs to another service, and so do its processes. */

@@ -8,6 +8,7 @@ import type {ProofClass, Verdict} from '../../arbitration/types.ts';
 import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
+import type {AgedCheck, ReadyWord} from '../../kernel/readiness.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FaultKind} from './service.ts';
 import type {FreezeInfo, OrderKind} from './saved-state.ts';
@@ -105,8 +106,23 @@ export interface InstanceView {
   readonly owner: boolean;
   /** Set if the node has said that the service may outlive its lease there. */
   readonly unguarded?: true;
+  /**
+   * Whether the node could take the service over. Absent if it runs the service, is not heard, or
+   * does not check, as release 0.2.
+   */
+  readonly readiness?: ReadinessView;
   /** Further data about the service on this node. Null for other nodes. */
   readonly local: LocalInstanceView | null;
+}
+
+export interface ReadinessView {
+  readonly word: ReadyWord;
+  /** The same without the proofs: whether a planned move to the node would work. */
+  readonly startWord: ReadyWord;
+  /** The weakest check. Null if all have passed, or if the node has not told its checks yet. */
+  readonly why: AgedCheck | null;
+  /** Empty in the status of all services if the word is `ready`. */
+  readonly checks: readonly AgedCheck[];
 }
 
 export interface LocalInstanceView {

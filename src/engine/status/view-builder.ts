@@ -14,6 +14,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, heardAgeMs} from '../state/state.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
+import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
   EngineView,
@@ -46,7 +47,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     takeover: takeoverView(engine),
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
     media: engine.media.map((medium) => mediumView(engine, medium)),
-    services: asked.map((service) => serviceView(engine, service)),
+    services: asked.map((service) => serviceView(engine, service, about !== undefined)),
     alarms: [...standingViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},
     stalls: {
@@ -202,8 +203,11 @@ function labelOf(engine: Engine, medium: MediumRuntime): string {
   return `${disk?.device.get(engine.node) ?? '-'}:${disk?.slotBlock.get(engine.node) ?? 0}`;
 }
 
-export function serviceView(engine: Engine, service: ServiceRuntime): ServiceView {
-  const instances = service.config.nodes.map((node) => instanceView(engine, service, node));
+export function serviceView(engine: Engine, service: ServiceRuntime, inFull = false): ServiceView {
+  const instances = service.config.nodes.map((node) => ({
+    ...instanceView(engine, service, node),
+    ...readinessView(engine, service, {node, inFull}),
+  }));
   const running = instances.find((instance) => isRunning(instance.state));
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);

@@ -35,6 +35,7 @@ import {setFreeze} from '../../ownership/title.ts';
 import {proposeStart} from '../service/propose-start.ts';
 import {obeyOrders} from '../orders/obey-service.ts';
 import {noteSpared} from '../proof/spared.ts';
+import {readyDueMs} from '../readiness/ask.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {rightLost} = service;
@@ -218,7 +219,7 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
     service.nextProbeMs ?? Infinity,
     service.handUntilMs ?? Infinity,
     service.reach.dueMs ?? Infinity,
-
+    readyDueMs(service),
     lookDueMs(service),
   );
   const holds = (service.state === 'STARTED' && !service.isSpared) || service.state === 'STARTING';

@@ -30,6 +30,7 @@ import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trus
 import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
+import {hearReady} from '../readiness/tell.ts';
 
 export function onPacket(
   engine: Engine,
@@ -279,6 +280,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const isNewHolder = noteHolder(service, {...said, state: claim.state});
     hearLooks(engine, service, {peer, claim, heard});
     hearReach(engine, service, {peer, word: claim.reach});
+    hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const isMoved = noteOutlives(service, peer, said.isCurrent) || isNewHolder;

@@ -3,11 +3,12 @@
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {hostRuntime} from '../../drivers/host/runtime.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
+import type {Check, Readiness} from '../../kernel/readiness.ts';
 import {awaited, promised} from '../../kernel/work.ts';
 import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
-import type {ObstacleQuestion} from '../run/obstacles.ts';
+import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
-import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
+import type {Driver, ReadyContext, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
 
@@ -31,7 +32,7 @@ export interface Runner extends Pick<
   'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
 > {
   probe(service: ServiceConfig): Promise<ServiceProbe>;
-  obstacle(question: ObstacleQuestion): Promise<string | null>;
+  ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }
 
@@ -57,7 +58,7 @@ export function createRunner(options: RunnerOptions): Runner {
     isQuiet: (service) => runner.isQuiet(service),
     counts: () => runner.counts(),
     probe: (service) => promised(hostRuntime, runner.probe(service)),
-    obstacle: (question) => promised(hostRuntime, runner.obstacle(question)),
+    ready: (question) => promised(hostRuntime, runner.ready(question)),
     close: () => promised(hostRuntime, runner.close()),
   };
 }
@@ -70,10 +71,20 @@ function asWork(driver: Driver): WorkDriver {
     probe: (resource, context) => awaited(driver.probe(resource, context)),
     start: (resource, context) => awaited(driver.start(resource, context)),
     stop: (resource, context) => awaited(driver.stop(resource, context)),
-    obstacle: (resource, context) =>
-      awaited(driver.obstacle?.(resource, context) ?? Promise.resolve(null)),
+    ready: (resource, context) => awaited(readyOf(driver, resource, context)),
     ...(driver.clear && {clear: (...order) => awaited(driver.clear!(...order))}),
   };
+}
+
+async function readyOf(
+  driver: Driver,
+  resource: ResourceConfig,
+  context: ReadyContext,
+): Promise<Readiness> {
+  if (driver.ready !== undefined) return driver.ready(resource, context);
+  const isAsked = !context.isElsewhere && !context.standsOnOthers;
+  const detail = isAsked ? await driver.obstacle?.(resource, context) : null;
+  return typeof detail === 'string' ? {word: 'not-ready', detail} : {word: 'n/a', detail: ''};
 }
 
 /** Asks a driver outside of a start or stop. If it throws or takes too long, `failed` answers. */

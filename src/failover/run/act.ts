@@ -7,15 +7,16 @@
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../kernel/ending.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../kernel/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
 import type {
   Driver,
   DriverContext,
-  ObstacleContext,
   PlanStep,
   ProbeOutcome,
+  ReadyContext,
   StepOutcome,
 } from '../types.ts';
 
@@ -24,7 +25,7 @@ export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prep
   probe(resource: ResourceConfig, context: DriverContext): Work<ProbeOutcome>;
   start(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
   stop(resource: ResourceConfig, context: DriverContext): Work<StepOutcome>;
-  obstacle(resource: ResourceConfig, context: ObstacleContext): Work<string | null>;
+  ready(resource: ResourceConfig, context: ReadyContext): Work<Readiness>;
   clear?(resource: ResourceConfig, context: DriverContext, graceMs: number): Work<StepOutcome>;
 }
 

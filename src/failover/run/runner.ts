@@ -10,6 +10,8 @@
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {plansParallelMax, servicesMax} from '../../kernel/limits.ts';
+import {Places} from '../../kernel/places.ts';
+import type {Check} from '../../kernel/readiness.ts';
 import {all, caught, drive, wait, type Runtime, type Work} from '../../kernel/work.ts';
 import type {
   ActionPlan,
@@ -23,8 +25,8 @@ import type {SeenUp} from '../probes-after-start.ts';
 import {look, type Lingering, type WorkDriver} from './act.ts';
 import {EarlyProbes} from './early-probes.ts';
 import {executePlan} from './execute.ts';
-import {findObstacle, type ObstacleQuestion} from './obstacles.ts';
 import {Prober} from './prober.ts';
+import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
 
@@ -79,6 +81,8 @@ const lookWaitsMsMax = 5_000;
 /** The share of the parallel slots that starts may use. The rest is reserved for stops. */
 const startShare = 7 / 8;
 const logCharsMax = 500;
+/** So many services are checked for readiness at once. */
+const checksParallelMax = 8;
 
 interface Job {
   readonly plan: ActionPlan;
@@ -114,6 +118,7 @@ export class PlanRunner {
   readonly #parked = new Map<PlanId, Parked>();
   readonly #busyServices = new Set<ServiceName>();
   readonly #idle: (() => void)[] = [];
+  readonly #checks = new Places(checksParallelMax);
   readonly #gate = new StartGate();
   readonly #own = new Set<string>();
   readonly #lingering: Execution['lingering'];
@@ -199,9 +204,9 @@ export class PlanRunner {
     return this.#prober.probe(service);
   }
 
-  /** Returns what would prevent a start now. Null if no obstacle is found. */
-  obstacle(question: ObstacleQuestion): Work<string | null> {
-    return findObstacle(this.#ports, question);
+  /** Asks the resources whether they could start. */
+  ready(question: ReadyQuestion): Work<Check[]> {
+    return this.#checks.during(checkResources(this.#ports, question));
   }
 
   /**

@@ -9,7 +9,7 @@ import {naming} from '../../naming.ts';
 const registry = createRegistry({node: nodeName('node1')});
 
 async function inTheWay(resource: ResourceConfig): Promise<string | null> {
-  const context = {...contextFor(resource), isElsewhere: false};
+  const context = {...contextFor(resource), isElsewhere: false, standsOnOthers: false};
   return (await registry.driverFor(resource).obstacle?.(resource, context)) ?? null;
 }
 

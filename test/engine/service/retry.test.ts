@@ -137,7 +137,12 @@ describe('a start that failed and was undone', () => {
 
 describe('a start that was refused before anything was touched', () => {
   function inTheWay(desk: Desk, detail: string | null): void {
-    desk.give({type: 'obstacle', service: web, detail});
+    const word = detail === null ? 'ready' : 'not-ready';
+    desk.give({
+      type: 'ready-result',
+      service: web,
+      checks: [{about: 'script', word, detail: detail ?? ''}],
+    });
   }
 
   /** Refused once, and the first look has found why. */
@@ -156,7 +161,7 @@ describe('a start that was refused before anything was touched', () => {
     for (let look = 0; look < 20; look += 1) {
       desk.runUntil(desk.nowMs + 5_000);
       const [asked, ...told] = desk.take();
-      expect(asked).toBe('look-for-obstacle');
+      expect(asked).toBe('check-ready');
       lines.push(...told);
       inTheWay(desk, 'eth0 has no carrier');
     }
@@ -171,11 +176,11 @@ describe('a start that was refused before anything was touched', () => {
     const desk = waiting();
     desk.command({verb: 'probe', service: web});
     desk.probe('down');
-    expect(desk.take()).toContain('look-for-obstacle');
+    expect(desk.take()).toContain('check-ready');
     inTheWay(desk, 'another host has it');
     desk.take();
     desk.command({verb: 'confirm-dead', node: node2});
-    expect(desk.take()).toContain('look-for-obstacle');
+    expect(desk.take()).toContain('check-ready');
   });
 
   it('is made with growing pauses where a look can not see what is in the way', () => {

@@ -1,6 +1,7 @@
-/** A start that is refused before anything of it was begun, and the look at what refused it. */
+/** A start that is refused before anything of it was begun, and the check of readiness. */
 
 import {describe, expect, it} from 'vitest';
+import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 import {appResource, fsResource, serviceOf} from '../../drivers/scripts.ts';
@@ -17,7 +18,7 @@ const refusal: StepOutcome = {
 };
 
 /** That resource refuses; the other one comes up, and is seen so until it is stopped. */
-function refusing(rid: string, obstacle?: Driver['obstacle']): Rig {
+function refusing(rid: string, ready?: Driver['ready']): Rig {
   let isUp = false;
   return makeRig({
     driverFor: (resource) => ({
@@ -37,7 +38,7 @@ function refusing(rid: string, obstacle?: Driver['obstacle']): Rig {
           detail: 'asked',
         }),
       }),
-      ...(obstacle === undefined ? {} : {obstacle}),
+      ...(ready === undefined ? {} : {ready}),
     }),
   });
 }
@@ -55,38 +56,40 @@ describe('a start that a resource refuses', () => {
   });
 });
 
-describe('what is in the way of a start', () => {
-  const ask = (rig: Rig, rid: string): Promise<string | null> => {
-    const refusedBy = [resourceId(rid)];
-    return rig.runner.obstacle({service, refusedBy, isElsewhere: false});
-  };
+describe('a check of readiness', () => {
+  const telling: Driver['ready'] = async (_, {standsOnOthers}) =>
+    standsOnOthers ? {word: 'n/a', detail: ''} : {word: 'not-ready', detail: 'no carrier'};
 
-  it('is told by who refused it', async () => {
-    const rig = refusing('fs#0', async () => 'no carrier');
-    expect(await ask(rig, 'fs#0')).toBe('fs#0: no carrier');
+  async function words(one: ServiceConfig, ready = telling): Promise<readonly string[]> {
+    const checks = await refusing('', ready).runner.ready({service: one, isElsewhere: true});
+    return checks.map(({about, word}) => `${about} ${word}`);
+  }
+
+  it('asks each resource, and tells it whether an earlier one may provide for it', async () => {
+    expect(await words(service)).toEqual(['fs#0 not-ready', 'app#1 n/a']);
   });
 
-  it('is not known of what a command makes before the start', async () => {
-    const {runner} = refusing('fs#0', async () => 'no such file');
+  it('asks only those that are named', async () => {
+    const question = {service, only: [first.rid], isElsewhere: false};
+    expect(await refusing('', telling).runner.ready(question)).toEqual([
+      {about: 'fs#0', word: 'not-ready', detail: 'no carrier'},
+    ]);
+  });
+
+  it('allows for what a command makes before the start', async () => {
     const login = {action: 'start', moment: 'blocking_pre', command: ['/bin/true']} as const;
-    const own = {...first, triggers: [login]};
-    for (const one of [serviceOf([own, second]), {...service, triggers: [login]}]) {
-      const question = {service: one, refusedBy: [first.rid], isElsewhere: false};
-      expect(await runner.obstacle(question)).toBeNull();
-    }
+    expect(await words(serviceOf([{...first, triggers: [login]}]))).toEqual(['fs#0 n/a']);
+    expect(await words({...serviceOf([first]), triggers: [login]})).toEqual(['fs#0 n/a']);
     const after = {...first, triggers: [{...login, moment: 'post' as const}]};
-    const question = {service: serviceOf([after, second]), refusedBy: [first.rid]};
-    expect(await runner.obstacle({...question, isElsewhere: false})).toBe('fs#0: no such file');
+    expect(await words(serviceOf([after]))).toEqual(['fs#0 not-ready']);
   });
 
-  it('is not known of what stands on others, of who can not tell, and of who throws', async () => {
-    expect(await ask(refusing('fs#0'), 'fs#0')).toBeNull();
-    const broken = refusing('fs#0', async () => Promise.reject(new Error('broken')));
-    expect(await ask(broken, 'fs#0')).toBeNull();
-    const below = {...second, rid: resourceId('app#0')};
-    const two = serviceOf([below, second]);
-    const {runner} = refusing('app#1', async () => 'no such file');
-    const question = {service: two, refusedBy: [second.rid], isElsewhere: false};
-    expect(await runner.obstacle(question)).toBeNull();
+  it('does not count an optional resource', async () => {
+    expect(await words(serviceOf([{...first, optional: true}]))).toEqual(['fs#0 n/a']);
+  });
+
+  it('is unknown if the driver throws', async () => {
+    const broken = async (): Promise<never> => Promise.reject(new Error('broken'));
+    expect(await words(serviceOf([first]), broken)).toEqual(['fs#0 unknown']);
   });
 });

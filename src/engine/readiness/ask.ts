@@ -1,0 +1,119 @@
+/**
+ * Asks the resources of a service that does not run here whether they could start, and keeps their
+ * answers. No answer starts or stops anything.
+ */
+
+import type {ServiceName} from '../../kernel/ids.ts';
+import {weakestOf, type Check} from '../../kernel/readiness.ts';
+import {runnerOf} from '../service/orders.ts';
+import {onObstacle} from '../service/retry.ts';
+import {claimsToRun, isDown} from '../state/claims.ts';
+import {isAlive} from '../state/peer.ts';
+import type {Question} from '../state/readiness.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+
+/** Without the key `ready_interval`, a check is as frequent as the probe of a stopped service. */
+const monitorFactor = 6;
+const unmonitoredMs = 60_000;
+/** The pause between checks during a planned move, and the first one after a fault was found. */
+const soonMs = 2_000;
+/** So many answers of a resource are remembered, to notice that it flaps. */
+const rememberedMax = 8;
+
+function intervalMs({config}: ServiceRuntime): number {
+  return config.readyMs ?? (monitorFactor * config.monitorMs || unmonitoredMs);
+}
+
+/** False while something happens to the service here. A service with one node has no takeover. */
+function mayAsk({state, plan, side, probing, config, retry}: ServiceRuntime): boolean {
+  if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
+  return retry.obstacle?.isAsked === true || (!probing && config.nodes.length > 1);
+}
+
+export function askResources(engine: Engine, service: ServiceRuntime): void {
+  const {ready, retry, config, planCount} = service;
+  followEvents(engine, service);
+  if (ready.asked !== null || !mayAsk(service)) return;
+  const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
+  if (only === null && engine.nowMs < ready.dueMs) return;
+  ready.asked = {sinceMs: engine.nowMs, planCount, only};
+  const peers = [...engine.peers.values()];
+  engine.out.push({
+    type: 'check-ready',
+    service: config.name,
+    ...(only !== null && {only}),
+    isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
+  });
+}
+
+/** A check is due after an action here, a start elsewhere, a reload, and when another node asks. */
+function followEvents(engine: Engine, service: ServiceRuntime): void {
+  const {ready, planCount, config} = service;
+  const {about} = ready;
+  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
+  if (about.planCount !== planCount) ready.answers.clear();
+  if (about.planCount !== planCount || about.runner !== runner || about.config !== config) {
+    ready.about = {planCount, runner, config};
+    ready.dueMs = ready.faultCount = 0;
+  }
+  const isWanted = [...engine.peers.values()].some(
+    (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
+  );
+  if (isWanted && ready.wantedMs === null) ready.dueMs = 0;
+  ready.wantedMs = isWanted ? (ready.wantedMs ?? engine.nowMs) : null;
+}
+
+export function onReadyResult(
+  engine: Engine,
+  input: {readonly service: ServiceName; readonly checks: readonly Check[]},
+): void {
+  const service = engine.byName.get(input.service);
+  const asked = service?.ready.asked ?? null;
+  if (service === undefined || asked === null) return;
+  const {ready} = service;
+  ready.asked = null;
+  markDirty(engine, service);
+  // An action has begun since, so the answers are about the past.
+  if (asked.planCount !== service.planCount) return;
+  if (asked.only !== null) return onObstacle(service, input.checks);
+  for (const {rid, disabled} of service.config.resources) {
+    if (disabled) continue;
+    const check = input.checks.find(({about}) => about === rid) ?? unanswered(rid);
+    const isFault = check.word === 'not-ready' || check.word === 'unknown';
+    const faults = [...(ready.answers.get(rid)?.faults ?? []), isFault].slice(-rememberedMax);
+    ready.answers.set(rid, {check, atMs: engine.nowMs, faults});
+  }
+  ready.beganMs = asked.sinceMs;
+  ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;
+  ready.dueMs = engine.nowMs + pauseMs(service, asked);
+}
+
+function unanswered(about: string): Check {
+  return {about, word: 'unknown', detail: 'the check gave no answer'};
+}
+
+/** After a fault the pauses begin short and double, unless the configuration names the interval. */
+function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
+  const {wantedMs, faultCount} = service.ready;
+  if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
+  const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
+  const soonerMs = isRegular ? Infinity : soonMs * 2 ** Math.min(faultCount - 1, 20);
+  return Math.min(intervalMs(service), soonerMs);
+}
+
+/** A check waits for a free place. If it takes this much longer than it may, no answer counts. */
+const queuedMsMax = 30_000;
+
+/** When the running check is overdue. Infinity if none runs. */
+export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
+  if (asked === null) return Infinity;
+  return asked.sinceMs + queuedMsMax + Math.max(0, ...config.resources.map(({probeMs}) => probeMs));
+}
+
+/** When the readiness of the service must be looked at again, even without an event. */
+export function readyDueMs(service: ServiceRuntime): number {
+  const {asked, dueMs, told} = service.ready;
+  if (asked === null) return mayAsk(service) ? dueMs : Infinity;
+  return told.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;
+}

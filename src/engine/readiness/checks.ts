@@ -1,0 +1,86 @@
+/** Lists everything that decides whether this node could start a service that it does not run. */
+
+import type {AgedCheck, Check} from '../../kernel/readiness.ts';
+import {isDead} from '../resources/dead-resources.ts';
+import {standbyOf} from '../resources/resource-plans.ts';
+import type {Answered} from '../state/readiness.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {overdueMs} from './ask.ts';
+
+/** A check flaps if it has changed its mind so often among its remembered answers. */
+const flapsMin = 4;
+
+export function startChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  return [
+    ...stateChecks(engine, service),
+    ...standbyChecks(engine, service),
+    ...resourceChecks(engine, service),
+    ...copyChecks(service),
+  ];
+}
+
+function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const {state, cause, waiting, retry, config} = service;
+  const found = {about: 'state', ageMs: nowMs - service.sinceMs};
+  if (state === 'UNKNOWN') return [{...found, word: 'unknown', detail: (waiting ?? cause).detail}];
+  if (state !== 'START_FAILED' && state !== 'STOP_FAILED') return [];
+  const what = state === 'STOP_FAILED' ? 'its stop has failed there' : 'it has failed there';
+  const detail = retry.obstacle?.detail ?? `${what}: ${cause.detail}`;
+  return [
+    {...found, word: 'not-ready', detail, remedy: `ha explain ${config.name} --node ${node}`},
+  ];
+}
+
+/** A standby resource must run before the service can start. */
+function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const standby = standbyOf(service);
+  const {probe, probeAtMs, restarts, held, side, config} = service;
+  if (standby.length === 0 || probe === null) return [];
+  const isNeeded = (rid: string): boolean =>
+    config.resources.some((one) => one.rid === rid && !one.optional);
+  return probe.resources
+    .filter((one) => standby.includes(one.rid) && isDead(one) && isNeeded(one.rid))
+    .map(({rid, detail}) => {
+      const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
+      const tries = restarts.get(rid)?.count ?? 0;
+      if (!held.has(rid) && tries === 1 && side !== null) {
+        return {...found, word: 'unknown', detail: 'this standby resource is being started'};
+      }
+      const why = held.has(rid) ? 'was stopped by an operator' : `is down: ${detail}`;
+      const remedy = `ha start ${config.name} --rid ${rid} --node ${node}`;
+      return {...found, word: 'not-ready', detail: `this standby resource ${why}`, remedy};
+    });
+}
+
+function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const {answers} = service.ready;
+  const isOverdue = nowMs >= overdueMs(service);
+  return service.config.resources
+    .filter(({disabled}) => !disabled)
+    .map(({rid}) => {
+      const known = answers.get(rid);
+      if (known === undefined) {
+        return {about: rid, word: 'unknown', detail: 'it was not checked yet', ageMs: 0};
+      }
+      return {...believed(known, isOverdue), ageMs: nowMs - known.atMs};
+    });
+}
+
+function believed({check, faults}: Answered, isOverdue: boolean): Check {
+  const {about, word, detail} = check;
+  const flaps = faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
+  if (flaps >= flapsMin) {
+    const count = `${flaps} times in the last ${faults.length} checks`;
+    return {about, word: 'unknown', detail: `its answer has changed ${count}; now: ${detail}`};
+  }
+  if (!isOverdue || (word !== 'ready' && word !== 'n/a')) return check;
+  return {about, word: 'unknown', detail: 'its check is overdue, because other checks hang'};
+}
+
+/** The active node knows best whether its writes arrive here. */
+function copyChecks({ahead}: ServiceRuntime): readonly AgedCheck[] {
+  if (ahead === null) return [];
+  const detail = `its copy lacks the last writes of ${ahead}`;
+  return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
+}

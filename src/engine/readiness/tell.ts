@@ -1,0 +1,57 @@
+/** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
+
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
+import type {AgedCheck, ReadyClaim} from '../../kernel/readiness.ts';
+import {announceService} from '../state/claims.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+import {askResources} from './ask.ts';
+import {startChecks} from './checks.ts';
+
+/** True if the service runs on this node, or is being started or stopped here. */
+export function isActiveHere({state}: ServiceRuntime): boolean {
+  return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
+}
+
+export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
+  const {ready, config} = service;
+  askResources(engine, service);
+  const isAsked = !isActiveHere(service) && config.nodes.length > 1;
+  const word = (isAsked ? weakestOf(startChecks(engine, service))?.word : null) ?? 'ready';
+  const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
+  const told = readyClaimOf(readyBitsOf({word, isUnproved: false, asks: ready.asks, isFresh}));
+  if (told === ready.told) return;
+  // The word counts for placement, which this turn has already decided.
+  if (told.word !== ready.told.word && service.state === 'STOPPED') markDirty(engine, service);
+  ready.told = told;
+  announceService(engine, service);
+}
+
+export function hearReady(
+  engine: Engine,
+  service: ServiceRuntime,
+  {node, claim}: {readonly node: NodeName; readonly claim: ReadyClaim | undefined},
+): void {
+  const {heard} = service.ready;
+  const known = heard.get(node);
+  if (known?.claim === claim) return;
+  if (claim === undefined) heard.delete(node);
+  else heard.set(node, {checks: [], atMs: engine.nowMs, ...known, claim});
+  markDirty(engine, service);
+}
+
+export function onPeerChecks(
+  engine: Engine,
+  told: {
+    readonly node: NodeName;
+    readonly service: ServiceName;
+    readonly checks: readonly AgedCheck[];
+  },
+): void {
+  const service = engine.byName.get(told.service);
+  const known = service?.ready.heard.get(told.node);
+  if (service === undefined || known === undefined) return;
+  service.ready.heard.set(told.node, {...known, checks: told.checks, atMs: engine.nowMs});
+  markDirty(engine, service);
+}

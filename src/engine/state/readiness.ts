@@ -1,0 +1,71 @@
+/** What this node has measured about its readiness for a service, and what the others say. */
+
+import type {NodeName, ResourceId} from '../../kernel/ids.ts';
+import {readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
+import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
+
+export interface ReadyRuntime {
+  /** The last answer of each resource since the last start or stop. */
+  readonly answers: Map<string, Answered>;
+  /** The check that is running. */
+  asked: Question | null;
+  /** When all resources are asked next. */
+  dueMs: number;
+  /** How many checks in a row have found a fault. */
+  faultCount: number;
+  /** What the answers were given for. A change makes the next check due. */
+  about: {readonly planCount: number; readonly runner: NodeName | null; readonly config: object};
+  /** When the last complete check began. */
+  beganMs: number;
+  /** Since when another node asks for a new check. Null if none does. */
+  wantedMs: number | null;
+  /** True while this node asks the others for a new check. */
+  asks: boolean;
+  /** What our heartbeats say. */
+  told: ReadyClaim;
+  /** What each other node said last. A node that does not check has no entry. */
+  readonly heard: Map<NodeName, Heard>;
+}
+
+export interface Answered {
+  readonly check: Check;
+  readonly atMs: number;
+  /** The last few answers, the newest last: true for each that was `not-ready` or `unknown`. */
+  readonly faults: readonly boolean[];
+}
+
+export interface Question {
+  readonly sinceMs: number;
+  readonly planCount: number;
+  /** Null for all resources. */
+  readonly only: readonly ResourceId[] | null;
+}
+
+export interface Heard {
+  readonly claim: ReadyClaim;
+  /** The checks behind the claim, with their ages at `atMs`. Empty until they were fetched. */
+  readonly checks: readonly AgedCheck[];
+  readonly atMs: number;
+}
+
+export function createReady(): ReadyRuntime {
+  return {
+    answers: new Map(),
+    asked: null,
+    dueMs: 0,
+    faultCount: 0,
+    about: {planCount: 0, runner: null, config: {}},
+    beganMs: -Infinity,
+    wantedMs: null,
+    asks: false,
+    told: readyClaimOf(1),
+    heard: new Map(),
+  };
+}
+
+/** The checks that another node has told, unless its heartbeats have said something else since. */
+export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
+  const word = weakestOf(checks.filter(({isProof}) => isProof !== true))?.word ?? 'ready';
+  if (word !== claim.word) return [];
+  return checks.map((one) => ({...one, ageMs: one.ageMs + nowMs - atMs}));
+}

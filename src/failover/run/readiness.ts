@@ -1,0 +1,78 @@
+/** Asks the resources of a service whether they could start on this node. It changes nothing. */
+
+import type {Trigger} from '../../config/resources/base.ts';
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {familyOf} from '../../kernel/families.ts';
+import type {ResourceId} from '../../kernel/ids.ts';
+import type {Check, Readiness} from '../../kernel/readiness.ts';
+import {all, type Work} from '../../kernel/work.ts';
+import {guarded} from './act.ts';
+import type {Execution} from './execution.ts';
+
+export interface ReadyQuestion {
+  readonly service: ServiceConfig;
+  /** The resources to ask. Absent for all. */
+  readonly only?: readonly ResourceId[];
+  /** See `ReadyContext`. */
+  readonly isElsewhere: boolean;
+}
+
+type Ports = Pick<Execution, 'runtime' | 'driverFor'>;
+
+const detailCharsMax = 500;
+
+export function checkResources(ports: Ports, question: ReadyQuestion): Work<Check[]> {
+  const {service, only} = question;
+  const asked = service.resources.filter(
+    ({rid, disabled}) => !disabled && (only?.includes(rid) ?? true),
+  );
+  return all(
+    ports.runtime,
+    asked.map((one) => askOne(ports, one, question)),
+  );
+}
+
+/**
+ * True if the resource may depend on something that an earlier part of the start provides: another
+ * resource, or the effect of a command such as `pre_start`. While the service is stopped, that
+ * thing is missing, so a check of the resource could report a false obstacle.
+ */
+function mayStandOnOthers(
+  {resources, triggers = []}: ServiceConfig,
+  resource: ResourceConfig,
+): boolean {
+  const isBefore = ({action, moment}: Trigger): boolean =>
+    action === 'start' && moment !== 'post' && moment !== 'blocking_post';
+  if ([...triggers, ...resource.triggers].some(isBefore)) return true;
+  const before = resources.slice(0, resources.indexOf(resource));
+  return before.some(({type, disabled}) => !disabled && familyOf(type) !== 'ip');
+}
+
+function* askOne(
+  {runtime, driverFor}: Ports,
+  resource: ResourceConfig,
+  {service, isElsewhere}: ReadyQuestion,
+): Work<Check> {
+  const {rid, optional, probeMs: deadlineMs} = resource;
+  const standsOnOthers = mayStandOnOthers(service, resource);
+  const context = {
+    service,
+    epoch: 0,
+    deadlineMs,
+    log: () => undefined,
+    isElsewhere,
+    standsOnOthers,
+  };
+  const ask = (signal: AbortSignal): Work<Readiness> =>
+    driverFor(resource).ready(resource, {...context, signal});
+  const found = yield* guarded<Readiness>(runtime, {deadlineMs}, ask, (detail) => ({
+    word: 'unknown',
+    detail,
+  }));
+  const detail = found.detail.slice(0, detailCharsMax);
+  // The service starts without an optional resource.
+  const counts = !optional || found.word === 'ready' || found.word === 'n/a' || 'copy' in found;
+  return counts
+    ? {...found, detail, about: rid}
+    : {word: 'n/a', detail: `it is optional; ${detail}`, about: rid};
+}

@@ -1,0 +1,90 @@
+/** The answer to the question whether a node could take a service, and with which data. */
+
+import type {NodeName} from './ids.ts';
+
+/**
+ * From best to worst. The position is also the number in a heartbeat.
+ * - `behind`: it could start, but its copy lacks data. That ends by itself.
+ * - `unknown`: it was not measured. That holds back no takeover, but it is not OK either.
+ */
+export const readyWords = ['ready', 'unknown', 'behind', 'not-ready'] as const;
+export type ReadyWord = (typeof readyWords)[number];
+
+/** One answer. `n/a` means that there is nothing to measure here, and does not count. */
+export interface Readiness {
+  readonly word: ReadyWord | 'n/a';
+  /** What was found. It completes the sentence "db can not move to node2: ". */
+  readonly detail: string;
+  /** A command that helps, to be typed on the node that was checked. */
+  readonly remedy?: string;
+  /** Set by a resource whose data is copied between the nodes. */
+  readonly copy?: CopyOrigin;
+}
+
+/** What each kind of copy says about itself. Null stands for "not known". */
+export interface CopyOrigin {
+  /** The node that wrote last. */
+  readonly writer: NodeName | null;
+  /** True if this side holds a complete state of the data, even if an old one. */
+  readonly isWhole: boolean | null;
+  /** What a start on this side would lose. Both are 0 or absent if it loses nothing. */
+  readonly lacks: {readonly bytes?: number; readonly ms?: number} | null;
+  /** Set if both sides were written since they were last the same. */
+  readonly isDiverged?: true;
+}
+
+export interface Check extends Readiness {
+  /** A resource such as `fs#1`, a section such as `fence#node1`, or a word such as `start`. */
+  readonly about: string;
+}
+
+export interface AgedCheck extends Check {
+  readonly ageMs: number;
+  /** Set if it tests a proof. A planned move needs none, so such a check does not hold it back. */
+  readonly isProof?: true;
+}
+
+function rankOf({word}: Pick<Readiness, 'word'>): number {
+  return word === 'n/a' ? -1 : readyWords.indexOf(word);
+}
+
+/** The first of the worst answers. Null if none is worse than `ready`. */
+export function weakestOf<One extends Pick<Readiness, 'word'>>(
+  answers: readonly One[],
+): (One & {readonly word: ReadyWord}) | null {
+  let weakest: One | null = null;
+  for (const one of answers) {
+    if (rankOf(one) > (weakest === null ? 0 : rankOf(weakest))) weakest = one;
+  }
+  return weakest as (One & {readonly word: ReadyWord}) | null;
+}
+
+/** What a heartbeat says about one service. Equal claims are the same object. */
+export interface ReadyClaim {
+  /** Whether the sender could start it. `ready` while it runs there. */
+  readonly word: ReadyWord;
+  /** True if a proof fails its test, so that the sender could not prove the active node out. */
+  readonly isUnproved: boolean;
+  /** True if the sender is about to move the service, and asks the others to check now. */
+  readonly asks: boolean;
+  /** True if another node asks, and the checks behind `word` began after that. */
+  readonly isFresh: boolean;
+}
+
+const claims: readonly ReadyClaim[] = Array.from({length: 32}, (_, bits) =>
+  Object.freeze({
+    word: readyWords[bits & 3]!,
+    isUnproved: (bits & 4) !== 0,
+    asks: (bits & 8) !== 0,
+    isFresh: (bits & 16) !== 0,
+  }),
+);
+
+/** Bits that this version does not know are ignored. */
+export function readyClaimOf(bits: number): ReadyClaim {
+  return claims[bits & 31]!;
+}
+
+export function readyBitsOf({word, isUnproved, asks, isFresh}: ReadyClaim): number {
+  return readyWords.indexOf(word) | (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0);
+}
