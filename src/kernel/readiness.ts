@@ -19,6 +19,11 @@ export interface Readiness {
   readonly remedy?: string;
   /** Set by a resource whose data is copied between the nodes. */
   readonly copy?: CopyOrigin;
+  /**
+   * Set if only a takeover is hindered: a planned move makes a last transfer, which mends this.
+   * Like a check of a proof, it must not count for `ReadyClaim.word`, which planned moves read.
+   */
+  readonly isMendedByMove?: true;
 }
 
 /** What each kind of copy says about itself. Null stands for "not known". */

@@ -1,0 +1,84 @@
+/** Turns what a copy knows about its origin into a word and a sentence, for every kind of copy. */
+
+import {formatAge, formatDuration} from './duration.ts';
+import type {CopyOrigin, Readiness} from './readiness.ts';
+
+/**
+ * How the copy gets what it lacks:
+ * - `flowing`: it receives data now, so that a lack ends by itself.
+ * - `cut`: it receives nothing until something is repaired.
+ * - `allowedMs`: by scheduled transfers, and by a last one in a planned move. It may be this old.
+ */
+export type CopySupply = 'flowing' | 'cut' | {readonly allowedMs: number};
+
+export interface CopyNotes {
+  /** What the program that keeps the copy says. It follows the sentence, after a colon. */
+  readonly why?: string;
+  /** It is left out if the copy is ready. */
+  readonly remedy?: string;
+}
+
+export function copyReadiness(
+  copy: CopyOrigin,
+  supply: CopySupply,
+  {why, remedy}: CopyNotes = {},
+): Readiness {
+  const {detail, ...judged} = judge(copy, supply);
+  return {
+    ...judged,
+    detail: why === undefined || why === '' ? detail : `${detail}: ${why}`,
+    ...(remedy !== undefined && judged.word !== 'ready' && {remedy}),
+    copy,
+  };
+}
+
+function judge(copy: CopyOrigin, supply: CopySupply): Readiness {
+  const {writer, isWhole, lacks, isDiverged} = copy;
+  const lack = lackText(lacks);
+  if (isDiverged === true) {
+    const last = writer === null ? '' : `; ${writer} wrote last`;
+    return {word: 'not-ready', detail: `both sides were written${last}`};
+  }
+  if (isWhole === false) {
+    if (supply === 'flowing') {
+      return {
+        word: 'behind',
+        detail: `its copy is ${lack === null ? 'not whole yet' : `${lack} behind`}`,
+      };
+    }
+    const never = {word: 'not-ready', detail: 'its copy was never whole'} as const;
+    return supply === 'cut' ? never : {...never, isMendedByMove: true};
+  }
+  if (supply === 'cut') {
+    const behind = lack === null ? '' : `is ${lack} behind, and `;
+    return {word: 'not-ready', detail: `its copy ${behind}gets no data${from(writer)}`};
+  }
+  if (isWhole === null || lacks === null) {
+    return {word: 'unknown', detail: 'it is not known what its copy lacks'};
+  }
+  if (lack === null) return {word: 'ready', detail: `its copy has all writes${of(writer)}`};
+  if (supply === 'flowing') return {word: 'behind', detail: `its copy is ${lack} behind`};
+  if ((lacks.ms ?? 0) <= supply.allowedMs) {
+    return {word: 'ready', detail: `a takeover would lose up to ${lack} of writes${of(writer)}`};
+  }
+  const detail = `its copy is ${lack} behind (allowed: ${formatDuration(supply.allowedMs)})`;
+  return {word: 'not-ready', detail, isMendedByMove: true};
+}
+
+const of = (writer: string | null): string => (writer === null ? '' : ` of ${writer}`);
+const from = (writer: string | null): string => (writer === null ? '' : ` from ${writer}`);
+
+/** Null if nothing is lacking, or if the amount is not known. */
+function lackText(lacks: CopyOrigin['lacks']): string | null {
+  const {bytes = 0, ms = 0} = lacks ?? {};
+  const parts = [...(bytes > 0 ? [sizeText(bytes)] : []), ...(ms > 0 ? [formatAge(ms)] : [])];
+  return parts.length === 0 ? null : parts.join(' and ');
+}
+
+const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+
+function sizeText(bytes: number): string {
+  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  const count = bytes / 1_000 ** power;
+  return `${power === 0 || count >= 100 ? Math.round(count) : count.toFixed(1)} ${units[power]}`;
+}
