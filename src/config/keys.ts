@@ -8,6 +8,7 @@ import {quorumPolicies} from './quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
 import {clusterTrackKeys, trackKeys} from './track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
+import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
 
 /** `[cluster]` of cluster.conf. */
 export const clusterKeys = {
@@ -92,6 +93,8 @@ export const serviceOverrideKeys = {
   class: {type: 'choice', choices: serviceClasses, fallback: '`exclusive`'},
   orchestrate: {type: 'choice', choices: ['ha', 'start', 'no'], fallback: '`ha`'},
   monitor: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '10s; 0 with probe = none'},
+  ...readyKeys,
+  ...readyIntervalKeys,
   start_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '5m'},
   stop_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '5m'},
   check_timeout: {type: 'duration', minMs: 100, maxMs: hourMs, fallback: '10s'},
@@ -114,6 +117,7 @@ export const defaultKeys = {
   },
   monitor: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '10s'},
   monitor_schedule: {type: 'period', fallback: '-'},
+  ...readyIntervalKeys,
   timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '-'},
   start_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '`timeout`, else 5m'},
   stop_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '`timeout`, else 5m'},

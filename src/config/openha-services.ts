@@ -25,6 +25,7 @@ import type {ScriptResource} from './resources/script.ts';
 import {readRetries} from './start-retries.ts';
 import {readTrack, type TrackDefaults} from './track.ts';
 import type {ServiceConfig} from './types.ts';
+import {readyCommandOf, readyIntervalOf} from './resources/ready-keys.ts';
 
 export interface OpenhaServiceOptions {
   readonly clusterNodes: readonly string[];
@@ -46,7 +47,10 @@ export function openhaService(
   const listed = [line.primary, line.secondary].map((name) => ({...place, name}));
   const nodes = checkMembers(listed, clusterNodes, report).map(nodeName);
   if (nodes.length === 0) return null;
-  const resource = scriptResource(line, values);
+  const resource = {
+    ...scriptResource(line, values),
+    ...readyCommandOf(values.get('ready', options.ownNode), line.script),
+  };
   const monitorMs = values.get('monitor') ?? monitorMsDefault;
   const service: Omit<ServiceConfig, 'digest'> = {
     name: serviceName(line.name),
@@ -55,6 +59,7 @@ export function openhaService(
     orchestrate: values.get('orchestrate') ?? 'ha',
     resources: [resource],
     monitorMs: resource.probe === 'none' ? 0 : monitorMs,
+    ...readyIntervalOf(values.get('ready_interval')),
     restarts: values.get('restarts') ?? restartsDefault,
     monitorActions: [],
     ...readRetries(values, report),

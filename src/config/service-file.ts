@@ -47,6 +47,7 @@ import {readTrack, type TrackDefaults} from './track.ts';
 import type {ResourceConfig, ServiceConfig} from './types.ts';
 import type {ReadOptions} from './resources/kind.ts';
 import {reportWeakClass} from './weak-class.ts';
+import {readyIntervalOf} from './resources/ready-keys.ts';
 
 export interface ServiceSource {
   readonly name: string;
@@ -423,6 +424,7 @@ function identity(
     nodes,
     orchestrate: defaults.get('orchestrate') ?? (isByOrder ? 'no' : 'ha'),
     monitorMs: defaults.get('monitor') ?? defaults.get('monitor_schedule') ?? monitorMsDefault,
+    ...readyIntervalOf(defaults.get('ready_interval')),
     restarts: defaults.get('restarts') ?? defaults.get('restart') ?? restartsDefault,
     monitorActions: defaults.get('monitor_action') ?? [],
     ...readRetries(defaults, report),

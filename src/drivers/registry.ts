@@ -56,6 +56,7 @@ import {createZfsCopyDriver} from './sync/zfs/zfs.ts';
 import {TrackedDrivers} from './tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './triggers.ts';
 import {createZpoolDriver} from './zfs/zpool.ts';
+import {withReadyAction} from './ready-action.ts';
 
 export interface DriverRegistry {
   readonly driverFor: (resource: ResourceConfig) => Driver;
@@ -121,6 +122,25 @@ export function createRegistry(host: DriverHost): DriverRegistry {
   };
 }
 
+type Drivers = {readonly [Type in ResourceConfig['type']]: Driver<ResourceOf<Type>>};
+
+/** Adds to the driver of each type what all resources have in common. */
+function wrapped(
+  host: DriverHost,
+  drivers: Drivers,
+  tracked: TrackedDrivers | null,
+): DriverRegistry['driverFor'] {
+  // Each driver is only called for resources of its own type.
+  const ownDriver = (one: ResourceConfig): Driver => withCurrentName(drivers[one.type], one);
+  const formers = new ChangedResources(ownDriver);
+  return (resource: ResourceConfig): Driver => {
+    const asking = withReadyAction(host, ownDriver(resource), resource);
+    const driver = withTriggers(host, formers.watch(asking, resource), resource);
+    const whole = resource.encap ? insideContainer(driver, ownDriver) : driver;
+    return guardedDriver(withTags(tracked?.track(whole, resource) ?? whole, resource), resource);
+  };
+}
+
 function registryOf(
   host: DriverHost,
   tracked: TrackedDrivers | null,
@@ -131,7 +151,7 @@ function registryOf(
   const clones = createSymcloneDriver(host);
   const srdf = createSymsrdfsDriver(host);
   const copiers = createCopiers(host);
-  const drivers: {readonly [Type in ResourceConfig['type']]: Driver<ResourceOf<Type>>} = {
+  const drivers: Drivers = {
     'script': createScriptDriver(host),
     'ip': createIpDriver(host),
     'ip.carp': createCarpDriver(host),
@@ -169,14 +189,7 @@ function registryOf(
     'task.container': {...task, type: 'task.container'},
     ...copiers,
   };
-  // Each driver is only called for resources of its own type.
-  const ownDriver = (one: ResourceConfig): Driver => withCurrentName(drivers[one.type], one);
-  const formers = new ChangedResources(ownDriver);
-  const driverFor = (resource: ResourceConfig): Driver => {
-    const driver = withTriggers(host, formers.watch(ownDriver(resource), resource), resource);
-    const whole = resource.encap ? insideContainer(driver, ownDriver) : driver;
-    return guardedDriver(withTags(tracked?.track(whole, resource) ?? whole, resource), resource);
-  };
+  const driverFor = wrapped(host, drivers, tracked);
   const copierOf = (resource: DataCopyResource): Copier => copiers[resource.type];
   const between: Between = (order, work) => actBetween({host, ...order}, work);
   const runTriggers = serviceTriggers(host);

@@ -31,7 +31,7 @@ const same: Readonly<Record<string, {readonly as: string; readonly keys: readonl
   },
   '`[app#N]` with `type = simple`': {
     as: '`[app#N]`',
-    keys: ['retcodes', ...Object.keys({...runAsKeys, ...storedKeys})],
+    keys: ['ready', 'retcodes', ...Object.keys({...runAsKeys, ...storedKeys})],
   },
   '`[sync#N]` with `type = zfs`': {
     as: '`[sync#N]`',

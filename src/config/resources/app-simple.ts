@@ -7,6 +7,7 @@ import type {ResourceBase} from './base.ts';
 import {defineKind} from './kind.ts';
 import {readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
 import {readStored, storedKeys, type WithStored} from './stored.ts';
+import {readyKeys} from './ready-keys.ts';
 
 export interface SimpleAppResource extends ResourceBase, WithStored {
   readonly type: 'app.simple';
@@ -31,6 +32,7 @@ const simpleKeys = {
   start: {type: 'verb', fallback: '-', scoped: true},
   stop: {type: 'verb', fallback: 'a signal', scoped: true},
   check: {type: 'verb', fallback: 'its processes', scoped: true},
+  ...readyKeys,
   retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
   kill: {type: 'choice', choices: ['parent', 'tree'], fallback: '`parent`', scoped: true},
   ...runAsKeys,
@@ -49,7 +51,7 @@ export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
     const stored = readStored(values, 'program', options);
     if (commands === null || runAs === null || stored === null || retcodes === undefined)
       return null;
-    const {start, stop, check, startOrder, stopOrder} = commands;
+    const {start, startOrder, stopOrder, ...others} = commands;
     if (start === null) {
       const isRefused = values.has('start') && values.get('start') === null;
       const message = `[${values.name}] needs start = /path/program, because it has type = simple`;
@@ -57,7 +59,7 @@ export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
       return null;
     }
     const kill = values.get('kill') ?? 'parent';
-    const own = {start, stop, check, retcodes, kill, runAs, ...stored};
+    const own = {start, ...others, retcodes, kill, runAs, ...stored};
     return {resource: {...base, type: 'app.simple', ...own}, startOrder, stopOrder};
   },
   mayStandBy: () => true,

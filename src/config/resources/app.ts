@@ -12,12 +12,21 @@ import type {ConfigFiles} from '../config-files.ts';
 import {quote, type Report} from '../findings.ts';
 import {baseDefaults, type ResourceBase} from './base.ts';
 import type {commonKeys} from './common-keys.ts';
-import {asDaemon, readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
+import {
+  asDaemon,
+  readRunAs,
+  runAsKeys,
+  runAsPrograms,
+  launchesOf,
+  programsOf,
+  type Commands,
+} from './run-as.ts';
 import {defineKind, type KindParts, type ReadOptions, type ResourceDraft} from './kind.ts';
 import {leftoverKeys, readLeftovers} from './leftovers.ts';
 import {readStored, readStoredLists, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
 import {isPath} from '../value.ts';
+import {readyCommandOf, readyKeys} from './ready-keys.ts';
 
 export interface AppResource extends ResourceBase, WithStored {
   readonly type: 'app';
@@ -58,11 +67,15 @@ export const appKeys = {
   start: {type: 'verb', fallback: 'no', scoped: true},
   stop: {type: 'verb', fallback: 'no', scoped: true},
   check: {type: 'verb', fallback: 'no', scoped: true},
+  ...readyKeys,
   retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
   ...runAsKeys,
   ...storedKeys,
   ...leftoverKeys,
 } as const satisfies KeyTable;
+
+export const readyInsideFault =
+  'the key "ready" is for nodes on which the container does not run. Remove the key';
 
 const appParts: KindParts<AppResource, typeof appKeys> = {
   type: 'app',
@@ -71,7 +84,8 @@ const appParts: KindParts<AppResource, typeof appKeys> = {
   keys: appKeys,
   read: appDraft,
   mayStandBy: () => true,
-  faultInside({launchers, runAs}) {
+  faultInside({launchers, runAs, readyCommand}) {
+    if (readyCommand !== undefined) return readyInsideFault;
     if (launchers !== null)
       return (
         'the scripts in SERVICE.d can only run on the host. Use the keys "script", "start", ' +
@@ -136,6 +150,7 @@ interface CommandKeys extends KeyTable {
   readonly start: TextOf<'verb'>;
   readonly stop: TextOf<'verb'>;
   readonly check: TextOf<'verb'>;
+  readonly ready: TextOf<'verb'>;
 }
 
 /** Returns the commands for start, stop and check, or null if a fault was reported. */
@@ -143,13 +158,14 @@ export function readCommands(
   values: Values<CommandKeys>,
   options: ReadOptions,
 ):
-  | (Pick<AppResource, 'start' | 'stop' | 'check'> &
+  | (Pick<AppResource, 'start' | 'stop' | 'check' | 'readyCommand'> &
       Pick<AppDraft, 'stopOrder'> & {readonly startOrder: number | null})
   | null {
   const verbs = {
     start: values.get('start') ?? {kind: 'no' as const},
     stop: values.get('stop') ?? {kind: 'no' as const},
     check: values.get('check') ?? {kind: 'no' as const},
+    ready: values.get('ready') ?? {kind: 'no' as const},
   };
   const script = scriptPath(values, options, Object.values(verbs));
   if (script === null) return null;
@@ -157,6 +173,7 @@ export function readCommands(
     start: commandOf(verbs.start, script, 'start'),
     stop: commandOf(verbs.stop, script, 'stop'),
     check: commandOf(verbs.check, script, 'status'),
+    ...readyCommandOf(verbs.ready, script),
     startOrder: orderOf(verbs.start),
     stopOrder: orderOf(verbs.stop),
   };
@@ -194,7 +211,10 @@ function launcherDraft(
     return null;
   }
   const launchers = options.folder.path;
-  const resource: AppResource = {...base, type: 'app', ...launcherDefaults, launchers};
+  const verb = values.get('ready');
+  if (verb !== null && scriptPath(values, options, [verb]) === null) return null;
+  const own = {...launcherDefaults, launchers, ...readyCommandOf(verb, '')};
+  const resource: AppResource = {...base, type: 'app', ...own};
   noteUnchecked(resource, options);
   return {resource, startOrder: null, stopOrder: null};
 }
@@ -326,11 +346,8 @@ function noteUnchecked(resource: AppResource, options: ReadOptions): void {
  * Returns the programs that are configured without a path. The daemon searches for them in its own
  * fixed PATH.
  */
-export function namesOf(
-  verbs: Readonly<Record<'start' | 'stop' | 'check', readonly string[] | null>>,
-): readonly string[] {
-  const words = [verbs.start, verbs.stop, verbs.check].flatMap((one) => one?.slice(0, 1) ?? []);
-  return [...new Set(words)].filter((program) => !isPath(program));
+export function namesOf(verbs: Commands): readonly string[] {
+  return programsOf(verbs).filter((program) => !isPath(program));
 }
 
 /**
@@ -339,14 +356,13 @@ export function namesOf(
  * launcher.
  */
 function scriptsOf(resource: AppResource, files: ConfigFiles): readonly string[] {
-  if (resource.launchers === null) {
-    const commands = [resource.start, resource.stop, resource.check];
-    return commands.flatMap((words) => words?.slice(0, 1) ?? []).filter((one) => isPath(one));
-  }
+  const own = programsOf(resource).filter((one) => isPath(one));
+  if (resource.launchers === null) return own;
   const prefix = `${resource.launchers.slice(files.directory.length + 1)}/`;
   const names = [...files.texts.keys()]
     .filter((path) => path.startsWith(prefix))
     .map((path) => path.slice(prefix.length))
     .filter((name) => launcherNameFault(name) === null);
-  return [resource.launchers, ...names.sort().map((name) => `${resource.launchers}/${name}`)];
+  const launchers = names.sort().map((name) => `${resource.launchers}/${name}`);
+  return [resource.launchers, ...launchers, ...own];
 }

@@ -72,6 +72,17 @@ export function readRunAs(values: Values<typeof runAsKeys>, report: Report): Run
   };
 }
 
+export interface Commands extends Readonly<
+  Record<'start' | 'stop' | 'check', readonly string[] | null>
+> {
+  readonly readyCommand?: readonly string[];
+}
+
+/** The program of each command, without duplicates. */
+export function programsOf({start, stop, check, readyCommand}: Commands): readonly string[] {
+  return [...new Set([start, stop, check, readyCommand].flatMap((one) => one?.slice(0, 1) ?? []))];
+}
+
 /** A program, and the user, working directory and limits that it runs with. */
 export interface Launch {
   readonly runAs: RunAs;
@@ -87,11 +98,8 @@ export interface Launch {
 export function launchesOf({
   runAs,
   ...verbs
-}: Readonly<Record<'start' | 'stop' | 'check', readonly string[] | null>> & {
-  readonly runAs: RunAs;
-}): readonly Launch[] {
-  const words = [verbs.start, verbs.stop, verbs.check].flatMap((one) => one?.slice(0, 1) ?? []);
-  return [...new Set(words)]
+}: Commands & {readonly runAs: RunAs}): readonly Launch[] {
+  return programsOf(verbs)
     .filter((program) => program.startsWith('/'))
     .map((program) => ({runAs, program}));
 }

@@ -6,6 +6,7 @@
 import type {KeyTable} from '../key-spec.ts';
 import type {ResourceBase} from './base.ts';
 import {defineKind} from './kind.ts';
+import {isPath} from '../value.ts';
 
 export interface ScriptResource extends ResourceBase {
   readonly type: 'script';
@@ -29,7 +30,11 @@ export const scriptKind = defineKind<ScriptResource, KeyTable>({
   holdsData: false,
   keys: {},
   read: () => null,
-  needs: ({script, checkScript}) => ({
-    scripts: [script, checkScript].filter((path) => path !== ''),
-  }),
+  needs({script, checkScript, readyCommand = []}) {
+    const asked = readyCommand.slice(0, 1).filter((program) => program !== script);
+    return {
+      scripts: [script, checkScript, ...asked.filter(isPath)].filter((path) => path !== ''),
+      programs: asked.filter((program) => !isPath(program)),
+    };
+  },
 });

@@ -4,6 +4,8 @@ import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import type {ResourceBase} from './base.ts';
 import {defineKind} from './kind.ts';
+import {readyInsideFault} from './app.ts';
+import {isPath} from '../value.ts';
 
 export interface SystemdResource extends ResourceBase {
   readonly type: 'app.systemd';
@@ -13,6 +15,7 @@ export interface SystemdResource extends ResourceBase {
 
 export const systemdKeys = {
   unit: {type: 'word', fallback: '-', scoped: true},
+  ready: {type: 'command', fallback: '-', scoped: true, ownOnly: true},
 } as const satisfies KeyTable;
 
 /** Kinds of units that can be started and stopped (systemd.unit(5)). */
@@ -41,11 +44,16 @@ export const systemdKind = defineKind<SystemdResource, typeof systemdKeys>({
       report('HA_CONF_BAD_VALUE', values.placeOf('unit'), message, 'Write unit = nginx.service.');
       return null;
     }
-    const resource: SystemdResource = {...base, type: 'app.systemd', unit};
+    const readyCommand = values.get('ready');
+    const own = {unit, ...(readyCommand !== null && {readyCommand})};
+    const resource: SystemdResource = {...base, type: 'app.systemd', ...own};
     return {resource, startOrder: null, stopOrder: null};
   },
   mayStandBy: () => true,
-  faultInside: () => null,
-  needs: ({unit}) => ({units: [unit]}),
+  faultInside: ({readyCommand}) => (readyCommand === undefined ? null : readyInsideFault),
+  needs: ({unit, readyCommand: [program] = []}) => ({
+    units: [unit],
+    ...(program !== undefined && (isPath(program) ? {scripts: [program]} : {programs: [program]})),
+  }),
   digest: ({unit}) => [unit],
 });

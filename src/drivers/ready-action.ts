@@ -1,0 +1,75 @@
+/**
+ * Asks the command of the key `ready` whether its resource could start on this node. Exit code 0
+ * means ready, 1 not ready, and 2 behind. The last line of its output says why.
+ */
+
+import type {ResourceConfig} from '../config/types.ts';
+import type {Driver, DriverContext} from '../failover/types.ts';
+import {weakestOf, type Readiness} from '../kernel/readiness.ts';
+import {call, withRest, type DriverHost} from './call.ts';
+import {lastLine} from './host/output.ts';
+import {wordsBefore} from './host/run-as.ts';
+import type {RunResult} from './host/run.ts';
+import {sentence} from './outcome.ts';
+import {storedVariables, withStored} from './stored.ts';
+import {missingMount} from './unmounted-program.ts';
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: ResourceConfig;
+  readonly context: DriverContext;
+  readonly argv: readonly string[];
+}
+
+const wordsByCode = ['ready', 'not-ready', 'behind'] as const;
+const detailCharsMax = 300;
+
+/** The command is asked only if the driver itself has found no obstacle. */
+export function withReadyAction(host: DriverHost, driver: Driver, config: ResourceConfig): Driver {
+  const argv = config.readyCommand;
+  if (argv === undefined) return driver;
+  return {
+    ...driver,
+    async ready(resource, context) {
+      const sinceMs = performance.now();
+      const own = (await driver.ready?.(resource, context)) ?? {word: 'n/a', detail: ''};
+      if (own.word === 'not-ready') return own;
+      const said = await ask({host, resource, context: withRest(context, sinceMs), argv});
+      return weakestOf([said, own]) ?? said;
+    },
+  };
+}
+
+async function ask(order: Order): Promise<Readiness> {
+  const sinceMs = performance.now();
+  const {resource, argv} = order;
+  const app = resource.type === 'app' || resource.type === 'app.simple' ? resource : null;
+  for (const path of [argv[0], app?.runAs.cwd]) {
+    if (path?.startsWith('/') !== true) continue;
+    // A mount point exists even while nothing is mounted on it, so only a path below one counts.
+    const point = await missingMount(path, order.context);
+    if (point !== null)
+      return {word: 'n/a', detail: `${path} is on ${point}, which is not mounted`};
+  }
+  const before = app === null ? null : await wordsBefore(app.runAs, order.context);
+  if (before?.ok === false) return {word: 'unknown', detail: before.error};
+  const stored = await storedVariables(app ?? {}, withRest(order.context, sinceMs));
+  if (stored.fault !== null) return {word: 'unknown', detail: stored.fault};
+  const context = withRest(order.context, sinceMs);
+  const result = await call({
+    ...order,
+    ...withStored(app?.runAs.environment ?? new Map(), stored),
+    context,
+    action: 'status',
+    name: 'ready',
+    before: before?.value ?? [],
+  });
+  return judge(argv[0] ?? '', result, order.context.deadlineMs);
+}
+
+function judge(program: string, result: RunResult, deadlineMs: number): Readiness {
+  const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
+  if (word === undefined) return {word: 'unknown', detail: sentence({program, result, deadlineMs})};
+  const said = lastLine(result.stdout, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  return {word, detail: said || `${program}: exit code ${result.code}`};
+}
