@@ -30,6 +30,13 @@ export interface Cause {
 /** The worst-case takeover time in ms that is assumed if the daemon reports none. */
 const takeoverMsDefault = 60_000;
 
+/** After a boot or a move a node needs time to check itself, and its copy to catch up. */
+const readyGraceMs: Readonly<Record<string, number>> = {
+  'NOT_READY not-ready': 30_000,
+  'NOT_READY behind': 120_000,
+  'NOT_READY unknown': 120_000,
+};
+
 /**
  * Returns the current faults. Returns null just after the daemon has started, while it does not
  * know yet which other nodes are alive. The caller then leaves its list of faults unchanged.
@@ -83,7 +90,7 @@ function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
     commands,
     // When a node is lost, its services are down until the takeover. The node has an alert of its
     // own, so the alert for a service is sent only if the takeover does not happen in time.
-    graceMs: isService && kind.startsWith('DOWN') ? takeoverMs : 0,
+    graceMs: isService && kind.startsWith('DOWN') ? takeoverMs : (readyGraceMs[item.kind] ?? 0),
   };
 }
 
@@ -111,6 +118,7 @@ function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
  */
 function kindOf({kind}: Item, isNode: boolean): string {
   if (isNode && kind.startsWith('PEER_')) return 'NODE_LOST';
+  if (kind.startsWith('NOT_READY ')) return 'NOT_READY';
   return kind === 'LINK_DOWN' || kind === 'LINK_FAULT' ? 'LINK' : kind;
 }
 

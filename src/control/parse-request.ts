@@ -13,6 +13,7 @@ import type {HaError, Result} from '../kernel/result.ts';
 import type {JobRun} from '../kernel/schedule/types.ts';
 import {FieldReader, show} from './field-reader.ts';
 import {applyOps, isApplyOp, readApply} from './parse-apply.ts';
+import {checkedServicesMax} from './parse-checks.ts';
 import {readSync} from './parse-sync.ts';
 import {readCommand} from './parse-command.ts';
 import {aboutCharsMax, noteCharsMax, protocolVersion, runDetailCharsMax} from './types.ts';
@@ -36,6 +37,7 @@ const operations = [
   'config-files',
   'config-entries',
   'log-part',
+  'ready-checks',
   'ssh-keys',
   'fence-copy',
   'outdate-copy',
@@ -117,6 +119,8 @@ function readRequest(fields: FieldReader): Request {
       return {...base, ...readSync(op, fields)};
     case 'log-part':
       return {...base, op, ...readLogPart(fields)};
+    case 'ready-checks':
+      return {...base, op, services: readServices(fields, 'services', checkedServicesMax)};
     case 'fence-copy':
       return {...base, op, ...readDisk(fields), ...readPeers(fields)};
     case 'outdate-copy':
@@ -145,10 +149,11 @@ function readEvents(fields: FieldReader) {
   };
 }
 
-function readAbout(fields: FieldReader): {about?: string | null; allAlarms?: boolean} {
+function readAbout(fields: FieldReader) {
   return {
     ...(fields.has('about') ? {about: fields.textOrNull('about', aboutCharsMax)} : {}),
     ...(fields.has('allAlarms') ? {allAlarms: fields.flag('allAlarms')} : {}),
+    ...(fields.has('withChecks') ? {withChecks: fields.flag('withChecks')} : {}),
   };
 }
 
@@ -167,7 +172,11 @@ function readManner(fields: FieldReader): {wait?: boolean; dryRun?: boolean} {
 
 function readHanded(fields: FieldReader): {handed?: readonly ServiceName[]} {
   if (!fields.has('handed')) return {};
-  return {handed: fields.texts('handed', {max: servicesMax, charsMax: 64}).map(serviceName)};
+  return {handed: readServices(fields, 'handed', servicesMax)};
+}
+
+function readServices(fields: FieldReader, key: string, max: number): readonly ServiceName[] {
+  return fields.texts(key, {max, charsMax: 64}).map(serviceName);
 }
 
 function readLogPart(fields: FieldReader): {

@@ -65,7 +65,11 @@ export type Request =
        * the name of a service.
        */
       readonly allAlarms?: boolean;
+      /** True if the daemon first fetches the other nodes' readiness checks of that service. */
+      readonly withChecks?: boolean;
     })
+  /** Returns the readiness checks of the node that answers, by service. Only between daemons. */
+  | (RequestBase & {readonly op: 'ready-checks'; readonly services: readonly ServiceName[]})
   /** Returns the processes of a service on the node that answers (`ServiceProcesses`). */
   | (RequestBase & {readonly op: 'processes'; readonly service: ServiceName})
   /** Reports what a command would do, without doing it. */

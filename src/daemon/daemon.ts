@@ -269,6 +269,7 @@ export class Daemon {
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#services.runner.hold();
     this.#executor.submit(effects, done);
+    apart('following the readiness of the peers', () => this.#requests.checks.heed());
     for (const effect of effects) {
       if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);
     }

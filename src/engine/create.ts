@@ -93,6 +93,7 @@ export function buildEngine(options: EngineOptions): Engine {
     deferred: [],
     ...noStall(nowMs),
     judgedAny: false,
+    readyNewsCount: 0,
     alarms: new Map(),
     out: [],
   };

@@ -12,6 +12,8 @@ import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from './state/host-names.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
+import type {AgedCheck} from '../kernel/readiness.ts';
+import {readinessView} from './status/readiness-view.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from './state/view.ts';
 import {beginChange} from './change/change.ts';
@@ -117,6 +119,14 @@ export function skewedPeers({config, change, peers}: Engine): readonly NodeName[
     ({configWord: word}) => word !== null && (word.proposal ?? word).digest !== digest,
   );
   return skewed.map(({name}) => name);
+}
+
+/** The readiness checks of this node for a service. Empty if the service runs here. */
+export function ownChecks(engine: Engine, nowMs: number, name: ServiceName): readonly AgedCheck[] {
+  engine.nowMs = Math.max(engine.nowMs, nowMs);
+  const service = engine.byName.get(name);
+  if (service === undefined) return [];
+  return readinessView(engine, service, {node: engine.node, inFull: true}).readiness?.checks ?? [];
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
+import {readinessItems} from './abnormal-readiness.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
 import {itemLines, withoutRepeats} from './item.ts';
 import type {Item} from './item.ts';
@@ -24,7 +25,7 @@ export function abnormal(view: DaemonView): readonly Item[] {
 /** Returns a separate item for each condition, in no special order. */
 export function conditions(view: DaemonView): readonly Item[] {
   const alarms = view.alarms.filter((alarm) => !isChosen(view, alarm)).map(alarmItem);
-  const derived = [...nodeItems(view), ...serviceItems(view)];
+  const derived = [...nodeItems(view), ...serviceItems(view), ...readinessItems(view)];
   const known = new Set(derived.map((item) => item.kind));
   // If the faulty links are listed individually, hide the `DEGRADED` alarm, which only says how
   // many links are faulty.

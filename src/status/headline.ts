@@ -21,6 +21,7 @@ import {
   runningNodes,
 } from './model.ts';
 import type {Stale} from './model.ts';
+import {unreadyNodes, weakestText} from './readiness.ts';
 import {unguarded} from './unguarded.ts';
 import {isChosen, mayStillRunOn} from './whereabouts.ts';
 
@@ -34,6 +35,7 @@ export const levels = [
   'CHANGING',
   'JOINING',
   'FROZEN',
+  'NOT READY',
   'DEGRADED',
   'UNPROTECTED',
   'OK',
@@ -59,7 +61,8 @@ const rules: readonly (readonly [Level, Rule])[] = [
     (view) => (view.joining ? 'this node is waiting for heartbeats from its peers' : null),
   ],
   ['FROZEN', frozen],
-  ['DEGRADED', (view) => (isDegraded(view) ? serviceWarning(view) : null)],
+  ['NOT READY', notReady],
+  ['DEGRADED', degraded],
   ['UNPROTECTED', (view) => (isProtected(view) ? null : '')],
 ];
 
@@ -118,6 +121,9 @@ function takeoverText(view: DaemonView): string {
     return 'no other node left to take over';
   }
   const {names, isAll} = unguarded(view);
+  if (takeover.possible && isAll && unreadyNodes(view).some(({isDecisive}) => isDecisive)) {
+    return 'no other node is known to be ready';
+  }
   if (!takeover.possible || isAll) return 'no automatic takeover';
   const worst = takeover.worstMs === null ? '' : `, worst case ${formatWait(takeover.worstMs)}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
@@ -241,14 +247,22 @@ function frozen(view: DaemonView): string | null {
   return `${someOf(what)}; ${presence(view)}${rest}`;
 }
 
+/** A service that should fail over has no node that is ready for it. */
+function notReady(view: DaemonView): string | null {
+  const unready = unreadyNodes(view);
+  return unready[0]?.isDecisive === true ? `${weakestText(unready)}; ${presence(view)}` : null;
+}
+
 /**
- * Returns the text for a DEGRADED headline: the first alarm that concerns a service. If there is no
- * such alarm, returns an empty text, and the caller shows the counts of working nodes and links
- * instead.
+ * Names the first alarm that concerns a service, or else a node that is not ready. Without either
+ * the text is empty, and the caller shows the counts of working nodes and links instead.
  */
-function serviceWarning(view: DaemonView): string {
+function degraded(view: DaemonView): string | null {
   const first = view.alarms.find(({service}) => service !== undefined);
-  return first === undefined ? '' : `${first.code}: ${first.text}; ${presence(view)}`;
+  if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
+  const weakest = weakestText(unreadyNodes(view));
+  if (weakest !== null) return `${weakest}; ${counts(view)}`;
+  return isDegraded(view) ? '' : null;
 }
 
 function isDegraded(view: DaemonView): boolean {

@@ -14,6 +14,7 @@ import {withoutRepeats, type Item} from './item.ts';
 import {instantBefore, isRunning} from './model.ts';
 import type {Stale} from './model.ts';
 import {treeJson} from './tree-model.ts';
+import {measuredTakeover} from './unguarded.ts';
 
 export function statusJson(view: DaemonView, stale: Stale | null): Record<string, unknown> {
   const line = headline(view, stale);
@@ -25,7 +26,7 @@ export function statusJson(view: DaemonView, stale: Stale | null): Record<string
     level: line.level,
     summary: line.text,
     stale: stale === null ? null : {ageMs: Math.round(stale.ageMs), why: stale.why},
-    takeover: view.takeover,
+    takeover: measuredTakeover(view),
     watchdog: view.watchdog ?? null,
     guard: view.guard ?? null,
     ping: view.ping ?? null,
@@ -126,6 +127,7 @@ function instanceJson(view: DaemonView, instance: InstanceView): Record<string, 
     avail: instanceAvail(instance),
     since: instantBefore(view, instance.stateAgeMs),
     unguarded: instance.unguarded === true,
+    readiness: instance.readiness ?? null,
     ...(local === null
       ? {}
       : {

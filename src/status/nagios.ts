@@ -18,17 +18,18 @@ export interface CheckResult {
 }
 
 const exits: Readonly<Record<Level, CheckResult['exit']>> = {
-  UNKNOWN: 3,
-  DUAL_ACTIVE: 2,
-  DOWN: 2,
-  ALARM: 2,
-  JEOPARDY: 1,
-  CHANGING: 1,
-  JOINING: 1,
-  FROZEN: 1,
-  DEGRADED: 1,
-  UNPROTECTED: 1,
-  OK: 0,
+  'UNKNOWN': 3,
+  'DUAL_ACTIVE': 2,
+  'DOWN': 2,
+  'ALARM': 2,
+  'JEOPARDY': 1,
+  'CHANGING': 1,
+  'JOINING': 1,
+  'FROZEN': 1,
+  'NOT READY': 1,
+  'DEGRADED': 1,
+  'UNPROTECTED': 1,
+  'OK': 0,
 };
 
 const words = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN'] as const;

@@ -19,17 +19,18 @@ import type {Stale} from './model.ts';
 import {watchdogText} from './watchdog.ts';
 
 const levelTones: Readonly<Record<Level, Tone>> = {
-  UNKNOWN: 'bad',
-  DUAL_ACTIVE: 'bad',
-  DOWN: 'bad',
-  ALARM: 'bad',
-  JEOPARDY: 'warn',
-  CHANGING: 'warn',
-  JOINING: 'warn',
-  FROZEN: 'warn',
-  DEGRADED: 'warn',
-  UNPROTECTED: 'warn',
-  OK: 'good',
+  'UNKNOWN': 'bad',
+  'DUAL_ACTIVE': 'bad',
+  'DOWN': 'bad',
+  'ALARM': 'bad',
+  'JEOPARDY': 'warn',
+  'CHANGING': 'warn',
+  'JOINING': 'warn',
+  'FROZEN': 'warn',
+  'NOT READY': 'warn',
+  'DEGRADED': 'warn',
+  'UNPROTECTED': 'warn',
+  'OK': 'good',
 };
 
 export interface OverviewOptions {

@@ -1,9 +1,10 @@
 /** Finds services that would stay down if the node on which they run failed now. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../engine/state/view.ts';
+import type {ServiceView, TakeoverView} from '../engine/state/view.ts';
 import type {ServiceName} from '../kernel/ids.ts';
-import {isFailed, isFrozenInstance, isPresent, isRunning, mainInstances} from './model.ts';
+import {isFrozenInstance, isRunning, mainInstances} from './model.ts';
+import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 
 /**
  * True if the service runs, and another node should take it over when its node fails. Frozen
@@ -17,28 +18,39 @@ function isWatched(service: ServiceView): boolean {
 
 /**
  * Finds the services that no node would take over, either for lack of proof or because no other
- * node can run them.
+ * node is known to be ready for them.
  */
 export function unguarded(view: DaemonView): {
   readonly names: readonly ServiceName[];
   /** True if `names` includes every service that should fail over automatically. */
   readonly isAll: boolean;
 } {
-  const able = new Set<string>(
-    view.nodes
-      .filter((node) => isPresent(node) && !node.drained && !node.frozen)
-      .map(({name}) => name),
-  );
+  const able = ableNodes(view);
   const watched = view.services.filter(isWatched);
   const left = watched.filter(
     (service) =>
       view.takeover.except?.includes(service.name) === true ||
       !mainInstances(service).some(
-        (one) => !isRunning(one) && !isFailed(one) && able.has(one.node),
+        (one) => !isRunning(one) && isReadyThere(one) && able.has(one.node),
       ),
   );
   return {
     names: left.map(({name}) => name),
     isAll: left.length > 0 && left.length === watched.length,
   };
+}
+
+/**
+ * The takeover for programs: without the services for which every other node has found that it is
+ * not ready. `unknown` does not count, because it holds back no takeover.
+ */
+export function measuredTakeover(view: DaemonView): TakeoverView {
+  const {takeover} = view;
+  const decisive = unreadyNodes(view).filter(({isDecisive}) => isDecisive);
+  const open = new Set(decisive.filter(({word}) => word === 'unknown').map(({service}) => service));
+  const stuck = decisive.filter(({service}) => !open.has(service)).map(({service}) => service.name);
+  if (!takeover.possible || stuck.length === 0) return takeover;
+  const except = new Set([...(takeover.except ?? []), ...stuck]);
+  const isAll = view.services.filter(isWatched).every(({name}) => except.has(name));
+  return {...takeover, except: [...except], ...(isAll && {possible: false, worstMs: null})};
 }

@@ -12,6 +12,7 @@ import type {
   MediumView,
   OrderView,
   PingView,
+  ReadinessView,
   TakeoverView,
   GuardView,
   WatchdogView,
@@ -21,6 +22,7 @@ import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../kernel/
 import type {CopyView} from '../kernel/copy-view.ts';
 import type {LagTrace} from '../kernel/lag-trace.ts';
 import {proofClasses} from '../kernel/proof.ts';
+import {readyWords, type AgedCheck} from '../kernel/readiness.ts';
 import {serviceStates} from '../kernel/words.ts';
 import {levels} from '../status/headline.ts';
 import {treeStates} from '../status/merge.ts';
@@ -213,6 +215,32 @@ const node = object({
   addresses: z.record(z.string(), z.string()).exactOptional(),
 }).meta({id: 'Node'});
 
+const check = of<AgedCheck>()(
+  object({
+    about: z.string(),
+    word: z.enum([...readyWords, 'n/a']),
+    detail: z.string(),
+    remedy: z.string().exactOptional(),
+    ageMs: ms,
+    isProof: z.literal(true).exactOptional(),
+    copy: object({
+      writer: z.string().nullable(),
+      isWhole: z.boolean().nullable(),
+      lacks: object({bytes: z.number().exactOptional(), ms: ms.exactOptional()}).nullable(),
+      isDiverged: z.literal(true).exactOptional(),
+    }).exactOptional(),
+  }),
+).meta({id: 'Check'});
+
+const readiness = of<ReadinessView>()(
+  object({
+    word: z.enum(readyWords),
+    startWord: z.enum(readyWords),
+    why: check.nullable(),
+    checks: z.array(check),
+  }),
+).meta({id: 'Readiness'});
+
 const anything = z.record(z.string(), z.unknown());
 
 /**
@@ -225,6 +253,7 @@ const instance = object({
   avail: z.enum(['up', 'down', 'warn', 'n/a']).exactOptional(),
   since: instant.exactOptional(),
   unguarded: z.boolean().exactOptional(),
+  readiness: readiness.nullable().exactOptional(),
   reason: z.string().exactOptional(),
   detail: z.string().exactOptional(),
   waiting: object({reason: z.string(), detail: z.string()}).nullable().exactOptional(),

@@ -53,6 +53,8 @@ describe('a request', () => {
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
+    ['ready-checks', {...base, op: 'ready-checks', services: ['web', 'db']}],
+    ['view with checks', {...base, op: 'view', about: 'web', withChecks: true}],
     ['log-part', {...base, op: 'log-part', service: 'web', after: null, waitMs: 1_000}],
     ['config-sums', {...base, op: 'config-sums', seen: 'ab'}],
     ['config-files', {...base, op: 'config-files', service: 'web'}],
@@ -117,7 +119,7 @@ describe('a request', () => {
       {...base, op: 'reboot'},
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
-        'config-files, config-entries, log-part, ssh-keys, fence-copy, outdate-copy, hint, ' +
+        'config-files, config-entries, log-part, ready-checks, ssh-keys, fence-copy, outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, reload, processes, ' +
         'still-asked, forget, hello, found "reboot"',

@@ -1,6 +1,7 @@
 /** Two daemons on loopback: orders that cross the peer channel. */
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {nodeName, serviceName} from '../../src/kernel/ids.ts';
 import type {FreezeInfo} from '../../src/engine/state/saved-state.ts';
 import type {Command} from '../../src/engine/state/types.ts';
@@ -66,8 +67,14 @@ describe('two daemons', {timeout: 90_000}, () => {
     expect(leftMs).toBeLessThanOrEqual(3_600_000);
   });
 
-  test('freeze one alone where its node is named', async () => {
+  test('show the checks of the other, and freeze one alone where its node is named', async () => {
     await started();
+    await eventually(async () => {
+      const ask = {op: 'view', node: null, actor: 'test', about: web, withChecks: true} as const;
+      const {services} = (await node1.ask(ask)).data as DaemonView;
+      const {readiness} = services[0]!.instances[1]!;
+      expect(readiness).toMatchObject({word: 'ready', checks: [{about: 'script'}]});
+    }, 30_000);
     const node = nodeName('node2');
     expect((await node1.command({verb: 'freeze', scope, freeze: hour}, node)).exit).toBe(0);
     await node1.reaches('web', 'FROZEN_STOP', 'node2');

@@ -6,6 +6,8 @@
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import type {Exchange} from '../../src/control/io/session.ts';
 import type {Request} from '../../src/control/types.ts';
+import {ownChecks} from '../../src/engine/index.ts';
+import {onPeerChecks} from '../../src/engine/readiness/tell.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
@@ -85,10 +87,23 @@ export class Console {
       });
   }
 
+  /** What the daemons tell each other over TCP. */
+  #fetchChecks(here: string): void {
+    const engine = this.#stage.engine(here);
+    for (const node of engine.peers.keys()) {
+      if (this.#stage.view(node) === null) continue;
+      const there = this.#stage.engine(node);
+      for (const service of engine.byName.keys()) {
+        onPeerChecks(engine, {node, service, checks: ownChecks(there, there.nowMs, service)});
+      }
+    }
+  }
+
   /** With what only the shell of a daemon knows; null where its daemon does not run. */
   #viewOf(node: string): DaemonView | null {
-    const view = this.#stage.view(node);
-    if (view === null) return null;
+    if (this.#stage.view(node) === null) return null;
+    this.#fetchChecks(node);
+    const view = this.#stage.view(node)!;
     return {
       ...view,
       at: '2026-01-01T03:00:00Z',

@@ -156,7 +156,7 @@ async function follow(
 ): Promise<readonly string[]> {
   for (const line of advice) {
     if (failed.has(line)) continue;
-    const [program, ...words] = line.split(/\s+/);
+    const [program, ...words] = line.replace(/ +# .*/, '').split(/\s+/);
     const spec = program === 'ha' ? findCommand(words[0] ?? '') : undefined;
     if (spec === undefined || !spec.options.includes('no-wait')) continue;
     const before = desk.refused.length;

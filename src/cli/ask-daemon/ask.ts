@@ -77,7 +77,7 @@ export type Failed = number;
  */
 export async function askPart(
   place: Pick<Invocation, 'paths' | 'world'>,
-  {node, about, allAlarms = false}: ViewQuestion,
+  {node, about, allAlarms = false, withChecks = false}: ViewQuestion,
   options: AskOptions = {},
 ): Promise<Result<CallEnd>> {
   const {heard} = place.world;
@@ -86,7 +86,7 @@ export async function askPart(
   }
   if (about !== undefined) {
     const question = {op: 'view', node, about: about?.slice(0, aboutCharsMax) ?? null} as const;
-    const more = allAlarms ? {allAlarms} : {};
+    const more = {...(allAlarms && {allAlarms}), ...(withChecks && {withChecks})};
     const answer = await ask(place, {...question, ...more}, options);
     if (!answer.ok || answer.value.exit !== exitCodes.usage) return answer;
   }
@@ -103,7 +103,7 @@ export async function askPart(
 export async function askView(
   invocation: Pick<Invocation, 'paths' | 'world' | 'flags'>,
   about?: string | null,
-  more: Pick<ViewQuestion, 'allAlarms'> = {},
+  more: Pick<ViewQuestion, 'allAlarms' | 'withChecks'> = {},
 ): Promise<SeenView | Failed> {
   const node = nodeFlag(invocation);
   const answer = await askPart(invocation, {node, about, ...more});

@@ -24,6 +24,8 @@ export interface ViewQuestion {
   readonly about?: string | null | undefined;
   /** True to also get the alarms of the other services, if `about` names one service. */
   readonly allAlarms?: boolean;
+  /** True to also get the readiness checks that other nodes have passed for that service. */
+  readonly withChecks?: boolean;
 }
 
 /** Stores answers for several commands, so that the daemon is asked only once. */

@@ -13,7 +13,8 @@ export async function status(invocation: Invocation): Promise<number> {
   const {flags, operands} = invocation;
   // For compatibility with version 0.1, the JSON output has the alarms of all services, even if the
   // command names just one.
-  const seen = await askView(invocation, operands[0], {allAlarms: flags['json'] === true});
+  const more = {allAlarms: flags['json'] === true, withChecks: true};
+  const seen = await askView(invocation, operands[0], more);
   if (typeof seen === 'number') return seen;
   const exit = await show(invocation, seen);
   return seen.stale === null || exit !== exitCodes.done ? exit : exitCodes.unreachable;

@@ -20,6 +20,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'plan',
   'events',
   'log-part',
+  'ready-checks',
   'ssh-keys',
   'processes',
   'copy-lags',

@@ -5,6 +5,7 @@ import type {Request} from '../../control/types.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';
+import type {Engine} from '../../engine/state/state.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {DrillOrder} from '../../kernel/drill.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
@@ -27,6 +28,7 @@ export interface RequestPorts {
   readonly news: Pick<ActionNews, 'read' | 'recent'>;
   clocks(): BothClocks;
   config(): ClusterConfig;
+  engine(): Engine;
   /**
    * Returns the status. If `about` names a service, that service is described in full, and the
    * others may be left out.

@@ -22,6 +22,7 @@ import {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../control/view-parts.ts';
 import {answerPlan} from './plan-answer.ts';
 import {readSshKeys} from '../sync/ssh-keys.ts';
+import {CheckExchange} from './check-exchange.ts';
 import {CommandRequests} from './command-requests.ts';
 import {OtherNodes} from './other-nodes.ts';
 import type {Lane} from './reader-turns.ts';
@@ -38,6 +39,7 @@ const peerOnly: readonly Request['op'][] = [
   'config-files',
   'config-entries',
   'log-part',
+  'ready-checks',
   'outdate-copy',
   'files-state',
   'files-history',
@@ -60,6 +62,7 @@ type SyncRequest = Extract<Request, {readonly op: 'sync'}>;
 type PlanRequest = Extract<Request, {readonly op: 'plan'}>;
 
 export class Requests {
+  readonly checks: CheckExchange;
   readonly #ports: RequestPorts;
   readonly #copyFence: CopyFence;
   readonly #others: OtherNodes;
@@ -69,6 +72,7 @@ export class Requests {
 
   constructor(ports: RequestPorts) {
     this.#ports = ports;
+    this.checks = new CheckExchange(ports);
     this.#others = new OtherNodes(ports);
     this.#commands = new CommandRequests(ports, this.#others);
     this.#copyFence = new CopyFence({
@@ -124,7 +128,10 @@ export class Requests {
     }
     const lane = laneOf(request);
     if (lane === null) return this.#handle(request, exchange, origin);
-    return this.#ports.turns.serve(lane, exchange, () => this.#handle(request, exchange, origin));
+    const inTurn = (): Promise<unknown> =>
+      this.#ports.turns.serve(lane, exchange, () => this.#handle(request, exchange, origin));
+    const about = request.op === 'view' && request.withChecks === true ? request.about : null;
+    return about == null ? inTurn() : this.checks.fetchAll(about as ServiceName).then(inTurn);
   }
 
   #handle(request: Exclude<Request, ApplyRequest>, exchange: Exchange, origin: Origin): Answering {
@@ -141,6 +148,8 @@ export class Requests {
       case 'view':
         done('', this.#viewFor(request));
         return;
+      case 'ready-checks':
+        return done('', this.checks.own(request.services));
       case 'processes':
         return this.#processes(request.service).then((found) => done('', found));
       case 'events':
@@ -198,9 +207,10 @@ export class Requests {
 
   #viewFor({about, allAlarms}: Extract<Request, {readonly op: 'view'}>): DaemonView {
     if (about === undefined) return this.#ports.view();
-    if (allAlarms === true) return narrowView(this.#ports.view(), about, true);
-    const view = about === null ? this.#ports.view() : this.#ports.view(about as ServiceName);
-    return narrowView(view, about);
+    if (about === null) return narrowView(this.#ports.view(), null);
+    const part = narrowView(this.#ports.view(about as ServiceName), about);
+    if (allAlarms !== true) return part;
+    return {...narrowView(this.#ports.view(), about, true), services: part.services};
   }
 
   async #processes(name: ServiceName): Promise<unknown> {

@@ -36,8 +36,11 @@ export function hearReady(
   const {heard} = service.ready;
   const known = heard.get(node);
   if (known?.claim === claim) return;
+  const isSameWord =
+    known?.claim.word === claim?.word && known?.claim.isUnproved === claim?.isUnproved;
   if (claim === undefined) heard.delete(node);
-  else heard.set(node, {checks: [], atMs: engine.nowMs, ...known, claim});
+  else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
+  if (!isSameWord) engine.readyNewsCount += 1;
   markDirty(engine, service);
 }
 

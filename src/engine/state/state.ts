@@ -202,6 +202,8 @@ export interface Engine {
    * wait until all services have been checked, so that a service that must stop is stopped first.
    */
   readonly deferred: (Input & {readonly type: 'command' | 'plan-result'})[];
+  /** Grows when a peer changes its word about its readiness. The daemon then fetches the reason. */
+  readyNewsCount: number;
   stallCount: number;
   /**
    * The start time of the current or last stall. A stall starts at the moment when the engine was

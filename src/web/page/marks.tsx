@@ -31,13 +31,14 @@ const looks: Readonly<Record<string, Look>> = {
 };
 
 const levelTones: Readonly<Record<string, Tone>> = {
-  OK: 'good',
-  UNPROTECTED: 'warn',
-  DEGRADED: 'warn',
-  FROZEN: 'warn',
-  JOINING: 'warn',
-  CHANGING: 'warn',
-  JEOPARDY: 'warn',
+  'OK': 'good',
+  'UNPROTECTED': 'warn',
+  'DEGRADED': 'warn',
+  'NOT READY': 'warn',
+  'FROZEN': 'warn',
+  'JOINING': 'warn',
+  'CHANGING': 'warn',
+  'JEOPARDY': 'warn',
 };
 
 const unknown: Look = {tone: 'unknown', shape: 'question'};

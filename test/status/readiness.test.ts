@@ -1,0 +1,110 @@
+/** What an operator reads about a node that is not ready for a service. */
+
+import {describe, expect, test} from 'vitest';
+import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {InstanceView, NodeView, ServiceView} from '../../src/engine/state/view.ts';
+import {nodeName} from '../../src/kernel/ids.ts';
+import type {AgedCheck} from '../../src/kernel/readiness.ts';
+import {abnormal, abnormalLines} from '../../src/status/abnormal.ts';
+import {headline, isQuiet, type Level} from '../../src/status/headline.ts';
+import {statusJson} from '../../src/status/json.ts';
+import {toText} from '../../src/status/lines.ts';
+import {check} from '../../src/status/nagios.ts';
+import {firstLine} from '../../src/status/overview.ts';
+import {behind, checked, missing, passed, unasked} from './ready-views.ts';
+import {healthy, jeopardy, node, node1, node2, other, own, peerNode, service} from './views.ts';
+
+const node3 = nodeName('node3');
+const noFence: AgedCheck = {...missing, about: 'fence#node1', detail: 'no login', isProof: true};
+
+function db(passive: readonly InstanceView[], change: Partial<ServiceView> = {}): ServiceView {
+  const instances = [own('STARTED'), ...passive];
+  return service('db', {instances, nodes: instances.map((one) => one.node), ...change});
+}
+
+function pair(checks: readonly AgedCheck[], peer: Partial<NodeView> = {}): DaemonView {
+  return healthy({nodes: [node(), peerNode(peer)], services: [db([checked(checks)])]});
+}
+
+function three(second: InstanceView, third: Partial<NodeView> = {}): DaemonView {
+  return healthy({
+    nodes: [node(), peerNode(), peerNode({name: node3, ...third})],
+    services: [db([second, {...checked([passed]), node: node3}])],
+  });
+}
+
+function only(one: ServiceView): DaemonView {
+  return healthy({services: [one]});
+}
+
+const wordAlone = (word: 'behind' | 'not-ready'): InstanceView =>
+  other('STOPPED', {readiness: {word, startWord: word, why: null, checks: []}});
+
+const rows: readonly (readonly [string, DaemonView, Level])[] = [
+  ['all checks have passed', pair([passed]), 'OK'],
+  ['a peer of release 0.2', only(db([other('STOPPED')])), 'OK'],
+  ['a peer of release 0.2 where the start failed', only(db([other('START_FAILED')])), 'DEGRADED'],
+  ['a copy is behind', pair([passed, behind]), 'NOT READY'],
+  ['nothing is measured yet', pair([unasked]), 'NOT READY'],
+  ['the weakest of three comes first', pair([unasked, behind, missing]), 'NOT READY'],
+  ['only a proof fails', pair([passed, noFence]), 'NOT READY'],
+  ['the reason has not arrived', only(db([wordAlone('not-ready')])), 'NOT READY'],
+  ['the size of the lag has not arrived', only(db([wordAlone('behind')])), 'NOT READY'],
+  ['the node is drained', pair([missing], {drained: true}), 'DEGRADED'],
+  ['the node is frozen', pair([missing], {frozen: true}), 'FROZEN'],
+  ['a third node is ready', three(checked([missing])), 'DEGRADED'],
+  ['the ready third node is drained', three(checked([missing]), {drained: true}), 'NOT READY'],
+  ['at the disaster site', only(db([checked([behind])], {drpnodes: [node2]})), 'DEGRADED'],
+  ['only an order moves it', only(db([checked([missing])], {orchestrate: 'start'})), 'DEGRADED'],
+  ['an order needs no proof', only(db([checked([noFence])], {orchestrate: 'start'})), 'OK'],
+  [
+    'the service is stopped on purpose',
+    only(service('db', {orchestrate: 'no', instances: [own('STOPPED'), checked([missing])]})),
+    'OK',
+  ],
+];
+
+describe('the first line and the problems', () => {
+  test.each(rows)('%s', (_, view, level) => {
+    expect(headline(view, null).level).toBe(level);
+    expect(check(view, null).exit).toBe(level === 'OK' ? 0 : 1);
+    expect(isQuiet(view)).toBe(abnormal(view).length === 0);
+    const text = `${firstLine(view, null)}\n${toText(abnormalLines(view), {colour: false})}`;
+    expect(text).toMatchSnapshot();
+  });
+
+  test('a worse level promises a takeover only for services with a ready node', () => {
+    const lineOf = (...services: ServiceView[]): string =>
+      headline({...jeopardy(), services}, null).text;
+    expect(lineOf(db([checked([passed])]))).toContain('takeover possible');
+    expect(lineOf(db([checked([unasked])]))).not.toContain('takeover possible');
+    expect(lineOf(db([checked([missing])]), service('web'))).toMatch(/except for db$/);
+  });
+
+  test('a command for another node says where to type it', () => {
+    const there = pair([missing]);
+    expect(abnormal(there)[0]?.commands[0]).toBe(`${missing.remedy}  # on node2`);
+    expect(abnormal({...there, node: node2})[0]?.commands[0]).toBe(missing.remedy);
+  });
+
+  test('one fault of many services is one problem', () => {
+    const services = ['a', 'b', 'c', 'd', 'e'].map((name) =>
+      service(name, {nodes: [node1, node2], instances: [own('STARTED'), checked([missing])]}),
+    );
+    expect(abnormal(healthy({services}))).toHaveLength(1);
+    expect(headline(healthy({services}), null).text).toContain('4 more');
+  });
+});
+
+describe('`takeover` in the JSON', () => {
+  test.each([
+    [[db([checked([missing])])], {possible: false, worstMs: null, except: ['db']}],
+    [[db([checked([behind])]), service('web')], {possible: true, except: ['db']}],
+    [[db([checked([unasked])])], {possible: true}],
+  ])('leaves out what is known not to move: %#', (services, takeover) => {
+    expect(statusJson(healthy({services}), null)['takeover']).toEqual({
+      ...healthy().takeover,
+      ...takeover,
+    });
+  });
+});
