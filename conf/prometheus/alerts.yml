@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: If a node fails now, no other node takes its services over.
           command: ha status
+      - alert: HaNotReady
+        expr: min by (service, node) (ha_service_ready) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.node }} is not ready to take {{ $labels.service }} over.'
+          command: ha status {{ $labels.service }}
       - alert: HaLinkDown
         expr: min by (link) (ha_link_up) == 0
         for: 2m

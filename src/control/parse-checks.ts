@@ -38,7 +38,7 @@ export function readChecks(answer: unknown, service: string): readonly AgedCheck
 
 function readCheck(value: unknown): AgedCheck | null {
   if (!isObject(value)) return null;
-  const {about, detail, remedy, ageMs, copy, isProof} = value;
+  const {about, detail, remedy, ageMs, copy, isProof, isMendedByMove} = value;
   const word = words.find((one) => one === value['word']);
   if (word === undefined || typeof about !== 'string' || typeof detail !== 'string') return null;
   if (!isAmount(ageMs)) return null;
@@ -51,6 +51,7 @@ function readCheck(value: unknown): AgedCheck | null {
     ...(typeof remedy === 'string' && remedy.length <= textCharsMax && {remedy}),
     ...(isObject(copy) && {copy: readOrigin(copy)}),
     ...(isProof === true && {isProof}),
+    ...(isMendedByMove === true && {isMendedByMove}),
   };
 }
 

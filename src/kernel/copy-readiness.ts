@@ -69,7 +69,7 @@ const of = (writer: string | null): string => (writer === null ? '' : ` of ${wri
 const from = (writer: string | null): string => (writer === null ? '' : ` from ${writer}`);
 
 /** Null if nothing is lacking, or if the amount is not known. */
-function lackText(lacks: CopyOrigin['lacks']): string | null {
+export function lackText(lacks: CopyOrigin['lacks']): string | null {
   const {bytes = 0, ms = 0} = lacks ?? {};
   const parts = [...(bytes > 0 ? [sizeText(bytes)] : []), ...(ms > 0 ? [formatAge(ms)] : [])];
   return parts.length === 0 ? null : parts.join(' and ');

@@ -13,8 +13,10 @@ import type {
   VerdictView,
 } from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
+import {weakestOf} from '../kernel/readiness.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
+import {readinessTexts} from './checks.ts';
 import {conditionOf} from './condition.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
@@ -26,6 +28,7 @@ import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {progressText} from './progress.ts';
+import {remedyOn} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
 import {table} from './table.ts';
 import {wrap} from './text.ts';
@@ -134,8 +137,27 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
     instanceCell(instance),
     dim(` for ${formatAge(instance.stateAgeMs)}`),
   ];
-  if (instance.local === null) return [title, ...heardLines(explanation, node)];
-  return [title, ...localLines(view, service, instance, instance.local)];
+  const {local} = instance;
+  const said =
+    local === null ? heardLines(explanation, node) : localLines(view, service, instance, local);
+  return [title, ...said, ...readyLines(instance, explanation.view.node)];
+}
+
+/** Only what the other fields do not say: a failed or unknown state is already explained. */
+function readyLines(instance: InstanceView, here: string): readonly Line[] {
+  const {readiness, node} = instance;
+  if (readiness === undefined) return [];
+  const isOfState = readiness.checks.some(({about}) => about === 'state');
+  const checks = readiness.checks.filter(
+    ({about, word}) => !isOfState || (about !== 'state' && word !== 'unknown'),
+  );
+  const isWell = isOfState ? weakestOf(checks) === null : readiness.word === 'ready';
+  if (isWell && checks.every(({copy}) => copy === undefined)) return [];
+  const commands = checks.flatMap((check) => remedyOn(check, node, here));
+  return [
+    ...field('checks', readinessTexts({word: readiness.word, checks})),
+    ...field('try', [...new Set(commands)].flatMap(withCondition)),
+  ];
 }
 
 /** Describes a node whose daemon did not answer, using the information in the node's heartbeats. */

@@ -5,7 +5,8 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../engine/sta
 import type {ServiceState} from '../kernel/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, strong} from './lines.ts';
-import {isFailed, isMoving, runningNodes} from './model.ts';
+import {isMoving, runningNodes} from './model.ts';
+import {isReadyThere} from './readiness.ts';
 import {isDown} from './headline.ts';
 import {table} from './table.ts';
 
@@ -61,7 +62,7 @@ function servicesToShow(services: readonly ServiceView[], all: boolean): readonl
 }
 
 function isUnusual(service: ServiceView): boolean {
-  const uneasy = service.instances.some((instance) => isFailed(instance) || isMoving(instance));
+  const uneasy = service.instances.some((one) => !isReadyThere(one) || isMoving(one));
   return uneasy || isDown(service) || service.frozen || runningNodes(service).length > 1;
 }
 

@@ -5,8 +5,10 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
+import type {ReadinessView} from '../engine/state/view.ts';
 import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
+import {measuredTakeover} from './unguarded.ts';
 
 type Labels = Readonly<Record<string, string>>;
 interface Sample {
@@ -25,6 +27,30 @@ interface Metric {
 const one = (value: number, labels: Labels = {}): readonly Sample[] => [{labels, value}];
 const flag = (yes: boolean): number => (yes ? 1 : 0);
 const seconds = (ms: number): number => Math.round(ms) / 1_000;
+
+/** The samples for each node that checks its readiness for a service. */
+function byReadiness(
+  samples: (readiness: ReadinessView, labels: Labels) => readonly Sample[],
+): Metric['samples'] {
+  return ({services}) =>
+    services.flatMap(({name: service, instances}) =>
+      instances.flatMap(({node, readiness}) =>
+        readiness === undefined ? [] : samples(readiness, {service, node}),
+      ),
+    );
+}
+
+function lacking(unit: 'bytes' | 'ms'): Metric['samples'] {
+  return byReadiness(({checks}, labels) =>
+    checks.flatMap(({about: rid, copy}) => {
+      if (copy?.lacks == null) return [];
+      const {bytes = 0, ms = 0} = copy.lacks;
+      // A copy may know only one of the two amounts. The other one is then not 0.
+      const amount = copy.lacks[unit] ?? (bytes + ms === 0 ? 0 : null);
+      return amount === null ? [] : one(unit === 'ms' ? seconds(amount) : amount, {...labels, rid});
+    }),
+  );
+}
 
 export const metrics: readonly Metric[] = [
   {
@@ -122,7 +148,7 @@ export const metrics: readonly Metric[] = [
     name: 'ha_takeover_possible',
     type: 'gauge',
     help: 'If another node failed now, would an automatic takeover be possible? 1 means yes.',
-    samples: ({takeover}) => one(flag(takeover.possible), {source: takeover.source}),
+    samples: (view) => one(flag(measuredTakeover(view).possible), {source: view.takeover.source}),
   },
   {
     name: 'ha_takeover_worst_seconds',
@@ -130,7 +156,44 @@ export const metrics: readonly Metric[] = [
     help:
       'Longest time from the death of a node to the start of its services elsewhere; absent if ' +
       'no automatic takeover is possible.',
-    samples: ({takeover}) => (takeover.worstMs === null ? [] : one(seconds(takeover.worstMs))),
+    samples: (view) => {
+      const {worstMs} = measuredTakeover(view);
+      return worstMs === null ? [] : one(seconds(worstMs));
+    },
+  },
+  {
+    name: 'ha_service_ready',
+    type: 'gauge',
+    help:
+      '1 if the node could take the service over. Absent if it runs the service, is not heard, ' +
+      'or does not check.',
+    samples: byReadiness(({word}, labels) => one(flag(word === 'ready'), labels)),
+  },
+  {
+    name: 'ha_service_readiness',
+    type: 'gauge',
+    help: 'Always 1. The label gives the word of the node: ready, unknown, behind or not-ready.',
+    samples: byReadiness(({word}, labels) => one(1, {...labels, word})),
+  },
+  {
+    name: 'ha_service_ready_age_seconds',
+    type: 'gauge',
+    help: 'Time since this node last checked its resources for a service that it does not run.',
+    samples: byReadiness(({ageMs}, labels) =>
+      ageMs === undefined ? [] : one(seconds(ageMs), labels),
+    ),
+  },
+  {
+    name: 'ha_copy_lag_bytes',
+    type: 'gauge',
+    help: 'Amount of data that a start on the node would lose; absent if it is not known.',
+    samples: lacking('bytes'),
+  },
+  {
+    name: 'ha_copy_lag_seconds',
+    type: 'gauge',
+    help: 'Span of writes that a start on the node would lose; absent if it is not known.',
+    samples: lacking('ms'),
   },
   {
     name: 'ha_copy_age_seconds',

@@ -48,17 +48,21 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
   const heirs = movesByItself(service) ? mainInstances(service) : [];
   const hasHeir = passive.some((one) => heirs.includes(one) && isReadyThere(one));
   return passive.flatMap((instance): readonly Unready[] => {
-    // Proofs only matter to a node that would take the service without an order.
+    // What hinders only a takeover matters only to a node that needs no order.
     const isHeir = heirs.includes(instance);
     const word = isHeir ? instance.readiness?.word : instance.readiness?.startWord;
     if (word === undefined || word === 'ready') return [];
     const checks = (instance.readiness?.checks ?? [])
-      .filter((one) => weakestOf([one]) !== null && (isHeir || one.isProof !== true))
+      .filter((one) => weakestOf([one]) !== null && (isHeir || !isOfTakeover(one)))
       .sort(byWord);
     // The word may be newer than the texts.
     const told = checks[0]?.word === word ? checks : [];
     return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
   });
+}
+
+function isOfTakeover({isProof, isMendedByMove}: AgedCheck): boolean {
+  return isProof === true || isMendedByMove === true;
 }
 
 function byWord(one: {readonly word: string}, other: {readonly word: string}): number {

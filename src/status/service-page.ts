@@ -1,13 +1,15 @@
 /**
  * `ha status SVC` prints the resources of the service on this node, the state of the service on
- * each node, its processes, and its problems.
+ * each node, the readiness checks, its processes, and its problems.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import type {ServiceProcesses} from '../kernel/process-view.ts';
+import {readinessItems} from './abnormal-readiness.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
+import {checkLines} from './checks.ts';
 import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
 import {blank, dim, faded, paragraph} from './lines.ts';
@@ -29,11 +31,16 @@ export function servicePage(
   const sentences = stale === null ? holdSentences(view, service) : [];
   const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
-  const below = [...processLines(processes), ...guard];
+  const below = [...checkLines(service.instances), ...processLines(processes), ...guard];
   const body = [...tree(view, service), blank, ...instances(service), ...below];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
-  const items = [...alarms.map(alarmItem), ...serviceItems({...view, services: [service]})];
+  const narrowed = {...view, services: [service]};
+  // The tables above show what these items say, so only those with a remedy are listed.
+  const remedies = readinessItems(narrowed)
+    .filter(({commands}) => commands.length > 1)
+    .map((item) => ({...item, sentences: [], commands: item.commands.slice(0, 1)}));
+  const items = [...alarms.map(alarmItem), ...serviceItems(narrowed), ...remedies];
   return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
 }
 

@@ -6,6 +6,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
 import {instanceAvail} from '../status/json.ts';
 import {isRunning} from '../status/model.ts';
+import {isReadyThere} from '../status/readiness.ts';
 import type {Answer} from './messages.ts';
 
 /** Returns an error response. All errors under `/v1` have this format. */
@@ -27,16 +28,17 @@ export const noService = 'NO_SUCH_SERVICE';
 /**
  * Responds to a health check for a service on this node.
  * - A normal check gets HTTP 200 if the service runs here and is healthy.
- * - A `standby` check gets HTTP 200 if the service is stopped here and this node could start it.
- * The body is the local state of the service, or `WARN` if the service runs but a required resource
- * is down.
+ * - A `standby` check gets HTTP 200 if the service is stopped here and this node is ready for it.
+ * The body is the local state of the service, `WARN` if the service runs but a required resource is
+ * down, or `NOT_READY` if only the readiness of a standby is missing.
  */
 export function serviceAnswer(view: DaemonView, name: string, standby: boolean): Answer {
   const service = view.services.find((one) => one.name === name);
   if (service === undefined) return word(404, noService);
   const here = service.instances.find(({node}) => node === view.node);
   if (here === undefined) return word(503, 'ELSEWHERE');
-  if (standby) return word(isReady(view, service, here) ? 200 : 503, here.state);
+  if (standby && !mayStart(view, service, here)) return word(503, here.state);
+  if (standby) return isReadyThere(here) ? word(200, here.state) : word(503, 'NOT_READY');
   if (!isRunning(here)) return word(503, here.state);
   return isWell(here) ? word(200, here.state) : word(503, 'WARN');
 }
@@ -46,7 +48,7 @@ function isWell(here: InstanceView): boolean {
   return instanceAvail(here) === 'up' && faults.every(({severity}) => severity !== 'critical');
 }
 
-function isReady(view: DaemonView, service: ServiceView, here: InstanceView): boolean {
+function mayStart(view: DaemonView, service: ServiceView, here: InstanceView): boolean {
   const isForOrders = service.drpnodes?.includes(view.node) === true;
   const isFree = view.clusterFrozen === null && service.orchestrate === 'ha' && !isForOrders;
   return isFree && here.state === 'STOPPED' && nodeFault(view) === null && !isFrozen(view);

@@ -222,6 +222,7 @@ const check = of<AgedCheck>()(
     detail: z.string(),
     remedy: z.string().exactOptional(),
     ageMs: ms,
+    isMendedByMove: z.literal(true).exactOptional(),
     isProof: z.literal(true).exactOptional(),
     copy: object({
       writer: z.string().nullable(),
@@ -238,6 +239,7 @@ const readiness = of<ReadinessView>()(
     startWord: z.enum(readyWords),
     why: check.nullable(),
     checks: z.array(check),
+    ageMs: ms.exactOptional(),
   }),
 ).meta({id: 'Readiness'});
 

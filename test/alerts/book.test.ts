@@ -2,9 +2,12 @@
 
 import {expect, test} from 'vitest';
 import {heed, notesOf, observe, type Entry} from '../../src/alerts/book.ts';
-import type {Cause} from '../../src/alerts/causes.ts';
+import {causesOf, type Cause} from '../../src/alerts/causes.ts';
 import {afterTry, dueNow, type What} from '../../src/alerts/due.ts';
 import {linesOf, notesIn} from '../../src/alerts/notes.ts';
+import type {AgedCheck} from '../../src/kernel/readiness.ts';
+import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
+import {healthy, own, service} from '../status/views.ts';
 import {alertOf, causeOf} from './support.ts';
 
 const alert = alertOf();
@@ -164,4 +167,28 @@ test.each([
   const chosen = alertOf(filter as object);
   const due = dueNow(entry!, chosen, {node: 'node1', nowMs: minuteMs, rank: 0});
   expect(due).toBe(isTold ? 'problem' : null);
+});
+
+function withCheck(check: AgedCheck): readonly Cause[] {
+  const db = service('db', {instances: [own('STARTED'), checked([check])]});
+  return causesOf(healthy({services: [db]}))!;
+}
+
+test('a lasting unreadiness is told once with its reason, and so is its end', () => {
+  const play = new Play(2).see(withCheck(missing), minuteMs);
+  expect(play.told).toEqual(['node1 problem']);
+  expect(play.nodes[0]!.book[0]!.cause).toMatchObject({
+    kind: 'NOT_READY',
+    service: 'db',
+    node: 'node2',
+    sentence: expect.stringContaining(missing.detail),
+  });
+  play.see(withCheck(unasked), 5 * minuteMs).see(withCheck(behind), 5 * minuteMs);
+  expect(play.see(withCheck(passed), minuteMs).told).toEqual(['node1 problem', 'node1 clear']);
+});
+
+test.each([unasked, behind])('$word is told only if it lasts', (check) => {
+  const short = new Play(2).see(withCheck(check), 2 * minuteMs).see([], 5 * minuteMs);
+  expect(short.told).toEqual([]);
+  expect(new Play(2).see(withCheck(check), 3 * minuteMs).told).toEqual(['node1 problem']);
 });

@@ -70,6 +70,7 @@ describe('a running service', () => {
     await pair.start();
     for (const service of ['dead', 'hung', 'readonly']) await untilRuns(pair, service, 'node1');
     await untilCodes(pair, []);
+    await waitFor('node2 is ready for hung', async () => (await checked(pair, 'hung')) === 0);
     const on = (command: string): Promise<string> => pair.node('node1').must(['sh', '-c', command]);
 
     await on('rm /run/up-dead');

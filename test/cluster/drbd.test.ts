@@ -74,7 +74,7 @@ describe('a service on DRBD', () => {
       expect(disks.resourceOn('node1').frozen).toBe(false);
       expect(kernels.disks.get('node2')?.state).toBe('Outdated');
       await waitFor('node1 sees what its other copy lacks', async () => {
-        const seen = await pair.must('node1', 'status', service);
+        const [seen = ''] = (await pair.must('node1', 'status', service)).split('\n\n');
         return seen.includes('not connected') && !seen.includes('frozen');
       });
       const refused = await pair.ha('node1', 'switch', service);

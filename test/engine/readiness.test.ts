@@ -48,6 +48,16 @@ describe('readiness', () => {
     expect(readiness(desks[1], desks[0].engine.node)).toBeUndefined();
   });
 
+  it('has its age and its copies in the status of all services, also while ready', () => {
+    const desks = pair({readyMs: 3_000});
+    const copy = {writer: null, isWhole: true, lacks: {ms: 5}};
+    desks[1].ready = {word: 'ready', detail: '', copy};
+    run(desks, 7_000);
+    const own = view(desks[1].engine, desks[1].nowMs).services[0]!.instances[1]!.readiness;
+    expect(own?.checks).toMatchObject([{copy}]);
+    expect(own?.ageMs).toBeLessThanOrEqual(3_100);
+  });
+
   it('follows a fault and its repair, and stops nothing', () => {
     const desks = pair({readyMs: 3_000});
     desks[1].ready = missing;

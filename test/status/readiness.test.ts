@@ -6,11 +6,15 @@ import type {InstanceView, NodeView, ServiceView} from '../../src/engine/state/v
 import {nodeName} from '../../src/kernel/ids.ts';
 import type {AgedCheck} from '../../src/kernel/readiness.ts';
 import {abnormal, abnormalLines} from '../../src/status/abnormal.ts';
+import {explain} from '../../src/status/explain.ts';
 import {headline, isQuiet, type Level} from '../../src/status/headline.ts';
 import {statusJson} from '../../src/status/json.ts';
 import {toText} from '../../src/status/lines.ts';
+import {matrix} from '../../src/status/matrix.ts';
+import {metricsText} from '../../src/status/metrics.ts';
 import {check} from '../../src/status/nagios.ts';
 import {firstLine} from '../../src/status/overview.ts';
+import {servicePage} from '../../src/status/service-page.ts';
 import {behind, checked, missing, passed, unasked} from './ready-views.ts';
 import {healthy, jeopardy, node, node1, node2, other, own, peerNode, service} from './views.ts';
 
@@ -107,4 +111,60 @@ describe('`takeover` in the JSON', () => {
       ...takeover,
     });
   });
+});
+
+describe('the pages of a service', () => {
+  const diverged: AgedCheck = {
+    ...missing,
+    about: 'disk#1',
+    detail: 'both sides were written; node1 wrote last: the connection of r0 is StandAlone',
+    remedy: 'drbdadm status r0',
+    copy: {writer: node1, isWhole: null, lacks: null, isDiverged: true},
+  };
+  const views = [
+    ['ready', pair([passed, {...behind, word: 'ready', detail: 'a takeover would lose little'}])],
+    ['not ready', pair([passed, behind, diverged, unasked])],
+    ['without the reason', only(db([wordAlone('not-ready')]))],
+  ] as const;
+
+  test.each(views)('show each check with its age: %s', (_, view) => {
+    const text = toText(servicePage(view, view.services[0]!, null), {colour: false});
+    const below = text.slice(text.indexOf('\n\n'));
+    expect(below.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    expect(below).toMatchSnapshot();
+  });
+
+  test.each(views)('explain what has not passed: %s', (_, view) => {
+    const alone = {stale: null, others: new Map(), silent: new Map()};
+    const lines = explain({view, service: view.services[0]!, ...alone});
+    expect(toText(lines, {colour: false})).toMatchSnapshot();
+  });
+});
+
+test('among many services the one that is not ready is listed', () => {
+  const many = Array.from({length: 50}, (_, index) => service(`app${index}`));
+  const lines = matrix(healthy({services: [...many, db([checked([behind])])]}), {all: false});
+  expect(toText(lines, {colour: false}).match(/^\w+(?= +STARTED)/gm)).toEqual(['db']);
+});
+
+test('the metrics have the word, the age and what is known of the lag', () => {
+  const samples = (lacks: {bytes?: number; ms?: number} | null): readonly string[] | null => {
+    const there = checked([{...behind, copy: {writer: node1, isWhole: true, lacks}}]);
+    const view = only(db([{...there, readiness: {...there.readiness!, ageMs: 2_500}}]));
+    return metricsText(view).match(/^ha_(?:service_read|copy_lag|takeover).*/gm);
+  };
+  expect(samples({bytes: 700, ms: 1_500})).toEqual([
+    'ha_takeover_possible{source="disk lease"} 0',
+    'ha_service_ready{service="db",node="node2"} 0',
+    'ha_service_readiness{service="db",node="node2",word="behind"} 1',
+    'ha_service_ready_age_seconds{service="db",node="node2"} 2.5',
+    'ha_copy_lag_bytes{service="db",node="node2",rid="app#1"} 700',
+    'ha_copy_lag_seconds{service="db",node="node2",rid="app#1"} 1.5',
+  ]);
+  const lags = [{bytes: 700}, {}, null].map((lacks) => samples(lacks)!.slice(4));
+  expect(lags.map((lines) => lines.map((line) => line.split(' ')[1]))).toEqual([
+    ['700'],
+    ['0', '0'],
+    [],
+  ]);
 });

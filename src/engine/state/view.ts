@@ -121,8 +121,10 @@ export interface ReadinessView {
   readonly startWord: ReadyWord;
   /** The weakest check. Null if all have passed, or if the node has not told its checks yet. */
   readonly why: AgedCheck | null;
-  /** Empty in the status of all services if the word is `ready`. */
+  /** If the word is `ready`, the status of all services has only the copies of this node here. */
   readonly checks: readonly AgedCheck[];
+  /** The time since the resources were last checked. Absent for other nodes, and before that. */
+  readonly ageMs?: number;
 }
 
 export interface LocalInstanceView {

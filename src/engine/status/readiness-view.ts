@@ -1,7 +1,7 @@
 /** The readiness of each node for a service, as the status shows it. */
 
 import type {NodeName} from '../../kernel/ids.ts';
-import {weakestOf} from '../../kernel/readiness.ts';
+import {weakestOf, type AgedCheck} from '../../kernel/readiness.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
 import {isAlive} from '../state/peer.ts';
@@ -24,10 +24,22 @@ export function readinessView(
   if (claim === null || state === undefined || active.has(state)) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
   const word = claim.isUnproved ? 'not-ready' : claim.word;
-  const found = {word, startWord: claim.word};
-  if (word === 'ready' && !inFull) return {readiness: {...found, why: null, checks: []}};
+  const {beganMs} = service.ready;
+  const age = peer === undefined && beganMs > -Infinity && {ageMs: engine.nowMs - beganMs};
+  const found = {word, startWord: claim.word, ...age};
+  if (word === 'ready' && !inFull) {
+    const checks = peer === undefined ? ownCopies(engine, service) : [];
+    return {readiness: {...found, why: null, checks}};
+  }
   const heard = service.ready.heard.get(node);
   const checks =
     heard === undefined ? startChecks(engine, service) : heardChecks(heard, engine.nowMs);
   return {readiness: {...found, why: weakestOf(checks), checks}};
+}
+
+/** A copy that is ready may still lack something, which the metrics show. */
+function ownCopies({nowMs}: Engine, {ready}: ServiceRuntime): readonly AgedCheck[] {
+  return [...ready.answers.values()]
+    .filter(({check}) => check.copy !== undefined)
+    .map(({check, atMs}) => ({...check, ageMs: nowMs - atMs}));
 }

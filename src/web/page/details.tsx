@@ -3,6 +3,7 @@
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {reasons} from '../../kernel/reasons.ts';
+import {readinessTexts} from '../../status/checks.ts';
 import {holdText, stateText} from '../../status/guard.ts';
 import type {Moment} from '../../status/history/moments.ts';
 import {ask, errorOf} from './ask.ts';
@@ -142,7 +143,7 @@ function Instance({
   readonly state: InstanceStatus | undefined;
   readonly held: string | null;
 }): JSX.Element {
-  const {reason, detail, waiting, freeze} = state ?? {};
+  const {reason, detail, waiting, freeze, readiness} = state ?? {};
   return (
     <div class="instance">
       <h3>{node}</h3>
@@ -150,6 +151,7 @@ function Instance({
       {reason !== undefined && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}
+      {readiness && readinessTexts(readiness).map((text) => <p key={text}>Readiness: {text}</p>)}
       {freeze && (
         <p>
           Frozen by {freeze.by}

@@ -127,6 +127,7 @@ function Row({
 export function needsLook({instances}: ServiceStatus): boolean {
   const states = Object.values(instances).map(({state}) => state);
   return (
+    Object.values(instances).some((instance) => unreadyNote(instance) !== '') ||
     !states.some((state) => lookOf(state).tone === 'good') ||
     states.some((state) => !calm.has(lookOf(state).tone))
   );
@@ -167,7 +168,19 @@ function ServiceRow({name, service, columns, open}: ServiceRowProps): JSX.Elemen
 function stateText(instance: InstanceStatus | undefined): readonly [string, string] {
   if (instance === undefined) return ['', ''];
   const {state, progress} = instance;
-  return [state, progress ? `${progress.step}/${progress.steps}` : ''];
+  return [state, progress ? `${progress.step}/${progress.steps}` : unreadyNote(instance)];
+}
+
+const readyNotes = {
+  'ready': '',
+  'unknown': '(readiness unknown)',
+  'behind': '(behind)',
+  'not-ready': '(not ready)',
+} as const;
+
+/** Every other state already says that something is unusual. */
+function unreadyNote({state, readiness}: InstanceStatus): string {
+  return state === 'STOPPED' ? readyNotes[readiness?.word ?? 'ready'] : '';
 }
 
 function Links({status, beats}: Pick<MatrixProps, 'status' | 'beats'>): JSX.Element {

@@ -1,5 +1,6 @@
 /** The part of `/v1/status` that the page uses. docs/status.md describes the keys. */
 
+import type {AgedCheck, ReadyWord} from '../../kernel/readiness.ts';
 import type {GuardView, HoldView} from '../../status/guard.ts';
 
 export interface Status {
@@ -55,6 +56,7 @@ export interface ServiceStatus {
 export interface InstanceStatus {
   readonly hold?: HoldView | null;
   readonly state: string;
+  readonly readiness?: {readonly word: ReadyWord; readonly checks: readonly AgedCheck[]} | null;
   readonly since?: string | null;
   readonly reason?: string;
   readonly detail?: string;

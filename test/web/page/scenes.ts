@@ -5,6 +5,7 @@ import type {NodeView} from '../../../src/engine/state/view.ts';
 import type {EventRecord} from '../../../src/status/events.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {serviceStates} from '../../../src/kernel/words.ts';
+import {behind, checked, missing} from '../../status/ready-views.ts';
 import {
   disk,
   dualActive,
@@ -72,6 +73,8 @@ export const scenes: Readonly<Record<string, () => DaemonView>> = {
   'a freeze': frozen,
   'a start': () => starting(),
   'late copies': copied,
+  'a node that is not ready': () =>
+    healthy({services: [service('db', {instances: [own('STARTED'), checked([missing, behind])]})]}),
   '60 services': () => large(2, 60),
   '8 nodes': () => large(8, 12),
   '1000 services on 8 nodes': () => large(8, 1_000),
