@@ -284,8 +284,7 @@ export class Daemon {
       wallMs: () => clocks().wallMs,
       config: () => this.#config,
       engine: () => this.#engine,
-      hostIds: () => this.#copies.hostIds().others,
-      folders: () => this.#copies.folders(),
+      copies: () => this.#copies,
       give: (input) => this.#loop.give(input),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
@@ -344,6 +343,7 @@ export class Daemon {
       proposed: () => this.#files.proposed?.config ?? null,
       registry: this.#services.registry,
       news: this.#services.news.copies,
+      recheck: (service) => this.#requests.probe(service, 'sync'),
       look: (service) => this.#services.runner.probe(this.#services.known.asStarted(service)),
     });
   }

@@ -9,7 +9,9 @@ import type {RsyncResource} from '../config/resources/sync-rsync.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {DriverContext, StepOutcome} from '../failover/types.ts';
 import type {HostId} from '../kernel/host-id.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {LastRun} from '../kernel/copy-readiness.ts';
+import type {Readiness} from '../kernel/readiness.ts';
 import {containerOf, entryFault, wordsInside} from './container/enter.ts';
 import type {StartChild} from './host/child.ts';
 import type {Platform} from './ip/commands.ts';
@@ -54,7 +56,10 @@ export interface DriverHost {
     takeOver(copy: RsyncResource, context: DriverContext): Promise<Omit<StepOutcome, 'durationMs'>>;
     /** Returns what became of the last changes. */
     handOver(copy: RsyncResource, context: DriverContext): Promise<string>;
+    ready(copy: RsyncResource, context: DriverContext): Promise<Readiness>;
   };
+  /** Where a service with copied data ran last. Null if that is not known. */
+  readonly lastRun?: (service: ServiceName) => LastRun | null;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

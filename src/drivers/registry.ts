@@ -147,7 +147,7 @@ function registryOf(
 ): Omit<DriverRegistry, 'processesOf' | 'pass'> {
   const task = createTaskDriver(host);
   const arrays = createArrayPool({find: host.findArray ?? (() => null)});
-  const groups = createHp3parDriver({pool: arrays});
+  const groups = createHp3parDriver({...host, pool: arrays});
   const clones = createSymcloneDriver(host);
   const srdf = createSymsrdfsDriver(host);
   const copiers = createCopiers(host);

@@ -10,6 +10,8 @@ import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from './state/host-names.ts';
+import type {LastRun} from '../kernel/copy-readiness.ts';
+import {runnerOf} from './service/orders.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
 import type {AgedCheck} from '../kernel/readiness.ts';
@@ -90,6 +92,21 @@ export function runningEpoch(engine: Engine, name: ServiceName): number | null {
   if (service === undefined) return null;
   const runs = service.state === 'STARTED' || service.state === 'FROZEN_START';
   return runs ? service.epoch : null;
+}
+
+/** Where a service is up, here or on a node that is heard. Null if it is up on none of them. */
+export function runOf(engine: Engine, name: ServiceName): Omit<LastRun, 'upMs'> | null {
+  const service = engine.byName.get(name);
+  if (service === undefined) return null;
+  const isHere = runningEpoch(engine, name) !== null;
+  const node = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  return node === null ? null : {node, epoch: service.epoch, isAhead: service.ahead === node};
+}
+
+/** True if this node tells the others that it could take the service over. */
+export function saysReady(engine: Engine, name: ServiceName): boolean {
+  const told = engine.byName.get(name)?.ready.told;
+  return told?.word === 'ready' && !told.isUnproved;
 }
 
 /**

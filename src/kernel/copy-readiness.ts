@@ -1,7 +1,18 @@
 /** Turns what a copy knows about its origin into a word and a sentence, for every kind of copy. */
 
 import {formatAge, formatDuration} from './duration.ts';
+import type {NodeName} from './ids.ts';
 import type {CopyOrigin, Readiness} from './readiness.ts';
+
+/** The latest run of a service. A start that has failed is no run. */
+export interface LastRun {
+  readonly node: NodeName;
+  readonly epoch: number;
+  /** For how long this daemon has seen it up, ms. Null if it has ended, or its node is silent. */
+  readonly upMs: number | null;
+  /** True if that node reports that a copy which should follow each write lacks some. */
+  readonly isAhead: boolean;
+}
 
 /**
  * How the copy gets what it lacks:

@@ -21,7 +21,8 @@ export interface Readiness {
   readonly copy?: CopyOrigin;
   /**
    * Set if only a takeover is hindered: a planned move makes a last transfer, which mends this.
-   * Like a check of a proof, it must not count for `ReadyClaim.word`, which planned moves read.
+   * Like a check of a proof, it does not count for `ReadyClaim.word`, which planned moves read,
+   * but sets `ReadyClaim.isUnproved`.
    */
   readonly isMendedByMove?: true;
 }
@@ -49,6 +50,11 @@ export interface AgedCheck extends Check {
   readonly isProof?: true;
 }
 
+/** False for a check that only a takeover depends on. */
+export function holdsMove({isProof, isMendedByMove}: AgedCheck): boolean {
+  return isProof !== true && isMendedByMove !== true;
+}
+
 function rankOf({word}: Pick<Readiness, 'word'>): number {
   return word === 'n/a' ? -1 : readyWords.indexOf(word);
 }
@@ -68,7 +74,7 @@ export function weakestOf<One extends Pick<Readiness, 'word'>>(
 export interface ReadyClaim {
   /** Whether the sender could start it. `ready` while it runs there. */
   readonly word: ReadyWord;
-  /** True if a proof fails its test, so that the sender could not prove the active node out. */
+  /** True if only a takeover is hindered: a proof fails its test, or a scheduled copy is unfit. */
   readonly isUnproved: boolean;
   /** True if the sender is about to move the service, and asks the others to check now. */
   readonly asks: boolean;

@@ -13,6 +13,7 @@ import type {Request} from '../../src/control/types.ts';
 import type {ArrayPorts} from '../../src/daemon/sync/array-copies.ts';
 import {Copies, type CopiesPorts} from '../../src/daemon/sync/copies.ts';
 import {DataCopies} from '../../src/daemon/sync/data-copies.ts';
+import {LastRuns} from '../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../src/daemon/sync/late-copies.ts';
 import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts';
 import {createRsyncDriver, rsyncArguments} from '../../src/drivers/sync/rsync.ts';
@@ -73,6 +74,8 @@ function stateOf(node: string): string {
   return join(base, node);
 }
 
+const recheck = (): void => undefined;
+
 type DataCopier = ReturnType<DriverRegistry['copierOf']>;
 
 /** The copies of both nodes, each of which asks the other. */
@@ -97,6 +100,9 @@ function pair(
       reasonOf: () => null,
       heardNodes: () => [],
       startedEpoch: () => 3,
+      runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null, recheck}),
+      recheck,
+      saysReady: () => true,
       peer: (name) => clientOf(name, both),
       reload: () => Promise.resolve({exit: 0, text: ''}),
       log: (_service, _rid, line) => void log.push(line),

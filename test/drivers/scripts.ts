@@ -12,7 +12,8 @@ import type {FsResource} from '../../src/config/resources/fs.ts';
 import type {ScsiReservation} from '../../src/config/resources/scsi-reservation.ts';
 import type {ScriptResource} from '../../src/config/resources/script.ts';
 import type {ResourceConfig, ServiceConfig} from '../../src/config/types.ts';
-import type {DriverContext} from '../../src/failover/types.ts';
+import type {DriverContext, ReadyContext} from '../../src/failover/types.ts';
+import type {LastRun} from '../../src/kernel/copy-readiness.ts';
 import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
 
 export interface Folder {
@@ -135,6 +136,16 @@ export function contextFor(
     lines,
     ...changes,
   };
+}
+
+/** The question of a passive node. */
+export function asking(context: DriverContext): ReadyContext {
+  return {...context, isElsewhere: true, standsOnOthers: false};
+}
+
+/** The service has been up on that node for a minute. */
+export function runOn(node: string, changes: Partial<LastRun> = {}): LastRun {
+  return {node: nodeName(node), epoch: 1, upMs: 60_000, isAhead: false, ...changes};
 }
 
 /** Waits for a named condition; a machine that stalls gets half a minute. */

@@ -83,6 +83,27 @@ describe('readiness', () => {
     expect(readiness(desks[0])).toMatchObject({word: 'ready', why: null, checks: []});
   });
 
+  it('is not ready for a takeover on a late copy, but for a planned move', () => {
+    const desks = pair({readyMs: 3_000});
+    desks[1].ready = {...missing, isMendedByMove: true};
+    run(desks, 3_500);
+    const late = {word: 'not-ready', startWord: 'ready'};
+    expect(desks.map((desk) => readiness(desk))).toMatchObject([late, late]);
+  });
+
+  it('is checked again after news of a copy, also if a check is running then', () => {
+    const [one, two] = pair();
+    two.ready = null;
+    for (const isRunning of [false, true]) {
+      two.take();
+      two.command({verb: 'probe', service: web});
+      two.probe('down');
+      if (isRunning) two.give({type: 'ready-result', service: web, checks: []});
+      run([one, two], 200);
+      expect(two.take()).toContain('check-ready');
+    }
+  });
+
   it('is checked sooner after a fault, with growing pauses', () => {
     expect(checkTimes(pair(), 245_000)).toEqual([2, 4, 8, 16, 32, 60, 60]);
   });

@@ -5,7 +5,6 @@
 
 import {arrayIn} from '../../config/array.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import type {DriverHost} from '../../drivers/call.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
@@ -13,6 +12,7 @@ import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
+import type {Copies} from '../sync/copies.ts';
 import type {Log} from '../log/log.ts';
 import {closeInTurn} from '../process/in-turn.ts';
 import type {DaemonOptions} from '../process/options.ts';
@@ -28,8 +28,7 @@ export interface LocalServicesPorts {
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
   readonly engine: () => Engine | null;
-  readonly hostIds: NonNullable<DriverHost['hostIds']>;
-  readonly folders: NonNullable<DriverHost['folders']>;
+  readonly copies: () => Pick<Copies, 'hostIds' | 'folders' | 'lastRun'>;
   readonly give: (input: Input) => boolean;
   readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
 }
@@ -57,7 +56,7 @@ export interface LocalServices {
 }
 
 export function createLocalServices(ports: LocalServicesPorts): LocalServices {
-  const {options, prepared, log, wallMs, config, hostIds, give} = ports;
+  const {options, prepared, log, wallMs, config, copies, give} = ports;
   const {node, actions} = prepared;
   const known = knownServices(config(), ports.engine);
   let labels: ResourceLabels | null = null;
@@ -67,8 +66,9 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     environment,
     actions,
     findArray: arrayIn(config),
-    hostIds,
-    folders: ports.folders,
+    hostIds: () => copies().hostIds().others,
+    folders: () => copies().folders(),
+    lastRun: (service) => copies().lastRun(service),
     relabelled: () => {
       labels = null;
     },

@@ -242,7 +242,7 @@ export class Requests {
     if (names.length === 0) {
       return {exit: exitCodes.done, text: 'no service on this node is affected by this event'};
     }
-    const left = names.filter((service) => !this.#probe(service, actor));
+    const left = names.filter((service) => !this.probe(service, actor));
     if (left.length === 0) return {exit: exitCodes.done, text: `probing ${names.join(' ')}`};
     const text = `could not probe ${left.join(' ')}: too many commands are running. Try again`;
     return {exit: exitCodes.busy, text};
@@ -256,14 +256,14 @@ export class Requests {
     return {
       onGone: (listener) => exchange.onGone(listener),
       reply: (line) => {
-        if (line.kind === 'end' && !dryRun) this.#probe(service, 'ha sync');
+        if (line.kind === 'end' && !dryRun) this.probe(service, 'ha sync');
         exchange.reply(line);
       },
     };
   }
 
   /** Requests a probe without waiting for it. Returns false if the queue is full. */
-  #probe(service: ServiceName, actor: string): boolean {
+  probe(service: ServiceName, actor: string): boolean {
     const {orders} = this.#ports;
     const id = orders.open({progress: () => undefined, end: () => undefined});
     if (id === null) return false;

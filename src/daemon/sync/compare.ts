@@ -5,8 +5,8 @@
  * The peers are asked for checksums once a minute, and after each change. If the checksums differ,
  * the keys that differ are looked up too.
  *
- * The responses also carry each peer's alarms and host id. Of all this data, only the host ids
- * affect decisions: they are checked before a ZFS pool is imported.
+ * The responses also carry each peer's alarms, its host id, and where services ran last. The host
+ * ids are checked before a ZFS pool is imported, and the last runs before a start on a copy.
  */
 
 import {changedMsOf} from '../../config/bundle.ts';
@@ -25,6 +25,7 @@ import {readHostId, type HostId} from '../../kernel/host-id.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {bundleEntries, clusterEntries} from './entries.ts';
 import type {KnownHostIds} from './host-ids.ts';
+import type {LastRuns, ToldRuns} from './last-runs.ts';
 import {askPeer, membersOf, type SyncPorts} from './ports.ts';
 import {alarmsToTell, readAlarms, shownAlarms, sumOfAlarms, type ToldAlarm} from './told-alarms.ts';
 
@@ -42,6 +43,8 @@ export interface NodeSums {
    * version.
    */
   readonly alarms?: readonly ToldAlarm[];
+  /** Where the services with copied data ran last. Only in an answer. */
+  readonly runs?: ToldRuns;
 }
 
 interface Known {
@@ -76,6 +79,7 @@ export interface ComparePorts extends SyncPorts {
   readonly nowMs?: () => number;
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
+  readonly runs?: Pick<LastRuns, 'told' | 'take'>;
 }
 
 export class Compare {
@@ -142,7 +146,8 @@ export class Compare {
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
     if (known === null || digestOf(known) !== seen) this.#later(gatherMs);
-    return this.own();
+    const runs = this.#ports.runs?.told() ?? {};
+    return {...(await this.own()), ...(Object.keys(runs).length > 0 && {runs})};
   }
 
   /**
@@ -273,6 +278,7 @@ export class Compare {
       );
       return;
     }
+    this.#ports.runs?.take((answer.data as NodeSums).runs);
     const differences = sums.digest === own.digest ? [] : await this.#differ(node, own, sums);
     this.#known.set(node, {sums, fault: '', differences});
   }

@@ -14,6 +14,7 @@ import type {AlarmView} from '../../engine/state/view.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {isSelected, unknownWord, type Named} from '../../failover/selection.ts';
 import {unreachable} from '../../kernel/assert.ts';
+import type {LastRun} from '../../kernel/copy-readiness.ts';
 import type {CopyView} from '../../kernel/copy-view.ts';
 import {serviceRid} from '../../drivers/service-triggers.ts';
 import {settled} from '../../drivers/host/faults.ts';
@@ -144,6 +145,7 @@ export class Copies {
     await inTurn({
       'reading the checksums of the copied files': () => this.#records.load(),
       'reading the history of scheduled transfers': () => this.#timetable.load(),
+      'reading where services ran last': () => this.#ports.runs.load(),
       'reading the history of data transfers': () => this.#data.load(),
     });
   }
@@ -151,11 +153,13 @@ export class Copies {
   rename(names: NewNames): void {
     this.#timetable.rename(names);
     this.#data.rename(names);
+    this.#ports.runs.rename(names);
   }
 
   /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
     await this.noteLoaded();
+    this.#ports.runs.heard();
     this.#timetable.changed();
     await this.#data.noteUse();
   }
@@ -172,6 +176,7 @@ export class Copies {
 
   /** Call this after a change that the engine reports. */
   heard(): void {
+    this.#ports.runs.heard();
     this.#compare.heard();
     this.#timetable.changed();
     void this.#data.noteUse();
@@ -220,8 +225,12 @@ export class Copies {
   }
 
   /** The part that moves copied folders with their service. */
-  folders(): Pick<DataCopies, 'takeOver' | 'handOver'> {
+  folders(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready'> {
     return this.#data;
+  }
+
+  lastRun(service: ServiceName): LastRun | null {
+    return this.#ports.runs.of(service);
   }
 
   hostIds(): KnownHostIds {
@@ -246,7 +255,7 @@ export class Copies {
   /** Cancels the running transfers, except those that a storage array performs itself. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await closeInTurn([this.#data, this.#timetable, this.#compare]);
+    await closeInTurn([this.#data, this.#timetable, this.#compare, this.#ports.runs]);
   }
 
   async #answer(

@@ -5,6 +5,8 @@ import {
   mayRunHere,
   runningEpoch,
   runningNode,
+  runOf,
+  saysReady,
   skewedPeers,
   view,
   type Engine,
@@ -21,6 +23,7 @@ import type {DaemonOptions} from '../process/options.ts';
 import type {ArrayPorts} from './array-copies.ts';
 import {Copies, type CopiesPorts} from './copies.ts';
 import {hider} from './entries.ts';
+import {LastRuns} from './last-runs.ts';
 
 export interface CopiesSetup extends Pick<
   CopiesPorts,
@@ -28,6 +31,8 @@ export interface CopiesSetup extends Pick<
 > {
   readonly options: DaemonOptions;
   readonly log: Log;
+  /** Has the service probed, and its readiness measured anew. */
+  readonly recheck: (service: ServiceName) => void;
   readonly engine: () => Engine;
   readonly keys: () => readonly ClusterKey[];
   readonly registry: Pick<DriverRegistry, 'runCopy' | 'copierOf' | 'between'>;
@@ -61,6 +66,8 @@ export function createCopies(setup: CopiesSetup): Copies {
     copierOf: registry.copierOf,
     directory: options.conf,
     state: options.state,
+    runs: new LastRuns({...ports, state: options.state, runOf: (name) => runOf(engine(), name)}),
+    saysReady: (name: ServiceName) => saysReady(engine(), name),
     epochOf: (name: ServiceName) => runningEpoch(engine(), name) ?? 0,
     ownerOf: (name: ServiceName) => runningNode(engine(), name),
     reasonOf: (name: ServiceName) =>

@@ -22,6 +22,7 @@ import type {NodeName} from '../../kernel/ids.ts';
 import type {LagTrace} from '../../kernel/lag-trace.ts';
 import {Places} from '../../kernel/places.ts';
 import type {Progress} from '../../kernel/progress.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
 import type {SyncVerb} from '../../kernel/sync-verbs.ts';
 import type {TrialOrder} from '../../kernel/trial.ts';
 import {newKey, type NewNames} from '../../kernel/new-names.ts';
@@ -33,6 +34,7 @@ import {Folders, type Sync} from './folders/folders.ts';
 import type {MovePorts} from './folders/moves.ts';
 import {isFolderCopy, keyOf, type FolderAnswer} from './folders/ports.ts';
 import type {Hindrance} from './folders/sender.ts';
+import type {LastRuns} from './last-runs.ts';
 import {askPeer, unlessEnded, type End, type SyncPorts} from './ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
 
@@ -40,6 +42,10 @@ export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
   readonly epochOf: (service: ServiceConfig['name']) => number;
   readonly news: Pick<CopyFeed, 'take'>;
+  readonly runs: LastRuns;
+  /** Has the readiness of a service measured anew. */
+  readonly recheck: (service: ServiceConfig['name']) => void;
+  readonly saysReady: (service: ServiceConfig['name']) => boolean;
 }
 
 type PeerRequest = Extract<Request, {readonly op: 'copy-ready' | 'copy-folder' | 'copy-done'}>;
@@ -213,6 +219,7 @@ export class DataCopies {
       this.#status.note(keyOf(copy), {asOfMs, detail: 'received'});
       this.#status.noteFault(keyOf(copy), null);
       if (isFolderCopy(copy)) await this.#folders.receiver.received(copy, sender);
+      if (!this.#ports.saysReady(name)) this.#ports.recheck(name);
       return end(exitCodes.done, '');
     }
     const isBefore = request.op === 'copy-ready' || request.step.kind === 'look';
@@ -224,6 +231,10 @@ export class DataCopies {
     }
     const why = isFolderCopy(copy) ? await this.#folders.receiver.refuseOlder(copy, sender) : null;
     return why === null ? end(exitCodes.done, '') : end(exitCodes.unsafe, why);
+  }
+
+  ready(resource: RsyncResource, {service}: DriverContext): Promise<Readiness> {
+    return this.#folders.standing.ready({service, resource});
   }
 
   /** A step of the service's start: refuses if a planned move has not brought all data here. */

@@ -75,6 +75,10 @@ export class ReplicaStatus {
     else this.#faults.set(key, {fault: why, ...(refusal === undefined ? {} : {refusal})});
   }
 
+  refusalOf(key: string): CopyRefusal | undefined {
+    return this.#faults.get(key)?.refusal;
+  }
+
   /** The last complete transfer that this node has received, or has sent to `node`. */
   lastWith(
     key: string,

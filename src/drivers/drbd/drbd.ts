@@ -10,7 +10,9 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts'
 import {formatDuration} from '../../kernel/duration.ts';
 import {isSameHost} from '../../kernel/ids.ts';
 import {proofNeeded, proofRank} from '../../kernel/proof.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
 import type {DriverHost} from '../call.ts';
+import {lastRunOf} from '../copy-origin.ts';
 import {untilFree} from '../disk/until-free.ts';
 import {refused, timed, type Untimed} from '../outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
@@ -18,6 +20,7 @@ import {answer} from '../verdict.ts';
 import {command, lookAt as lookAtAll, refusedByPeer, setUp, type DrbdOrder} from './drbdadm.ts';
 import {isAlone, judgeDrbd} from './judge.ts';
 import {decidePromotion, type PromotionFacts} from './promotion.ts';
+import {drbdReadiness} from './ready.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
@@ -25,6 +28,8 @@ const pauseMs = 500;
 
 export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
   const progress = new SyncProgress();
+  /** The resources for which DRBD has reported a split brain. Its status does not show one. */
+  const splits = new Set<string>();
   const order = (resource: DrbdDisk, context: DriverContext): DrbdOrder => ({
     host,
     resource,
@@ -35,8 +40,13 @@ export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
     type: 'disk.drbd',
     label: ({name}) => `drbd ${name}`,
     describe,
-    probe: (resource, context) => probe(order(resource, context), progress),
-    heed: ({name}, {source, words}) => source === 'drbd' && words.includes(name),
+    probe: (resource, context) => probe(order(resource, context), progress, splits),
+    ready: (resource, context) => ready(order(resource, context), splits),
+    heed: ({name}, {source, words}) => {
+      if (source !== 'drbd' || !words.includes(name)) return false;
+      if (words[0] === 'split-brain') splits.add(name);
+      return true;
+    },
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
@@ -52,10 +62,24 @@ function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readon
   ];
 }
 
-async function probe(order: DrbdOrder, progress: SyncProgress): Promise<ProbeOutcome> {
+async function ready(order: DrbdOrder, splits: Set<string>): Promise<Readiness> {
+  const {name} = order.resource;
+  const reading = await lookAt(order);
+  if (typeof reading === 'string') return {word: 'unknown', detail: reading};
+  if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
+  const run = lastRunOf(order.host, order.context);
+  return drbdReadiness(reading, {name, run, isSplit: splits.has(name)});
+}
+
+async function probe(
+  order: DrbdOrder,
+  progress: SyncProgress,
+  splits: Set<string>,
+): Promise<ProbeOutcome> {
   const {name} = order.resource;
   const reading = await lookAt(order);
   if (typeof reading === 'string') return answer('unknown', reading);
+  if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
   const {state, detail, impaired, adrift, severed, behind} = judgeDrbd(name, reading);
   return {
     ...answer(state, `${detail}${syncText(name, reading, progress)}`),

@@ -120,9 +120,9 @@ function isMarked({copies}: DrbdPeer): boolean {
 }
 
 /** Transient disk states. */
-const passing: readonly (string | null)[] = ['Attaching', 'Negotiating'];
+export const passing: readonly (string | null)[] = ['Attaching', 'Negotiating'];
 /** Replication states in which this node receives data, or will do so soon. */
-const syncing = /^(?:SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID)$/;
+export const syncing = /^(?:SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID)$/;
 
 function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFacts): Promotion {
   const {name, isProved, forced, isGone} = facts;

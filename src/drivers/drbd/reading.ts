@@ -25,6 +25,8 @@ export interface DrbdCopy {
   readonly disk: string | null;
   /** The progress of a synchronization, in percent. */
   readonly donePercent: string | null;
+  /** What a synchronization has left to do. Only the JSON of DRBD 9 tells it. */
+  readonly unsyncedBytes?: number;
 }
 
 /**

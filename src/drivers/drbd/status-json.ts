@@ -81,10 +81,12 @@ function peerOf(connection: Fields): DrbdPeer {
 
 function copyOf(device: Fields): DrbdCopy {
   const done = device['percent-resync-done'];
+  const kibibytes = device['out-of-sync'];
   return {
     volume: numberOf(device),
     replication: wordOf(device['replication-state']),
     disk: wordOf(device['peer-disk-state']),
     donePercent: typeof done === 'number' ? done.toFixed(2) : null,
+    ...(typeof kibibytes === 'number' && kibibytes > 0 && {unsyncedBytes: kibibytes * 1_024}),
   };
 }

@@ -15,12 +15,14 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts'
 import {formatDuration} from '../../kernel/duration.ts';
 import {listBytesMax} from '../../kernel/limits.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
+import {lastRunOf} from '../copy-origin.ts';
 import {refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../verdict.ts';
 import {CaughtUp} from './caught-up.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastOrder} from './hastctl.ts';
 import {judgeSights, type HastSight} from './judge.ts';
+import {hastReadiness} from './ready.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
 
@@ -53,6 +55,11 @@ export function createHastDriver(host: DriverHost): Driver<HastDisk> {
     label: ({names}) => names.join(' '),
     describe,
     probe: (resource, context) => probe(order(resource, context), memory),
+    ready: async (resource, context) => {
+      const sights = await lookAt(order(resource, context));
+      if (typeof sights === 'string') return {word: 'unknown', detail: sights};
+      return hastReadiness(sights, {run: lastRunOf(host, context), split: splits.judge(sights)});
+    },
     heed: ({names}, hint) => {
       caughtUp.heed(hint);
       return splits.heed(names, hint);
@@ -123,8 +130,8 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   if (unknown.length > 0) return refused(before.detail);
   const split = splits.judge(sights);
   if (split !== null) return refused(split, 'diverged');
-  const obstacle = await untilFollowersEnd(order);
-  if (obstacle !== null) return refused(obstacle);
+  const follower = await untilFollowersEnd(order);
+  if (follower !== null) return refused(follower);
   const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
   const faults = await setRoles(order, 'primary', names);
   if (faults !== null) return {kind: 'failed', detail: faults};

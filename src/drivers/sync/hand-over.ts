@@ -24,6 +24,8 @@ export function createHandOverDriver(host: DriverHost): Driver<HandOverResource>
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    ready: async ({copy}, context) =>
+      folders?.().ready(copy, context) ?? {word: 'unknown', detail: alone.detail},
     grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: ({copy}, context) => timed(async () => folders?.().takeOver(copy, context) ?? alone),
     stop: ({copy}, context) =>

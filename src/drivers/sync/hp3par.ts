@@ -9,11 +9,15 @@ import {reconcile, type Reconciled} from '../../arrays/io/reconcile.ts';
 import {roundMs} from '../../arrays/io/array-questions.ts';
 import type {ArrayPool} from '../../arrays/io/array-pool.ts';
 import {copyCommand} from '../../arrays/copy-commands.ts';
-import type {CopyIntent} from '../../arrays/copy-types.ts';
+import type {CopyIntent, GroupSight} from '../../arrays/copy-types.ts';
 import {judgeCopy} from '../../arrays/judge-copy.ts';
+import {groupReadiness} from '../../arrays/ready-copy.ts';
 import type {Hp3parResource} from '../../config/resources/sync-hp3par.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {proofNeeded, proofRank} from '../../kernel/proof.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import type {DriverHost} from '../call.ts';
+import {lastRunOf} from '../copy-origin.ts';
 import {timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 
@@ -32,7 +36,7 @@ export interface CopyDriver extends Driver<Hp3parResource> {
   run(resource: Hp3parResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
 }
 
-export interface CopyHost {
+export interface CopyHost extends Pick<DriverHost, 'lastRun'> {
   readonly pool: ArrayPool;
   readonly wallMs?: () => number;
   readonly pauseMs?: number;
@@ -44,6 +48,7 @@ export function createHp3parDriver(host: CopyHost): CopyDriver {
     label: ({mode, here}) => `hp3par ${mode} ${here.group}`,
     describe,
     probe: (resource, context) => probe(host, resource, context),
+    ready: (resource, context) => ready(host, resource, context),
     start: (resource, context) => timed(() => start(host, resource, context)),
     stop: async () => ({kind: 'done', detail: 'replication continues', durationMs: 0}),
     run: (resource, context, how) => {
@@ -70,23 +75,46 @@ function describe({here, others}: Hp3parResource, action: 'start' | 'stop'): rea
   ];
 }
 
-async function probe(
-  {pool, wallMs = Date.now}: CopyHost,
-  {here, others, mode, delayMs}: Hp3parResource,
+/** An answer of the array that is at most `maxAgeMs` old is used again. */
+async function look(
+  {pool}: CopyHost,
+  {here, others}: Hp3parResource,
   {signal, deadlineMs, service}: DriverContext,
-): Promise<ProbeOutcome> {
+  maxAgeMs: number,
+): Promise<GroupSight> {
   const array = pool.get(here.array, {service: service.name, group: here.group});
   const late = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.round(deadlineMs)))]);
   const read =
     array === null
       ? ({ok: false, error: `cluster.conf has no section [array#${here.array}]`} as const)
-      : await array.groups(roundMs, late);
+      : await array.groups(maxAgeMs, late);
+  return groupIn(read, {name: here.group, targets: others.map((one) => one.array)});
+}
+
+async function probe(
+  host: CopyHost,
+  resource: Hp3parResource,
+  context: DriverContext,
+): Promise<ProbeOutcome> {
+  const {here, mode, delayMs} = resource;
   const {state, lines} = judgeCopy(
-    groupIn(read, {name: here.group, targets: others.map((one) => one.array)}),
+    await look(host, resource, context, roundMs),
     {array: here.array, group: here.group, mode, delayMs},
-    wallMs(),
+    (host.wallMs ?? Date.now)(),
   );
   return answer(state === 'warn' ? 'unknown' : state, lines.join('; '));
+}
+
+/** Asks only the array of this node, and shares the answer with the probes of all services. */
+async function ready(
+  host: CopyHost,
+  resource: Hp3parResource,
+  context: DriverContext,
+): Promise<Readiness> {
+  const {name, readyMs = roundMs} = context.service;
+  const sight = await look(host, resource, context, readyMs);
+  const nowMs = (host.wallMs ?? Date.now)();
+  return groupReadiness(sight, {...resource, service: name, run: lastRunOf(host, context), nowMs});
 }
 
 async function start(

@@ -6,11 +6,13 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {decideSrdf, type SrdfDecision} from '../../arrays/decide-srdf.ts';
+import {srdfReadiness} from '../../arrays/ready-copy.ts';
 import {judgeSrdf, readSrdf, type SrdfSight} from '../../arrays/srdf-pairs.ts';
 import type {SymsrdfsResource} from '../../config/resources/sync-symsrdfs.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {listBytesMax} from '../../kernel/limits.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
+import {lastRunOf} from '../copy-origin.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {refreshDisks} from './refresh-disks.ts';
@@ -43,6 +45,11 @@ export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
             commandOf(resource, ['failover', '-establish']).join(' '),
           ],
     probe: (resource, context) => probe({host, resource, context}),
+    ready: async (resource, context) => {
+      const sight = await look({host, resource, context});
+      if (typeof sight === 'string') return {word: 'unknown', detail: sight};
+      return srdfReadiness(sight, {service: context.service.name, run: lastRunOf(host, context)});
+    },
     start: (resource, context) =>
       timed(() => bring({host, resource, context}, {intent: 'start', dryRun: false})),
     stop: async () => ({kind: 'done', detail: 'replication continues', durationMs: 0}),

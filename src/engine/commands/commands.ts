@@ -127,6 +127,7 @@ function onServiceCommand(
       declare(engine, service, command.running, asked);
       return;
     case 'probe':
+      service.ready.dueMs = 0;
       lookAgain(engine, service);
       reply(engine, asked.id, answer(exitCodes.done, `probing ${service.config.name}`), {
         unrecorded: 'same',

@@ -26,7 +26,10 @@ export function withReady(
   able: readonly NodeName[],
 ): readonly NodeName[] {
   const owner = lastOwner(engine, service);
-  const wordOn = (node: NodeName): string => readyOn(engine, service, node)?.word ?? 'unknown';
+  const wordOn = (node: NodeName): string => {
+    const claim = readyOn(engine, service, node);
+    return claim?.isUnproved === true ? 'not-ready' : (claim?.word ?? 'unknown');
+  };
   if (service.epoch === 0 || !able.some((node) => wordOn(node) === 'ready')) return able;
   return able.filter((node) => node === owner || ['ready', 'unknown'].includes(wordOn(node)));
 }

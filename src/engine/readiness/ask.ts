@@ -38,6 +38,8 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
   const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
   ready.asked = {sinceMs: engine.nowMs, planCount, only};
+  // An event during the check makes another one due.
+  if (only === null) ready.dueMs = Infinity;
   const peers = [...engine.peers.values()];
   engine.out.push({
     type: 'check-ready',
@@ -86,7 +88,7 @@ export function onReadyResult(
   }
   ready.beganMs = asked.sinceMs;
   ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;
-  ready.dueMs = engine.nowMs + pauseMs(service, asked);
+  ready.dueMs = Math.min(ready.dueMs, engine.nowMs + pauseMs(service, asked));
 }
 
 function unanswered(about: string): Check {

@@ -1,7 +1,7 @@
 /** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
 
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
+import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
 import type {AgedCheck, ReadyClaim} from '../../kernel/readiness.ts';
 import {announceService} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -18,9 +18,11 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   askResources(engine, service);
   const isAsked = !isActiveHere(service) && config.nodes.length > 1;
-  const word = (isAsked ? weakestOf(startChecks(engine, service))?.word : null) ?? 'ready';
+  const checks = isAsked ? startChecks(engine, service) : [];
+  const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
+  const isUnproved = checks.some(({isMendedByMove}) => isMendedByMove === true);
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
-  const told = readyClaimOf(readyBitsOf({word, isUnproved: false, asks: ready.asks, isFresh}));
+  const told = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh}));
   if (told === ready.told) return;
   // The word counts for placement, which this turn has already decided.
   if (told.word !== ready.told.word && service.state === 'STOPPED') markDirty(engine, service);

@@ -54,7 +54,8 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
 export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
   const {obstacle} = service.retry;
   if (obstacle?.isAsked !== true) return;
-  const found = checks.find(({word}) => word === 'not-ready');
+  // Whether a start may use a copy that lacks data depends on its proof, so only a start can tell.
+  const found = checks.find(({word, copy}) => word === 'not-ready' && copy === undefined);
   const seen =
     found === undefined
       ? {isGone: true}

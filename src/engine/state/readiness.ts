@@ -1,7 +1,7 @@
 /** What this node has measured about its readiness for a service, and what the others say. */
 
 import type {NodeName, ResourceId} from '../../kernel/ids.ts';
-import {readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
+import {holdsMove, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
 
 export interface ReadyRuntime {
@@ -65,7 +65,7 @@ export function createReady(): ReadyRuntime {
 
 /** The checks that another node has told, unless its heartbeats have said something else since. */
 export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
-  const word = weakestOf(checks.filter(({isProof}) => isProof !== true))?.word ?? 'ready';
+  const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
   if (word !== claim.word) return [];
   return checks.map((one) => ({...one, ageMs: one.ageMs + nowMs - atMs}));
 }

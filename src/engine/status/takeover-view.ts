@@ -28,7 +28,10 @@ export function takeoverView(engine: Engine): TakeoverView {
   const reading = new Reading(engine);
   const taken = possibleTakeovers(
     engine,
-    wanted.filter((service) => !lacksCopy(service) && !isHeldBack(engine, service, reading)),
+    wanted.filter(
+      (service) =>
+        !lacksCopy(service) && !needsOrder(service) && !isHeldBack(engine, service, reading),
+    ),
   );
   const able = [...taken.values()];
   if (able.length === 0) return impossible;
@@ -43,6 +46,14 @@ export function takeoverView(engine: Engine): TakeoverView {
     worstMs: Math.max(...[...taken].map(([service, one]) => worstMs(engine, service, one))),
     except: wanted.filter((service) => !taken.has(service)).map(({config}) => config.name),
   };
+}
+
+/** True if a takeover would lose the writes since the last copy, and only an operator may do so. */
+function needsOrder({config}: ServiceRuntime): boolean {
+  return config.resources.some((one) => {
+    const isCopy = one.type === 'fs.origin' || one.type === 'fs.subvolume';
+    return isCopy && !one.autoTakeover && !one.disabled && !one.optional;
+  });
 }
 
 /** True if a third node is silent, and waiting brings no proof that it is out. */

@@ -11,6 +11,7 @@ import type {Copier} from '../../../src/drivers/sync/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {noGrip} from '../../../src/kernel/grip.ts';
+import type {LastRun} from '../../../src/kernel/copy-readiness.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import {trialSteps, type TrialOrder} from '../../../src/kernel/trial.ts';
 import type {Answer} from './drive.ts';
@@ -21,7 +22,7 @@ export interface DriveOrder extends Grounds {
   /** The file without its [DEFAULT]. */
   readonly conf: string;
   /**
-   * `probe RID`, `start RID`, `stop RID`; `note RID` and `copy RID NODES` as the daemon does it;
+   * `probe RID`, `ready RID`, `start RID`, `stop RID`; `note RID` and `copy RID NODES` as the daemon does it;
    * `lose RID` is a copy whose daemon dies before it cleans up; `cancel RID` is a copy with a
    * stop at SIGUSR2; `plan RID` is its dry run;
    * `grip RID` tells the guard's grip, and `seize RID` applies it;
@@ -35,6 +36,8 @@ export interface DriveOrder extends Grounds {
   readonly epoch?: number;
   /** From the step with this index on, the state directory is full: no action is recorded. */
   readonly unrecordedFrom?: number;
+  /** Where the service ran last. */
+  readonly run?: LastRun;
   /** What else a driver is told of its host. */
   readonly host?: Partial<DriverHost>;
 }
@@ -60,7 +63,12 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
   const {unrecordedFrom} = order;
   const actions = {begin: async () => (answers.length < unrecordedFrom! ? record : null)};
   const recording = unrecordedFrom === undefined ? {} : {actions};
-  const host: DriverHost = {node: nodeName(node), ...order.host, ...recording};
+  const host: DriverHost = {
+    node: nodeName(node),
+    lastRun: () => order.run ?? null,
+    ...order.host,
+    ...recording,
+  };
   const {driverFor, copierOf} = createRegistry(host);
   const answers: Answer[] = [];
   for (const step of steps) {
@@ -91,6 +99,11 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
       const grip = (await driver.grip?.(resource, context)) ?? noGrip;
       const kind = action === 'grip' ? 'done' : await seize(grip);
       answers.push({kind, grip, detail: JSON.stringify(grip), lines});
+      continue;
+    }
+    if (action === 'ready') {
+      const asked = {...context, isElsewhere: true, standsOnOthers: false};
+      answers.push({...(await driver.ready!(resource, asked)), lines});
       continue;
     }
     const answer =

@@ -10,12 +10,14 @@ import type {PeerClient} from '../../../src/control/io/peer-client.ts';
 import type {Reply} from '../../../src/control/io/session.ts';
 import type {Request} from '../../../src/control/types.ts';
 import {DataCopies} from '../../../src/daemon/sync/data-copies.ts';
+import {LastRuns} from '../../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';
 import type {End} from '../../../src/daemon/sync/ports.ts';
 import {createRegistry, type DriverRegistry} from '../../../src/drivers/registry.ts';
 import type {Grounds} from '../../../src/failover/grounds.ts';
-import type {StepOutcome} from '../../../src/failover/types.ts';
+import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
+import type {Readiness} from '../../../src/kernel/readiness.ts';
 import type {ReasonCode} from '../../../src/kernel/reasons.ts';
 import {accept} from '../../config/support.ts';
 
@@ -28,11 +30,17 @@ export class FolderRig {
   older: readonly string[] = [];
   /** Lines for the section, and after it. `HOME` stands for the node's folder. */
   keys = 'target = nodes';
+  dst = 'HOME';
   sites = 'nodes = node1 node2 node3';
+  /** The nodes that have asked for a new check of their readiness. */
+  readonly rechecks: string[] = [];
   #owner: string | null = null;
   #epoch = 0;
   #reason: ReasonCode | null = null;
-  readonly #nodes = new Map<string, {copies: DataCopies; registry: DriverRegistry}>();
+  readonly #nodes = new Map<
+    string,
+    {copies: DataCopies; registry: DriverRegistry; runs: LastRuns}
+  >();
 
   constructor() {
     for (const name of names) {
@@ -41,6 +49,9 @@ export class FolderRig {
     }
     const shell = `#!/bin/sh
       node=$1; shift; [ ! -e ${this.base}/closed ] || exit 255
+      if [ -e ${this.base}/cut ] && ! echo "$*" | grep -q -e --existing; then
+        : >${this.base}/data/$node/half; exit 12
+      fi
       exec $(echo "$@" | sed "s,/data/node.,/data/$node,")\n`;
     writeFileSync(join(this.base, 'shell'), shell, {mode: 0o755});
   }
@@ -66,12 +77,20 @@ export class FolderRig {
     else rmSync(join(this.base, 'closed'));
   }
 
+  /** From now on each transfer breaks off when it has brought one file. */
+  cutTransfers(): void {
+    writeFileSync(join(this.base, 'cut'), '');
+  }
+
   async start(node: string, grounds: Grounds = {}): Promise<StepOutcome['kind']> {
     this.#epoch += 1;
     const {kind} = await this.#act(node, 'start', grounds);
     if (kind !== 'done') return kind;
     this.#owner = node;
-    for (const name of names) if (!this.off.includes(name)) await (await this.#of(name)).noteUse();
+    for (const name of names.filter((one) => !this.off.includes(one))) {
+      await (await this.#of(name)).noteUse();
+      this.#nodes.get(name)!.runs.heard();
+    }
     return kind;
   }
 
@@ -81,17 +100,18 @@ export class FolderRig {
   }
 
   /** The active node fails, `node` takes over, and the other one comes back. */
-  async takeOver(node: string): Promise<void> {
+  async takeOver(node: string, grounds: Grounds = {}): Promise<void> {
     const failed = this.#owner!;
     await this.reboot(failed);
     this.#owner = null;
-    const kind = await this.start(node, {gone: [nodeName(failed)]});
+    const kind = await this.start(node, {gone: [nodeName(failed)], ...grounds});
     if (kind !== 'done') throw new Error(`${node} did not take over`);
   }
 
   /** The next daemon knows only what is in the state directory, without the file `lost`. */
   async reboot(node: string, lost?: string): Promise<void> {
     await this.#nodes.get(node)?.copies.close();
+    await this.#nodes.get(node)?.runs.close();
     this.#nodes.delete(node);
     if (lost !== undefined) rmSync(join(this.base, 'state', node, lost));
   }
@@ -100,6 +120,19 @@ export class FolderRig {
     const copies = await this.#of(this.#owner!);
     const verb = how === 'update' ? how : 'resync';
     return copies.run(copies.all()[0]!, verb, {dryRun: how === 'list', force: how === 'force'});
+  }
+
+  async ready(node: string): Promise<Readiness> {
+    const {driver, resource, context} = await this.#handOver(node);
+    return driver.ready!(resource, {...context, isElsewhere: true, standsOnOthers: false});
+  }
+
+  /** The daemons compare their files, and tell each other where the service ran last. */
+  async meet(node: string, other: string): Promise<void> {
+    await Promise.all([this.#of(node), this.#of(other)]);
+    const [one, two] = [this.#nodes.get(node)!.runs, this.#nodes.get(other)!.runs];
+    one.take(two.told());
+    two.take(one.told());
   }
 
   /** The refusals on a node's status, and the remedies of their alarms. */
@@ -125,12 +158,23 @@ export class FolderRig {
   }
 
   async #act(node: string, action: 'start' | 'stop', grounds: Grounds): Promise<StepOutcome> {
+    const {driver, resource, context} = await this.#handOver(node);
+    return driver[action](resource, {...context, ...grounds});
+  }
+
+  async #handOver(node: string) {
     const {service} = (await this.#of(node)).all()[0]!;
     const resource = service.resources.find(({type}) => type === 'fs.handover')!;
     const {signal} = new AbortController();
-    const context = {service, epoch: this.#epoch, deadlineMs: 60_000, signal, log: () => undefined};
+    const context: DriverContext = {
+      service,
+      epoch: this.#epoch,
+      deadlineMs: 60_000,
+      signal,
+      log: () => undefined,
+    };
     const driver = this.#nodes.get(node)!.registry.driverFor(resource);
-    return driver[action](resource, {...context, ...grounds});
+    return {driver, resource, context};
   }
 
   async #of(name: string): Promise<DataCopies> {
@@ -139,15 +183,25 @@ export class FolderRig {
     const [node, home] = [nodeName(name), this.folder(name)];
     const text =
       `[DEFAULT]\n${this.sites}\n[app#1]\nstart = /bin/true\n[sync#1]\nsrc = HOME/\n` +
-      `dst = HOME\noptions = -q -e ${this.base}/shell\n${this.keys}\n`;
+      `dst = ${this.dst}\noptions = -q -e ${this.base}/shell\n${this.keys}\n`;
     const cluster = '[cluster]\nnodes = node1 node2 node3\n[hb#1]\ntype = multicast\niface = e0\n';
     const config = accept({'cluster.conf': cluster, 'web.conf': text.replaceAll('HOME', home)});
     const registry = createRegistry({node, folders: () => copies});
+    const state = join(this.base, 'state', name);
+    const recheck = (): void => void this.rechecks.push(name);
+    const runOf = () =>
+      this.#owner === null
+        ? null
+        : {node: nodeName(this.#owner), epoch: this.#epoch, isAhead: false};
+    const runs = new LastRuns({state, config: () => config, runOf, recheck});
     const copies: DataCopies = new DataCopies({
       ...registry,
       node,
       directory: this.base,
-      state: join(this.base, 'state', name),
+      state,
+      runs,
+      recheck,
+      saysReady: () => false,
       wallMs: () => Date.now(),
       config: () => config,
       mayRun: () => this.#owner === name,
@@ -163,7 +217,8 @@ export class FolderRig {
       news: {take: () => undefined},
       look: async () => ({state: 'up', partial: false, verifiable: true, resources: []}),
     });
-    this.#nodes.set(name, {copies, registry});
+    this.#nodes.set(name, {copies, registry, runs});
+    await runs.load();
     await copies.load();
     return copies;
   }

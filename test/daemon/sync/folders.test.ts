@@ -1,6 +1,6 @@
 /** Copied folders know their origin, and move with their service. */
 
-import {existsSync, mkdirSync, renameSync, rmSync} from 'node:fs';
+import {existsSync, mkdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {exitCodes} from '../../../src/kernel/exit-codes.ts';
@@ -39,14 +39,20 @@ describe.skipIf(!hasRsync)('a copy of folders', {timeout: 60_000}, () => {
     expect(rig.files('node2')).toEqual({a: 'another'});
   });
 
-  test.each([{}, {skeleton: 'x'}])('spares the original after a takeover on %o', async (own) => {
-    await rig.start('node1');
-    await rig.takeOver('node2');
-    rig.write('node2', own);
-    expect(await sync()).toBe(unsafe);
-    expect(rig.files('node1')).toEqual(first);
-    expect([await rig.refusals('node1'), await rig.refusals('node2')]).toEqual([foreign, foreign]);
-  });
+  test.each([{}, {skeleton: 'x'}])(
+    'spares the original after a forced start on %o',
+    async (own) => {
+      await rig.start('node1');
+      await rig.takeOver('node2', {forced: true});
+      rig.write('node2', own);
+      expect(await sync()).toBe(unsafe);
+      expect(rig.files('node1')).toEqual(first);
+      expect([await rig.refusals('node1'), await rig.refusals('node2')]).toEqual([
+        foreign,
+        foreign,
+      ]);
+    },
+  );
 
   test('spares what only the failed node has, lists it, and discards it by force', async () => {
     await copied();
@@ -166,7 +172,7 @@ describe.skipIf(!hasRsync)('copies that version 0.2 has made', {timeout: 60_000}
   test('are not taken from a node of that version while this one has data of its own', async () => {
     await rig.start('node1');
     expect(await rig.askAsOlder('node2', 'node1')).toBe(done);
-    await rig.takeOver('node2');
+    await rig.takeOver('node2', {forced: true});
     expect(await rig.askAsOlder('node1', 'node2')).toBe(unsafe);
   });
 });
@@ -233,5 +239,83 @@ describe.skipIf(!hasRsync)('a move of a service with copied folders', {timeout: 
     rig.write(node, {late: 'x'});
     expect(await rig.stop(node, reason, grounds)).toBe('done');
     expect(rig.files(node === 'node1' ? 'node2' : 'node1')).toEqual(first);
+  });
+});
+
+describe.skipIf(!hasRsync)('the readiness of a copied folder', {timeout: 60_000}, () => {
+  const never = {word: 'not-ready', isMendedByMove: true, copy: {writer: 'node1', isWhole: false}};
+  const diverged = {word: 'not-ready', copy: {writer: 'node2', isDiverged: true}};
+
+  test('begins with the first whole transfer, and says what a takeover would lose', async () => {
+    expect(await rig.ready('node2')).toMatchObject({word: 'n/a'});
+    await rig.start('node1');
+    expect(await rig.ready('node2')).toMatchObject(never);
+    await sync();
+    expect(rig.rechecks).toEqual(['node2']);
+    await rig.reboot('node2');
+    const {word, copy} = await rig.ready('node2');
+    expect([word, copy?.writer]).toEqual(['ready', 'node1']);
+    expect(copy?.lacks?.ms).toBeGreaterThan(0);
+    await rig.stop('node1', 'operator-order');
+    expect((await rig.ready('node2')).copy).toEqual({writer: 'node1', isWhole: true, lacks: {}});
+  });
+
+  test('ends when the copy is late, which a planned move mends', async () => {
+    rig.keys += '\nsync_max_delay = 0';
+    await copied();
+    expect(await rig.ready('node2')).toMatchObject({...never, copy: {isWhole: true}});
+  });
+
+  test.each(['never made', 'cut'])('lacks a first transfer that was %s', async (how) => {
+    await rig.start('node1');
+    if (how === 'cut') {
+      rig.cutTransfers();
+      expect(await sync()).toBe(exitCodes.failed);
+      expect(rig.files('node2')).toHaveProperty('half');
+      expect(readFileSync(join(rig.base, 'state/node2/folders.json'), 'utf8')).toContain('rounds');
+    }
+    expect(await rig.ready('node2')).toMatchObject(never);
+    await rig.stop('node1', 'lease-lost');
+    await rig.reboot('node2');
+    // Neither after a power cut, nor after a failure of the service.
+    expect(await rig.start('node2', {gone: [nodeName('node1')]})).toBe('failed');
+    expect(await rig.start('node2')).toBe('failed');
+    expect(await rig.ready('node2')).toMatchObject(never);
+    expect(await rig.start('node1')).toBe('done');
+  });
+
+  test('does not matter if the service does not run on the copy', async () => {
+    rig.dst = 'HOME/backup';
+    await rig.start('node1');
+    expect(await rig.ready('node2')).toMatchObject({word: 'n/a'});
+    await rig.takeOver('node2');
+  });
+
+  test('names the last writer of diverged data, also after both nodes were off', async () => {
+    await copied();
+    rig.write('node1', {late: 'never copied'});
+    rig.off = ['node1', 'node3'];
+    await rig.takeOver('node2');
+    await rig.stop('node2', 'shutdown');
+    rig.off = ['node3'];
+    for (const node of ['node1', 'node2']) await rig.reboot(node);
+    await rig.meet('node1', 'node2');
+    expect(rig.rechecks).toContain('node1');
+    const found = await rig.ready('node1');
+    expect(found).toMatchObject(diverged);
+    expect(found).not.toHaveProperty('isMendedByMove');
+    expect(await rig.ready('node2')).toMatchObject({word: 'ready', copy: {writer: 'node2'}});
+    await rig.start('node2');
+    await rig.sync('force');
+    expect(await rig.ready('node1')).toMatchObject({word: 'ready'});
+  });
+
+  test('stays with a failed node that has nothing of its own', async () => {
+    await copied();
+    await rig.takeOver('node2');
+    expect(await rig.ready('node1')).toMatchObject({word: 'ready', copy: {writer: 'node2'}});
+    rig.write('node1', {mine: 'x'});
+    expect(await sync()).toBe(unsafe);
+    expect(await rig.ready('node1')).toMatchObject(diverged);
   });
 });

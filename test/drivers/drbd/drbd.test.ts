@@ -10,7 +10,7 @@ import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../src/failov
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {DrbdPair, type DrbdNode} from '../../emulators/drbd/pair.ts';
 import {eventually} from '../../eventually.ts';
-import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {asking, contextFor, makeFolder, runOn, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 
 const canEmulate = process.getuid?.() === 0;
@@ -53,11 +53,12 @@ function haveVersion(version: string): Promise<void> {
 type Told = Partial<DriverContext> & {readonly connectMs?: number};
 type Acted = StepOutcome & {readonly lines: readonly string[]};
 
-function driverOf(node: DrbdNode): ReturnType<typeof createDrbdDriver> {
+function driverOf(node: DrbdNode, run = runOn('node1')): ReturnType<typeof createDrbdDriver> {
   return createDrbdDriver({
     node: nodeName(node),
     programs: pair.programs.get(node)!,
     root: folder.path,
+    lastRun: () => run,
   });
 }
 
@@ -70,6 +71,8 @@ async function act(node: DrbdNode, action: 'start' | 'stop', told: Told = {}): P
 function probe(node: DrbdNode, told: Told = {}): Promise<ProbeOutcome> {
   return driverOf(node).probe(disk, contextFor(disk, {deadlineMs: 30_000, ...told}));
 }
+
+const ready = (driver = driverOf('node2')) => driver.ready!(disk, asking(contextFor(disk)));
 
 /** As each passive node does after a boot. */
 async function settle(...nodes: readonly DrbdNode[]): Promise<void> {
@@ -253,6 +256,30 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toContain('drbdadm connect --discard-my-data r0');
     expect((await probe('node1')).detail).toContain('not connected (StandAlone)');
+    const driver = driverOf('node1', runOn('node2', {upMs: null}));
+    expect(await ready(driver)).toMatchObject({word: 'not-ready', copy: {writer: 'node2'}});
+    driver.heed!(disk, {source: 'drbd', words: ['split-brain', 'r0']});
+    expect((await ready(driver)).copy).toMatchObject({writer: 'node2', isDiverged: true});
+  });
+
+  it('is ready while it follows, behind in a resync, and not ready when cut off', async () => {
+    expect(await ready()).toMatchObject({word: 'not-ready', remedy: 'drbdadm up r0'});
+    await settle('node1', 'node2');
+    await act('node1', 'start', agreed);
+    expect(await ready()).toMatchObject({word: 'ready', copy: {writer: 'node1', isWhole: true}});
+    pair.kernels.isCut = true;
+    expect(await ready()).toMatchObject({word: 'not-ready', copy: {isWhole: true}});
+    for (const upMs of [null, 0]) {
+      expect((await ready(driverOf('node2', runOn('node1', {upMs})))).word).toBe('unknown');
+    }
+    pair.setDisk('node2', {state: 'Inconsistent', alone: false});
+    expect(await ready()).toMatchObject({word: 'not-ready', copy: {isWhole: false}});
+    expect(await act('node2', 'start', alone)).toMatchObject({kind: 'failed', code: 'degraded'});
+    pair.kernels.isCut = false;
+    pair.kernels.syncLooks = 1_000;
+    const {word, copy} = await ready();
+    expect(word).toBe('behind');
+    expect(copy?.lacks?.bytes).toBeGreaterThan(0);
   });
 
   it('waits for a short resync, and not for ever', async () => {

@@ -11,7 +11,7 @@ import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import {HastPair, type HastNode} from '../../emulators/hast/pair.ts';
 import {eventually} from '../../eventually.ts';
-import {contextFor} from '../scripts.ts';
+import {asking, contextFor, runOn} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 
 const names = ['d1', 'd2'];
@@ -41,13 +41,16 @@ beforeEach(async () => {
 });
 afterEach(() => pair.end());
 
-function driverOf(node: HastNode): ReturnType<typeof createHastDriver> {
+function driverOf(node: HastNode, run = runOn('node1')): ReturnType<typeof createHastDriver> {
   return createHastDriver({
     node: nodeName(node),
     programs: pair.programs(node),
     hastDevices: pair.pathOf(node, 'dev'),
+    lastRun: () => run,
   });
 }
+
+const ready = (driver = driverOf('node2')) => driver.ready!(disk(), asking(contextFor(disk())));
 
 function act(
   node: HastNode,
@@ -133,6 +136,19 @@ describe('a start', () => {
 });
 
 describe('the other copy', () => {
+  it('is ready while it is connected and the writer reports no lack', async () => {
+    await act('node2', 'stop');
+    expect((await ready()).word).toBe('not-ready');
+    expect((await ready(driverOf('node2', runOn('node1', {upMs: 0})))).word).toBe('unknown');
+    await act('node1', 'start');
+    await eventually(async () =>
+      expect(await ready()).toMatchObject({word: 'ready', copy: {writer: 'node1'}}),
+    );
+    expect((await ready(driverOf('node2', runOn('node1', {isAhead: true})))).word).toBe('behind');
+    await pair.halt('node2');
+    expect(await ready()).toMatchObject({word: 'not-ready', remedy: 'service hastd onestart'});
+  });
+
   it('lacks something while it is away, and comes first where it is newer', busy, async () => {
     await act('node2', 'stop');
     await act('node1', 'start');
@@ -208,7 +224,7 @@ describe('a stop', () => {
 
 describe('a split brain', () => {
   it('is told by the hook, refuses a start, and ends when both are connected', async () => {
-    const driver = driverOf('node1');
+    const driver = driverOf('node1', runOn('node2', {upMs: null}));
     const resource = disk();
     const context = contextFor(resource, {deadlineMs: 60_000});
     const heed = (words: readonly string[]): boolean =>
@@ -218,6 +234,7 @@ describe('a split brain', () => {
     const seen = await driver.probe(resource, context);
     expect(seen).toMatchObject({state: 'down', impaired: true});
     expect(seen).not.toHaveProperty('adrift');
+    expect((await ready(driver)).copy).toMatchObject({writer: 'node2', isDiverged: true});
     expect(seen).toMatchObject({code: 'diverged', detail: naming('d2', 'hastctl create d2')});
     expect(seen.detail).toContain(
       'hastctl role init d2; hastctl create d2; hastctl role secondary d2',

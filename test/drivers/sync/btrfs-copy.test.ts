@@ -4,6 +4,7 @@ import {unlink} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Answer} from '../../cluster/kit/drive.ts';
 import {hasBtrfs, makeBtrfsPair, type BtrfsPair} from './btrfs-pair.ts';
+import {runOn} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 
 const conf = '[sync#1]\ntype = btrfs\nsrc = data:srv/web\ntarget = nodes\n';
@@ -28,6 +29,8 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   };
   const start = ['start sync#1src'];
   const stop = ['stop sync#1src'];
+  const ready = (node: 'node1' | 'node2', run = runOn('node1')): Promise<Answer> =>
+    drive(node, 0, ['ready sync#1src'], {run});
   const read = (node: 'node1' | 'node2'): Promise<string> => pair.at(node, 'cat srv/web/file');
 
   test('moves with its service, there and back, with nothing but the difference', async () => {
@@ -58,6 +61,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
   test('is refused as original if it is old, unless that was ordered', async () => {
     await drive('node1', 1, [...start, 'copy sync#1 node2']);
     await pair.at('node1', 'echo two >>srv/web/file');
+    expect(await ready('node2')).toMatchObject({word: 'ready', detail: naming('--force')});
     const gone = {gone: ['node1'], proof: 'P4'};
     const refused = await drive('node2', 2, start, gone);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
@@ -67,6 +71,11 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     // What node1 wrote last is still there, and is not used without an order.
     const late = await drive('node1', 3, start, {gone: ['node2'], proof: 'P4'});
     expect(late.detail).toEqual(naming('out of date', 'another node'));
+    expect(await ready('node1', runOn('node2', {epoch: 2, upMs: null}))).toMatchObject({
+      word: 'not-ready',
+      isMendedByMove: true,
+      copy: {writer: 'node2', isDiverged: true},
+    });
     expect(await read('node1')).toBe('one\ntwo\n');
   });
 
@@ -184,6 +193,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const broken = await drive('node1', 1, ['copy sync#1 node2']);
     expect(broken).toMatchObject({kind: 'failed'});
     expect(await pair.at('node2', 'ls .ha/web.sync.1/received')).toMatch(/^\S+\.e1\n$/);
+    expect(await ready('node2')).toMatchObject({word: 'not-ready', copy: {isWhole: false}});
     for (const forced of [false, true]) {
       const refused = await drive('node2', 2, start, {gone: ['node1'], proof: 'P4', forced});
       expect(refused).toMatchObject({kind: 'failed', untouched: true});

@@ -10,7 +10,7 @@ import type {ProofClass} from '../../../src/kernel/proof.ts';
 import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {answerOf} from '../../emulators/threepar/commands.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
-import {serviceOf} from '../scripts.ts';
+import {asking, runOn, serviceOf} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 
 const ends = {
@@ -22,6 +22,7 @@ class Desk {
   readonly arrays: ArraysInProcess;
   readonly lines: string[] = [];
   readonly driver;
+  writer = 'node1';
 
   constructor(arrays = new ArraysInProcess()) {
     this.arrays = arrays;
@@ -29,6 +30,7 @@ class Desk {
       pool: arrays.pool(),
       wallMs: () => arrays.nowMs,
       pauseMs: 1,
+      lastRun: () => runOn(this.writer),
     });
   }
 
@@ -75,6 +77,12 @@ class Desk {
   verb(node: keyof typeof ends, intent: CopyRun['intent']): Promise<StepOutcome> {
     const how = {intent, scheduled: false, dryRun: false};
     return this.driver.run(this.resource(node), this.context(null), how);
+  }
+
+  /** `readyMs` is 0, so that the array is asked each time. */
+  ready(node: keyof typeof ends = 'node2', readyMs = 0) {
+    const service = serviceOf([], {readyMs});
+    return this.driver.ready!(this.resource(node), asking({...this.context(), service}));
   }
 
   async status(node: keyof typeof ends, changes: Partial<Hp3parResource> = {}): Promise<string> {
@@ -338,5 +346,44 @@ describe('the status', () => {
     expect(await desk.status('node1')).toBe('up ');
     await desk.verb('node2', 'break');
     expect(await desk.status('node1')).toEqual(naming('(Stopped)'));
+  });
+});
+
+describe('the readiness of a group', () => {
+  test('tells the age of a periodic copy, and ends when that is too high', async () => {
+    const desk = new Desk();
+    const copy = {writer: 'node1', isWhole: true, lacks: {ms: 120_000}};
+    expect(await desk.ready()).toMatchObject({word: 'ready', copy});
+    desk.arrays.state.arrays['array2']!.groups['MYRCG.r12345']!.volumes[0]!.lastSyncMs! -= 600_000;
+    expect(await desk.ready()).toMatchObject({word: 'not-ready', isMendedByMove: true});
+    expect(desk.arrays.sent).toEqual([]);
+  });
+
+  test.each([
+    ['Synced', 'ready', true],
+    ['Syncing', 'behind', false],
+    ['Stale', 'not-ready', true],
+    ['New', 'not-ready', false],
+  ])('with a synchronous volume that is %s is %s', async (status, word, isWhole) => {
+    const desk = new Desk(new ArraysInProcess(() => undefined, {mode: 'Sync'}));
+    desk.arrays.state.arrays['array2']!.groups['MYRCG.r12345']!.volumes[0]!.status = status;
+    expect(await desk.ready()).toMatchObject({word, copy: {isWhole}});
+  });
+
+  test('names the last writer after a failover', async () => {
+    const desk = new Desk();
+    setLinks(desk.arrays.state, 'down');
+    expect((await desk.ready()).word).toBe('not-ready');
+    await desk.start({autoTakeover: true});
+    desk.writer = 'node2';
+    expect((await desk.ready('node1')).copy).toMatchObject({writer: 'node2', isDiverged: true});
+  });
+
+  test('is unknown if the array is silent, which is not asked within ready_interval', async () => {
+    const desk = new Desk();
+    await desk.ready();
+    desk.arrays.silent.add('array2');
+    expect((await desk.ready('node2', 600_000)).word).toBe('ready');
+    expect((await desk.ready()).word).toBe('unknown');
   });
 });

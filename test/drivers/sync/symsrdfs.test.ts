@@ -11,7 +11,7 @@ import type {DriverContext} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
 import type {Pair} from '../../emulators/symrdf.ts';
 import {quickNode} from '../../quick-node.ts';
-import {contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';
+import {asking, contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 
 const emulator = new URL('../../emulators/symrdf.ts', import.meta.url).pathname;
@@ -171,4 +171,14 @@ test('no state that is not known authorises anything, and only R2 is turned', ()
     ),
     {numRuns: 2_000},
   );
+});
+
+test.each([
+  ['Synchronized', 'ready'],
+  ['SyncInProg', 'behind'],
+  ['Suspended', 'not-ready'],
+] as const)('the receiving side of a pair that is %s is %s', async (state, word) => {
+  await set({state});
+  expect((await second.ready!(resource, asking(context()))).word).toBe(word);
+  expect(await sent()).toEqual([]);
 });

@@ -15,14 +15,17 @@ import {err, ok, type Result} from '../../../kernel/result.ts';
 import type {NewNames} from '../../../kernel/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import {askPeer, unlessEnded, type SyncPorts} from '../ports.ts';
+import type {LastRuns} from '../last-runs.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
 import {FolderMoves, type MovePorts} from './moves.ts';
 import {isFolderCopy, type FolderAnswer, type FolderCopy, type FolderPorts} from './ports.ts';
 import {FolderReceiver} from './receiver.ts';
 import {FolderRecords} from './records.ts';
 import {FolderSender, type Foreign, type Hindrance, type Round} from './sender.ts';
+import {FolderStanding} from './standing.ts';
 
-interface Ports extends SyncPorts, MovePorts {
+interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck'> {
+  readonly runs: Pick<LastRuns, 'of'>;
   readonly copierOf: (resource: DataCopyResource) => Copier;
 }
 
@@ -55,6 +58,7 @@ const listedMax = 200;
 export class Folders {
   readonly receiver: FolderReceiver;
   readonly moves: FolderMoves;
+  readonly standing: FolderStanding;
   readonly #sender: FolderSender;
   readonly #records: FolderRecords;
   readonly #ports: Ports;
@@ -63,9 +67,11 @@ export class Folders {
     this.#ports = ports;
     this.#records = new FolderRecords(ports.state);
     const tell: FolderPorts['tell'] = (...words) => this.#tell(...words);
-    const shared = {...ports, records: this.#records, status, closing, tell};
+    const lastRun: FolderPorts['lastRun'] = (service) => ports.runs.of(service);
+    const shared = {...ports, records: this.#records, status, closing, tell, lastRun};
+    this.standing = new FolderStanding(shared);
     this.receiver = new FolderReceiver(shared);
-    this.moves = new FolderMoves(shared);
+    this.moves = new FolderMoves(shared, this.standing);
     this.#sender = new FolderSender(shared);
   }
 

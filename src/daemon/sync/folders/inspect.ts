@@ -65,6 +65,13 @@ export function homeOf({src, dst}: RsyncResource): string | null {
   return homes.size === 1 ? [...homes][0]! : null;
 }
 
+/** The entries of `dst` that a transfer writes to. Empty if it may write to all of `dst`. */
+export function namesIn({src, options}: RsyncResource): readonly string[] {
+  const isRelative = options.some((word) => /^(?:-[a-zA-Z]*R|--relative$|--files-from)/.test(word));
+  const isContent = src.some((path) => /\/\.?$/.test(path));
+  return isRelative || isContent ? [] : src.map((path) => basename(path));
+}
+
 interface Search {
   readonly folder: string;
   /** The entries of the folder that are searched. If there are none, all of it is. */

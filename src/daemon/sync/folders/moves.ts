@@ -1,10 +1,12 @@
 /**
  * Moves copied folders with their service. After a planned stop the last changes are sent, and a
  * node that did not get them refuses to start the service. A takeover after a failure starts with
- * the files that are there; what only the failed node has stays on that node.
+ * the files that are there, unless no transfer was ever whole. What only the failed node has stays
+ * on that node.
  */
 
 import {copyReceivers} from '../../../config/sites.ts';
+import {neverWholeText} from '../../../drivers/copy-origin.ts';
 import {refused, type Untimed} from '../../../drivers/outcome.ts';
 import type {DriverContext} from '../../../failover/types.ts';
 import {exitCodes} from '../../../kernel/exit-codes.ts';
@@ -16,6 +18,7 @@ import type {End} from '../ports.ts';
 import {homeOf, placeOf} from './inspect.ts';
 import {keyOf, type FolderCopy, type FolderPorts} from './ports.ts';
 import type {CopyRecord} from './records.ts';
+import type {FolderStanding} from './standing.ts';
 
 export interface MovePorts {
   /** Why the service is in its present state on this node. */
@@ -49,14 +52,20 @@ type SendLast = (targets: readonly NodeName[]) => Promise<readonly End[]>;
 
 export class FolderMoves {
   readonly #ports: FolderPorts & MovePorts;
+  readonly #standing: FolderStanding;
 
-  constructor(ports: FolderPorts & MovePorts) {
+  constructor(ports: FolderPorts & MovePorts, standing: FolderStanding) {
     this.#ports = ports;
+    this.#standing = standing;
   }
 
   /** Call this when the service is up here. A start that fails does not count as a run. */
   noteRun(copy: FolderCopy, epoch: number): Promise<void> {
-    return this.#ports.records.change(keyOf(copy), () => ({ran: epoch, end: 'kept', due: 0}));
+    // A refusal was about the files that the service now runs on.
+    const {status} = this.#ports;
+    if (status.refusalOf(keyOf(copy)) !== undefined) status.noteFault(keyOf(copy), null);
+    const run = {ran: epoch, end: 'kept', due: 0, isOwn: true} as const;
+    return this.#ports.records.change(keyOf(copy), () => run);
   }
 
   /** Forgets an announced last transfer once the service runs again: it was no move after all. */
@@ -70,6 +79,13 @@ export class FolderMoves {
   async start(copy: FolderCopy, context: DriverContext): Promise<Untimed> {
     const {records, node} = this.#ports;
     const {service, resource} = copy;
+    const from = context.forced === true ? null : await this.#standing.neverFrom(copy);
+    if (from !== null) {
+      return refused(
+        neverWholeText(resource.dst, this.#standing.scheduled(copy), from),
+        'outdated',
+      );
+    }
     const record = await records.of(keyOf(copy));
     const lack = await this.#lack(copy, record, context);
     if (lack !== null && context.forced !== true) {

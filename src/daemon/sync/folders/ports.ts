@@ -3,7 +3,8 @@
 import type {RsyncResource} from '../../../config/resources/sync-rsync.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {FolderStep} from '../../../kernel/folder-step.ts';
-import type {NodeName} from '../../../kernel/ids.ts';
+import type {LastRun} from '../../../kernel/copy-readiness.ts';
+import type {NodeName, ServiceName} from '../../../kernel/ids.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import type {End, SyncPorts} from '../ports.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
@@ -27,6 +28,9 @@ export interface FolderAnswer extends End {
 export interface FolderPorts extends Pick<SyncPorts, 'node' | 'state' | 'wallMs'> {
   readonly records: FolderRecords;
   readonly status: ReplicaStatus;
+  readonly lastRun: (service: ServiceName) => LastRun | null;
+  /** Has the readiness of a service measured anew. */
+  readonly recheck: (service: ServiceName) => void;
   /** Fires when the daemon ends. */
   readonly closing: AbortSignal;
   /**

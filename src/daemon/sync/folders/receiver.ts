@@ -33,9 +33,12 @@ export class FolderReceiver {
       case 'close':
         await this.#noteTransfer(copy, step);
         return null;
-      case 'refused':
+      case 'refused': {
+        const isNews = status.refusalOf(key) === undefined;
         status.noteFault(key, step.text, 'foreign-data');
+        if (isNews) this.#ports.recheck(copy.service.name);
         return null;
+      }
       case 'last':
         await records.change(key, ({due}) => ({due: Math.max(due, step.epoch)}));
         return null;
@@ -62,8 +65,10 @@ export class FolderReceiver {
 
   /** Call this after a complete transfer. That of an older sender outdates the records. */
   async received(copy: FolderCopy, sender: NodeName): Promise<void> {
-    if (this.#careful.has(sender)) return;
-    await this.#ports.records.change(keyOf(copy), () => ({folders: []}));
+    const {records} = this.#ports;
+    const isOlder = !this.#careful.has(sender);
+    if (!isOlder && (await records.of(keyOf(copy))).isOwn !== true) return;
+    await records.change(keyOf(copy), () => ({isOwn: false, ...(isOlder && {folders: []})}));
   }
 
   async #look(copy: FolderCopy, sender: NodeName, step: Step<'look'>): Promise<FolderSeen> {

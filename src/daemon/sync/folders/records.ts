@@ -33,6 +33,8 @@ export interface CopyRecord {
    * node has received them. `given-up`: the service failed here, and may go on without them.
    */
   readonly end: 'kept' | 'sent' | 'given-up';
+  /** True if the service has run on this node's files, and no whole transfer has come since. */
+  readonly isOwn?: boolean;
   /** No other node has run the service since this time (ms since 1970). */
   readonly sinceMs: number;
   /** The epoch whose last transfer another node has announced, or 0. */

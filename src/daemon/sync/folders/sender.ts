@@ -8,7 +8,6 @@
  */
 
 import {createHash} from 'node:crypto';
-import {basename} from 'node:path';
 import {isDisasterNode} from '../../../config/sites.ts';
 import {isWithin} from '../../../drivers/fs/mount-table.ts';
 import {printable} from '../../../drivers/host/output.ts';
@@ -20,7 +19,7 @@ import {hasRound, sourceOf, withRound, type FolderStep} from '../../../kernel/fo
 import type {NodeName} from '../../../kernel/ids.ts';
 import {err, ok, type Result} from '../../../kernel/result.ts';
 import {sourceAway} from '../copy-mounts.ts';
-import {homeOf, lookAtSource, placeOf} from './inspect.ts';
+import {homeOf, lookAtSource, namesIn, placeOf} from './inspect.ts';
 import {keyOf, openEveryMs, type FolderCopy, type FolderPorts, type FolderSeen} from './ports.ts';
 
 export interface Round {
@@ -98,7 +97,7 @@ export class FolderSender {
   ): Promise<Result<Foreign | null, Hindrance>> {
     const {copy, node, context} = transfer;
     const {dst} = copy.resource;
-    const step = {kind: 'look', dst, names: namesIn(copy)} as const;
+    const step = {kind: 'look', dst, names: namesIn(copy.resource)} as const;
     const {exit, text, data} = await this.#ports.tell(copy, node, step, context.signal);
     const isOlder = exit === exitCodes.usage;
     if (exit !== exitCodes.done && !isOlder) return err({exit: exitCodes.unsafe, text});
@@ -216,13 +215,6 @@ export class FolderSender {
     const isOurs = last?.isSent === true && last.endedMs > (await records.of(keyOf(copy))).sinceMs;
     return {from: isOurs ? round.name : null, changed: [], formerAgeMs: null};
   }
-}
-
-/** The entries of `dst` that a transfer writes to. Empty if it may write to all of `dst`. */
-function namesIn({resource: {src, options}}: FolderCopy): readonly string[] {
-  const isRelative = options.some((word) => /^(?:-[a-zA-Z]*R|--relative$|--files-from)/.test(word));
-  const isContent = src.some((path) => /\/\.?$/.test(path));
-  return isRelative || isContent ? [] : src.map((path) => basename(path));
 }
 
 /** What is not understood counts as unknown. */

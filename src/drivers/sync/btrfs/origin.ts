@@ -13,8 +13,10 @@ import type {SubvolumeOriginResource} from '../../../config/resources/sync-btrfs
 import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.ts';
 import {isWhole} from '../../../zfs/judge-promotion.ts';
 import type {NodeName} from '../../../kernel/ids.ts';
+import type {Readiness} from '../../../kernel/readiness.ts';
 import type {DriverHost} from '../../call.ts';
 import {callsGrip} from '../../calls-grip.ts';
+import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../../copy-origin.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
@@ -42,10 +44,28 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
           ]
         : [`# send the latest changes in ${src.label}:${src.path} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    ready: async (resource, context) =>
+      byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
     grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     stop: (resource, context) => handOver(jobOf(resource, context)),
   };
+}
+
+async function ready(job: BtrfsJob): Promise<Readiness> {
+  const run = senderOf(job);
+  if (run === null) return withoutSender(job);
+  const {rid, src} = job.resource;
+  const store = await lookAt(job, null, src);
+  if (typeof store === 'string') return {word: 'unknown', detail: store};
+  const {copy, last, asOfMs} = standingOf(store, src.path);
+  if (copy === null && (last === 0 || !store.subvolumes.has(src.path))) {
+    return scheduledReadiness(job, run, {kind: 'never-whole'});
+  }
+  if (asOfMs !== null) return scheduledReadiness(job, run, {kind: 'whole', asOfMs, final: last});
+  // A transfer does not touch the subvolume, and the next start keeps it under another name.
+  const remedy = `ha sync update ${job.context.service.name} --rid ${rid} --node ${run.node}`;
+  return {...scheduledReadiness(job, run, {kind: 'diverged'}), remedy, isMendedByMove: true};
 }
 
 async function promote(

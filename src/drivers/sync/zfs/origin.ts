@@ -13,9 +13,17 @@ import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.t
 import type {NodeName} from '../../../kernel/ids.ts';
 import {finalProperty, markOf, markProperty, runProperty} from '../../../zfs/copy-names.ts';
 import {isWhole, lossText} from '../../../zfs/judge-promotion.ts';
+import type {Readiness} from '../../../kernel/readiness.ts';
 import type {Tree} from '../../../zfs/types.ts';
 import type {DriverHost} from '../../call.ts';
 import {callsGrip} from '../../calls-grip.ts';
+import {
+  byOrder,
+  neverWholeText,
+  scheduledReadiness,
+  senderOf,
+  withoutSender,
+} from '../../copy-origin.ts';
 import {untilFree} from '../../disk/until-free.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
@@ -26,7 +34,7 @@ import {copyNameOf, ownOf, type CopyJob} from './job.ts';
 import {keepHere} from './keep.ts';
 import {writtenWithin} from './pace.ts';
 import {takeSnapshot} from './snapshot.ts';
-import {standingOf} from './original-or-copy.ts';
+import {standingOf, type Standing} from './original-or-copy.ts';
 
 export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> {
   const jobOf = ({copy}: ZfsOriginResource, context: DriverContext): CopyJob => ({
@@ -43,6 +51,8 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         ? [`zfs inherit -r -S readonly ${copy.src}`, `zfs inherit ${markProperty} ${copy.src}`]
         : [`# send the latest changes in ${copy.src} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
+    ready: async (resource, context) =>
+      byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
     grip: async ({copy}, context) => callsGrip(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     // If a start with `--force` fails, the stop that rolls it back also has the flag `forced`. In a
@@ -68,6 +78,43 @@ export async function lossHere(job: CopyJob): Promise<string | null> {
   const times = {asOfMs: asOf(tree), nowMs: Date.now()};
   const bytes = await writtenWithin(job, {dataset: src, tree}, times.nowMs - times.asOfMs);
   return lossText({dataset: src, wasOriginal: false, ...times}, bytes);
+}
+
+async function ready(job: CopyJob): Promise<Readiness> {
+  const run = senderOf(job);
+  if (run === null) return withoutSender(job);
+  const {src} = job.resource;
+  const tree = await lookAt(job, null, src);
+  if (typeof tree === 'string') return {word: 'unknown', detail: tree};
+  if (tree === null) {
+    const isImported = job.context.service.resources.some(
+      (one) => one.type === 'disk.zpool' && !one.standby && `${src}/`.startsWith(`${one.name}/`),
+    );
+    if (isImported) return {word: 'n/a', detail: `the pool of ${src} is imported by the start`};
+    return scheduledReadiness(job, run, {kind: 'never-whole'});
+  }
+  const standing = await standingOf(job, null, {dataset: src, tree});
+  if (typeof standing === 'string') return {word: 'unknown', detail: standing};
+  if (!standing.isCopy) {
+    if (standing.last !== null) return scheduledReadiness(job, run, {kind: 'diverged'});
+    return scheduledReadiness(job, run, {kind: 'never-whole'}, `${src} is there, but is no copy`);
+  }
+  if (isPartial(job, tree, standing)) return scheduledReadiness(job, run, {kind: 'never-whole'});
+  return scheduledReadiness(job, run, {kind: 'whole', asOfMs: asOf(tree), final: standing.last});
+}
+
+/**
+ * True if a copy may lack datasets, because no transfer has brought all of them. One that did has
+ * left a hold on its snapshot, or with an older ZFS has made the copy read-only.
+ */
+function isPartial(job: CopyJob, tree: Tree, {last}: Standing): boolean {
+  if (isHalf(tree)) return true;
+  const root = tree.datasets[0]!;
+  const own = ownOf(job, root);
+  if (last !== null || !job.resource.recursive) return false;
+  // OpenSVC sets no holds.
+  if (own.some(({name}) => !name.startsWith('ha.'))) return false;
+  return tree.modern ? own.every(({holdCount}) => holdCount === 0) : !root.readonly;
 }
 
 /**
@@ -96,13 +143,20 @@ async function promote(
   const {src, maxDelayMs} = resource;
   const tree = await lookAt(job, null, src);
   if (typeof tree === 'string') return refused(tree);
-  if (tree === null) return {kind: 'done', detail: `${src} is not on this node`, untouched: true};
+  const from = context.forced === true ? undefined : senderOf(job)?.node;
+  if (tree === null) {
+    if (from !== undefined) return refused(neverWholeText(src, job, from), 'outdated');
+    return {kind: 'done', detail: `${src} is not on this node`, untouched: true};
+  }
   const standing = await standingOf(job, null, {dataset: src, tree});
   if (typeof standing === 'string') return refused(standing);
   const wasOriginal = !standing.isCopy;
   // Epoch 0 means that no start has used this dataset.
   const last = standing.last ?? (wasOriginal ? 0 : null);
   if (!wasOriginal && isHalf(tree)) return refused(halfText(src));
+  if (!wasOriginal && from !== undefined && isPartial(job, tree, standing)) {
+    return refused(neverWholeText(src, job, from), 'outdated');
+  }
   let text = `${src} has all of the service's data`;
   if (!isWhole(context.epoch, last) && !(await hasNobodyMore(job, last))) {
     const judged = judgeStart(job, {

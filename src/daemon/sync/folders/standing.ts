@@ -1,0 +1,99 @@
+/** Says what the folder on this node has of the service's data. It asks no other node. */
+
+import {join} from 'node:path';
+import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy-origin.ts';
+import type {Held, Scheduled} from '../../../drivers/copy-origin.ts';
+import type {LastRun} from '../../../kernel/copy-readiness.ts';
+import type {NodeName} from '../../../kernel/ids.ts';
+import type {Readiness} from '../../../kernel/readiness.ts';
+import {notMounted} from '../copy-mounts.ts';
+import {changedIn, homeOf, namesIn, placeOf} from './inspect.ts';
+import {keyOf, type FolderCopy, type FolderPorts} from './ports.ts';
+import type {FolderRecord} from './records.ts';
+
+interface Home {
+  readonly path: string;
+  readonly folder: FolderRecord | undefined;
+}
+
+export class FolderStanding {
+  readonly #ports: FolderPorts;
+  /** A folder is searched once after the service has left it, not at each check. */
+  readonly #searched = new Map<string, {readonly about: string; readonly has: Promise<boolean>}>();
+
+  constructor(ports: FolderPorts) {
+    this.#ports = ports;
+  }
+
+  async ready(copy: FolderCopy): Promise<Readiness> {
+    const asked = this.scheduled(copy);
+    const run = senderOf(asked);
+    if (run === null) return withoutSender(asked);
+    const home = await this.#homeOf(copy);
+    if (home === null) return {word: 'n/a', detail: 'the service does not run on this copy'};
+    const away = await notMounted(copy.resource);
+    if (away !== null) return {word: 'unknown', detail: `its copy can not be seen: ${away}`};
+    return scheduledReadiness(asked, run, await this.#held(copy, home, run));
+  }
+
+  /** The node that ran the service last, if its data has never arrived here whole. Else null. */
+  async neverFrom(copy: FolderCopy): Promise<NodeName | null> {
+    const from = senderOf(this.scheduled(copy))?.node ?? null;
+    const home = from === null ? null : await this.#homeOf(copy);
+    return from === null || home === null || (await this.#isWhole(copy, home, from)) ? null : from;
+  }
+
+  scheduled({service, resource}: FolderCopy): Scheduled {
+    return {host: this.#ports, resource, context: {service}};
+  }
+
+  /** Null if the transfers go to another place than the one that the service uses. */
+  async #homeOf(copy: FolderCopy): Promise<Home | null> {
+    const path = homeOf(copy.resource);
+    if (path === null) return null;
+    const folder = await this.#ports.records.folder(keyOf(copy), await placeOf(path));
+    return folder === undefined && path !== join(copy.resource.dst, '.') ? null : {path, folder};
+  }
+
+  async #isWhole(copy: FolderCopy, {folder}: Home, from: NodeName): Promise<boolean> {
+    const {records, status} = this.#ports;
+    const {isOwn, folders} = await records.of(keyOf(copy));
+    if (isOwn === true || (folder?.rounds.length ?? 0) > 0) return true;
+    // Version 0.2 has recorded only the times of its transfers.
+    const hasRounds = folders.some(({rounds}) => rounds.length > 0);
+    return !hasRounds && status.lastWith(keyOf(copy), from) !== null;
+  }
+
+  async #held(copy: FolderCopy, home: Home, run: LastRun): Promise<Held> {
+    const {records, status} = this.#ports;
+    const key = keyOf(copy);
+    const {isOwn, end, ran} = await records.of(key);
+    const wasLeft = isOwn === true && end !== 'sent';
+    if (status.refusalOf(key) === 'foreign-data') return {kind: 'diverged'};
+    if (wasLeft && (await this.#hasUnsent(copy, home, ran))) return {kind: 'diverged'};
+    if (!(await this.#isWhole(copy, home, run.node))) return {kind: 'never-whole'};
+    const asOfMs = status.lastWith(key, run.node)?.begunMs ?? null;
+    return {kind: 'whole', asOfMs, final: home.folder?.whole ?? null};
+  }
+
+  #hasUnsent(copy: FolderCopy, {path, folder}: Home, ran: number): Promise<boolean> {
+    if (folder === undefined) return Promise.resolve(true);
+    const {state: scratch, closing: signal} = this.#ports;
+    const about = `${ran} ${folder.cleanMs}`;
+    const known = this.#searched.get(keyOf(copy));
+    if (known?.about === about) return known.has;
+    const search = {
+      folder: path,
+      names: namesIn(copy.resource),
+      sinceMs: folder.cleanMs,
+      scratch,
+      signal,
+    };
+    const has = changedIn({...search, deadlineMs: copy.resource.runMs}).then(
+      (changed) => changed?.length !== 0,
+      () => true,
+    );
+    this.#searched.set(keyOf(copy), {about, has});
+    return has;
+  }
+}

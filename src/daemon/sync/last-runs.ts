@@ -1,0 +1,137 @@
+/**
+ * Remembers for each service with copied data where it ran last, which is who wrote last. The
+ * owner of the latest epoch need not be that node, because a refused start takes an epoch too.
+ * The nodes tell each other their records, since a node that was off has not seen a run.
+ */
+
+import {readFile} from 'node:fs/promises';
+import {join} from 'node:path';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {apart} from '../../drivers/host/faults.ts';
+import {replaceDurably} from '../../drivers/host/durable-file.ts';
+import type {LastRun} from '../../kernel/copy-readiness.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
+
+type Run = Pick<LastRun, 'node' | 'epoch'>;
+export type ToldRuns = Readonly<Record<string, Run>>;
+
+export interface RunPorts {
+  readonly state: string;
+  readonly config: () => ClusterConfig;
+  /** Null unless the service is up on a node that is heard. */
+  readonly runOf: (service: ServiceName) => (Run & Pick<LastRun, 'isAhead'>) | null;
+  /** Has the readiness of the service measured anew. */
+  readonly recheck: (service: ServiceName) => void;
+}
+
+const fileName = 'writers.json';
+const copyTypes =
+  /^(?:fs\.(?:handover|origin|subvolume)|disk\.(?:drbd|hast)|sync\.(?:hp3par|symsrdfs))$/;
+
+export class LastRuns {
+  readonly #ports: RunPorts;
+  readonly #runs = new Map<string, Run>();
+  /** When this daemon first saw each run, by the monotonic clock. */
+  readonly #seenMs = new WeakMap<Run, number>();
+  #found: {readonly all: unknown; readonly copied: readonly ServiceConfig[]} | null = null;
+  #writing: Promise<unknown> = Promise.resolve();
+  #isDue = false;
+
+  constructor(ports: RunPorts) {
+    this.#ports = ports;
+  }
+
+  async load(): Promise<void> {
+    try {
+      const saved: unknown = JSON.parse(await readFile(join(this.#ports.state, fileName), 'utf8'));
+      for (const [name, run] of runsIn(saved)) if (!this.#runs.has(name)) this.#runs.set(name, run);
+    } catch {
+      // This is the first start, or the file is damaged. The other nodes tell what they know.
+    }
+  }
+
+  /** Null if the service is not known to have run anywhere. */
+  of(service: ServiceName): LastRun | null {
+    const live = this.#look(service);
+    const run = this.#runs.get(service);
+    if (run === undefined) return null;
+    const upMs = live === null ? null : performance.now() - this.#seenMs.get(run)!;
+    return {...run, upMs, isAhead: live?.isAhead ?? false};
+  }
+
+  /** Call this when a service has changed its state on any node. */
+  heard(): void {
+    for (const {name} of this.#copied()) this.#look(name);
+  }
+
+  /** What this node tells the others. */
+  told(): ToldRuns {
+    const names = new Set<string>(this.#copied().map(({name}) => name));
+    return Object.fromEntries([...this.#runs].filter(([name]) => names.has(name)));
+  }
+
+  /** Takes the later runs that another node has told. */
+  take(told: unknown): void {
+    const theirs = new Map(runsIn(told));
+    for (const {name, nodes} of this.#copied()) {
+      const run = theirs.get(name);
+      if (run === undefined || !nodes.includes(run.node) || this.#look(name) !== null) continue;
+      if (run.epoch <= (this.#runs.get(name)?.epoch ?? 0)) continue;
+      this.#runs.set(name, run);
+      this.#save();
+      this.#ports.recheck(name);
+    }
+  }
+
+  rename(names: NewNames): void {
+    if (moveRecords(this.#runs, names)) this.#save();
+  }
+
+  async close(): Promise<void> {
+    await this.#writing;
+  }
+
+  #look(service: ServiceName): ReturnType<RunPorts['runOf']> {
+    const live = this.#ports.runOf(service);
+    if (live === null) return null;
+    const {node, epoch} = live;
+    const known = this.#runs.get(service);
+    const run = known?.node === node && known.epoch === epoch ? known : {node, epoch};
+    if (!this.#seenMs.has(run)) this.#seenMs.set(run, performance.now());
+    this.#runs.set(service, run);
+    if (run !== known) this.#save();
+    return live;
+  }
+
+  #copied(): readonly ServiceConfig[] {
+    const {services: all} = this.#ports.config();
+    if (this.#found?.all !== all) {
+      const copied = all.filter(({resources}) => resources.some(({type}) => copyTypes.test(type)));
+      this.#found = {all, copied};
+    }
+    return this.#found.copied;
+  }
+
+  /** Changes that come during a write share the next one. */
+  #save(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    const written = this.#writing.then(() => {
+      this.#isDue = false;
+      const text = `${JSON.stringify(this.told())}\n`;
+      return replaceDurably(join(this.#ports.state, fileName), text);
+    });
+    this.#writing = written.catch(() => null);
+    apart('saving where services ran last', () => written);
+  }
+}
+
+function runsIn(value: unknown): readonly (readonly [string, Run])[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([name, run]) => {
+    const {node, epoch} = (run ?? {}) as Record<string, unknown>;
+    if (typeof node !== 'string' || !Number.isSafeInteger(epoch)) return [];
+    return [[name, {node: node as NodeName, epoch: epoch as number}] as const];
+  });
+}
