@@ -14,6 +14,7 @@ import {call, prepareCall, withRest, type Call, type DriverHost} from './call.ts
 import {readLaunchers, type LaunchersRead} from './launchers.ts';
 import {outcomeOf} from './outcome.ts';
 import {wordsBefore} from './host/run-as.ts';
+import {withOthers} from './script-copy.ts';
 import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, lastActionCounts, unverifiable, verdictByCodes, verdictOf} from './verdict.ts';
 
@@ -180,10 +181,11 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   const {deadlineMs} = context;
   const asked = {program: check[0] ?? '', result, deadlineMs};
   const {retcodes} = resource;
-  const seen =
+  const verdict =
     retcodes === null
       ? verdictOf({...asked, table: 'lsb'})
       : verdictByCodes({...asked, codes: retcodes});
+  const seen = resource.keepsCopy === true ? withOthers(verdict, result.stdout) : verdict;
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
   if (seen.state === 'up') return {...seen, detail, impaired: true};

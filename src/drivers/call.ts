@@ -23,6 +23,7 @@ import {recentChecks} from './host/recent-checks.ts';
 import {run, type RunResult} from './host/run.ts';
 import {launchFault} from './host/run-as.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
+import {copyVariables} from './script-copy.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -296,6 +297,7 @@ export function environmentOf(
     HA_EPOCH: String(context.epoch),
     HA_ACTION: action,
     HA_RESOURCE: resource.rid,
+    ...copyVariables(context),
     OPENSVC_SVCNAME: service,
     OPENSVC_SVCPATH: service,
     OPENSVC_ACTION: action,

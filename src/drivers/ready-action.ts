@@ -11,6 +11,7 @@ import {lastLine} from './host/output.ts';
 import {wordsBefore} from './host/run-as.ts';
 import type {RunResult} from './host/run.ts';
 import {sentence} from './outcome.ts';
+import {readCopyLine, withOrigin} from './script-copy.ts';
 import {storedVariables, withStored} from './stored.ts';
 import {missingMount} from './unmounted-program.ts';
 
@@ -70,6 +71,8 @@ async function ask(order: Order): Promise<Readiness> {
 function judge(program: string, result: RunResult, deadlineMs: number): Readiness {
   const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
   if (word === undefined) return {word: 'unknown', detail: sentence({program, result, deadlineMs})};
-  const said = lastLine(result.stdout, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  const {fields, rest} = readCopyLine(result.stdout);
+  const said = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  if (fields !== null) return withOrigin({word, detail: said}, fields);
   return {word, detail: said || `${program}: exit code ${result.code}`};
 }

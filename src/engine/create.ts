@@ -309,6 +309,8 @@ const nothingAdrift = {
   rest: null,
   severedMs: null,
   copyCut: false,
+  shared: [],
+  lackSequence: 0,
   foundRunning: false,
   byHand: false,
   dual: false,

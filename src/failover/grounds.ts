@@ -22,6 +22,8 @@ export interface Grounds {
   readonly forced?: boolean;
   /** For a start: true if a living node may have data that the local copy lacks. */
   readonly behind?: boolean;
+  /** For a probe: true if each other node is out, or knows that its copy is behind. */
+  readonly alone?: boolean;
   /**
    * For a start: true if it only starts standby resources, on a node that does not run the service.
    */
@@ -39,12 +41,13 @@ export interface Grounds {
 
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
-  const {proof, gone = [], forced, behind, standby, stale, stillRuns} = grounds;
+  const {proof, gone = [], forced, behind, alone, standby, stale, stillRuns} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
     ...(forced === true ? {forced} : {}),
     ...(behind === true ? {behind} : {}),
+    ...(alone === true ? {alone} : {}),
     ...(standby === true ? {standby} : {}),
     ...(stale === true ? {stale} : {}),
     ...(stillRuns === true ? {stillRuns} : {}),

@@ -202,6 +202,8 @@ export interface ProbeOutcome {
    * may take over.
    */
   readonly behind?: true;
+  /** The opposite, said by a script that keeps copies. If it says neither, its last word holds. */
+  readonly shared?: true;
   readonly detail: string;
   /**
    * The command that removes an address. An operator needs this command if the address is still up

@@ -9,15 +9,16 @@ import type {ResourceConfig} from '../config/types.ts';
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ResourceId} from '../kernel/ids.ts';
 import type {Cause} from '../kernel/words.ts';
-import {copiesLack} from '../engine/state/claims.ts';
+import {announceService, copiesLack, hasHeard, isCopyScript} from '../engine/state/claims.ts';
 import {cause} from '../engine/state/emit.ts';
-import type {PeerClaim, PeerRuntime} from '../engine/state/peer.ts';
+import {isAlive, type PeerClaim, type PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {Engine} from '../engine/state/state.ts';
 
 /**
  * The resource types that replicate every write to other nodes. A replica of these types can not
  * tell by itself that it has missed writes, so the daemon keeps track of which replicas are out of
- * date.
+ * date. The same holds for a script with `copy = yes`.
  */
 const copied: ReadonlySet<ResourceConfig['type']> = new Set(['disk.drbd', 'disk.hast']);
 
@@ -37,6 +38,30 @@ export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe)
   const isCopied = (rid: ResourceId): boolean =>
     config.resources.some((one) => one.rid === rid && copied.has(one.type));
   return !resources.some(({rid, state}) => state === 'unknown' && isCopied(rid));
+}
+
+/** Keeps what each script that copies has said last. A check that fails or hangs says nothing. */
+export function noteShared(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  const before = service.shared;
+  if (!service.config.resources.some(isCopyScript)) return;
+  service.shared = probe.resources
+    .filter(({rid, shared, behind}) => shared === true || (behind !== true && before.includes(rid)))
+    .map(({rid}) => rid);
+  if (service.shared.length !== before.length) announceService(engine, service);
+}
+
+/**
+ * True if a script may confirm writes that only this node has: each other node is out, or has heard
+ * that its copy is behind. So none of them takes over by itself.
+ */
+export function mayWriteAlone(engine: Engine, service: ServiceRuntime): boolean {
+  const {resources, nodes} = service.config;
+  if (!resources.some(isCopyScript)) return false;
+  const knows = (peer: PeerRuntime): boolean =>
+    copiesLack(service) && isAlive(peer) && hasHeard(engine, peer, service.lackSequence);
+  return nodes
+    .flatMap((node) => engine.peers.get(node) ?? [])
+    .every((peer) => peer.state === 'dead' || peer.state === 'left' || knows(peer));
 }
 
 /**
@@ -63,12 +88,18 @@ export function noteCopy(
 export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
   const {config, ordered, startForced, ahead} = service;
   const isCopied = config.resources.some(({type, disabled}) => copied.has(type) && !disabled);
-  if (!isCopied || (ordered === 'start' && startForced)) return null;
+  const isScripted = config.resources.some(isCopyScript);
+  if (!(isCopied || isScripted) || (ordered === 'start' && startForced)) return null;
   if (gone.some(({name}) => name === ahead)) {
     return cause(
       'copy-behind',
       `the local replica lacks the last writes of ${ahead}: bring ${ahead} back online`,
     );
+  }
+  // DRBD and HAST fetch what they lack from a living node before they start. A script may not.
+  if (isScripted && ahead !== null) {
+    const way = `start the service on ${ahead}`;
+    return cause('copy-behind', `the local replica lacks the last writes of ${ahead}: ${way}`);
   }
   const unheard = gone.find(({heardThisLife}) => !heardThisLife);
   if (unheard === undefined) return null;

@@ -64,6 +64,7 @@ function takeOver({engine, service, over}: Petition): void {
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
   service.rightlessMs = service.deferredMs = null;
+  service.shared = [];
   for (const {peer, verdict, question} of over) {
     record(engine, {
       kind: 'verdict',

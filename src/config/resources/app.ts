@@ -47,6 +47,8 @@ export interface AppResource extends ResourceBase, WithStored {
    * the Linux Standard Base gives them.
    */
   readonly retcodes: ReadonlyMap<number, 'up' | 'down' | 'unknown'> | null;
+  /** Present if its commands keep a copy of the data on each node. */
+  readonly keepsCopy?: true;
 }
 
 /** Defaults for a resource that uses a folder of launchers. */
@@ -68,6 +70,7 @@ export const appKeys = {
   stop: {type: 'verb', fallback: 'no', scoped: true},
   check: {type: 'verb', fallback: 'no', scoped: true},
   ...readyKeys,
+  copy: {type: 'boolean', fallback: 'no'},
   retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
   ...runAsKeys,
   ...storedKeys,
@@ -117,6 +120,12 @@ export const checkOnlyKind = defineKind<AppResource, typeof appKeys>({
 function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions): AppDraft | null {
   const base = {...shared, ...readLeftovers(values)};
   const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
+  const keepsCopy = values.get('copy') === true;
+  if (keepsCopy && (values.get('check')?.kind ?? 'no') === 'no') {
+    const message = `[${values.name}] has copy = yes, but no "check" that could report the copies`;
+    options.report('HA_CONF_MISSING_KEY', values.place, message, 'Write check = COMMAND.');
+    return null;
+  }
   if (!written && (readStoredLists(values, 'program', options) ?? []).length > 0) {
     const message =
       `[${values.name}] needs commands of its own to use secrets_environment or ` +
@@ -132,7 +141,7 @@ function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions)
   const retcodes = readRetcodes(values, options.report);
   if (commands === null || runAs === null || stored === null || retcodes === undefined) return null;
   const {startOrder, stopOrder, ...verbs} = commands;
-  const own = {launchers: null, runAs, retcodes, ...stored};
+  const own = {launchers: null, runAs, retcodes, ...stored, ...(keepsCopy && {keepsCopy})};
   const resource: AppResource = {...base, type: 'app', ...verbs, ...own};
   if (!isUseful(values, resource, options)) return null;
   return {resource, startOrder, stopOrder};

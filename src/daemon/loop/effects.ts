@@ -103,7 +103,7 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'write-slot':
       return ports.media.writeSlot(effect.disk, effect.bytes);
     case 'probe':
-      return probe(effect.service, ports);
+      return probe(effect, ports);
     case 'check-ready':
       return checkReady(effect, ports);
     case 'run-plan':
@@ -274,12 +274,15 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
 /** The result that is reported if a probe could not run. */
 const unseen: ServiceProbe = {state: 'unknown', partial: false, verifiable: true, resources: []};
 
-function probe(name: ServiceName, ports: EffectPorts): void {
+function probe(
+  {service: name, alone}: Effect & {readonly type: 'probe'},
+  ports: EffectPorts,
+): void {
   const service = ports.service(name);
   assert(service !== undefined, `can not probe ${name}: this service was never configured`);
   const looking = settled(
     `the probe of ${name}`,
-    () => ports.runner.probe(service),
+    () => ports.runner.probe(service, alone),
     () => unseen,
   );
   void looking.then((result) => ports.give({type: 'probe-result', service: name, probe: result}));

@@ -11,6 +11,7 @@ import {cause, persistChanged, record} from '../state/emit.ts';
 import type {Engine} from '../state/state.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {mayWriteAlone} from '../../ownership/copies.ts';
 import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../kernel/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
@@ -157,7 +158,8 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
   service.probing = true;
   // The result of this probe determines the time of the next one.
   service.nextProbeMs = null;
-  engine.out.push({type: 'probe', service: service.config.name});
+  const alone = mayWriteAlone(engine, service);
+  engine.out.push({type: 'probe', service: service.config.name, ...(alone && {alone})});
 }
 
 /**

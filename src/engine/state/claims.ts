@@ -4,6 +4,7 @@
  * same way.
  */
 
+import type {ResourceConfig} from '../../config/types.ts';
 import type {ServiceClaim} from '../../heartbeat/types.ts';
 import {mix32} from '../../kernel/hash.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
@@ -150,7 +151,12 @@ export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): b
  * True if the service runs here and no other node has all of its data. This is checked again after
  * each probe.
  */
-export function copiesLack({state, probe}: ServiceRuntime): boolean {
-  const runs = state === 'STARTED' || state === 'FROZEN_START';
-  return runs && (probe?.resources.some(({behind}) => behind === true) ?? false);
+export function copiesLack({state, probe, config, shared}: ServiceRuntime): boolean {
+  if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
+  if (config.resources.some((one) => isCopyScript(one) && !shared.includes(one.rid))) return true;
+  return probe?.resources.some(({behind}) => behind === true) ?? false;
+}
+
+export function isCopyScript(resource: ResourceConfig): boolean {
+  return resource.type === 'app' && resource.keepsCopy === true && !resource.disabled;
 }

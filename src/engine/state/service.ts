@@ -93,6 +93,10 @@ export interface ServiceRuntime {
    * whether that node's replica is still up to date.
    */
   copyCut: boolean;
+  /** The scripts whose last word since the start was that the other copies have all data. */
+  shared: readonly ResourceId[];
+  /** The first heartbeat that has said that the other copies are behind. 0 while they are not. */
+  lackSequence: number;
   /**
    * The node that has newer data than our replica: it ran the service last, and has reported that
    * our replica is out of date. Null if there is no such node.

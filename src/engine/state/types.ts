@@ -295,7 +295,7 @@ export type Effect =
       readonly bytes: Uint8Array;
       readonly sequence: number;
     }
-  | {readonly type: 'probe'; readonly service: ServiceName}
+  | {readonly type: 'probe'; readonly service: ServiceName; readonly alone?: true}
   /** Asks the resources whether they could start. The result is the input `ready-result`. */
   | {
       readonly type: 'check-ready';

@@ -10,7 +10,7 @@ import {encodeSlot} from '../../heartbeat/slot.ts';
 import type {Frame, OrdersPiece, OrdersWord, ServiceClaim} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../kernel/ids.ts';
 import {frameBytesMax} from '../../kernel/limits.ts';
-import {ownClaim, ownDigest} from '../state/claims.ts';
+import {copiesLack, ownClaim, ownDigest} from '../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
 import {guardWord} from '../proof/guard.ts';
@@ -269,6 +269,7 @@ function noteClaimsSent(
     else engine.rotation = (service.index + 1) % engine.services.length;
     if (service.toldSequence === 0) service.toldSequence = engine.sequence;
     if (service.look.askedSequence === 0) service.look.askedSequence = engine.sequence;
+    service.lackSequence = copiesLack(service) ? service.lackSequence || engine.sequence : 0;
     const isAwaited = service.state === 'START_READY' || service.state === 'FROZEN_START';
     if (isAwaited && service.readySequence === 0) {
       service.readySequence = engine.sequence;

@@ -13,7 +13,7 @@ import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import type {Cause, ProbeState} from '../../kernel/words.ts';
-import {tellsCopies} from '../../ownership/copies.ts';
+import {noteShared, tellsCopies} from '../../ownership/copies.ts';
 import {cause, notice} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
@@ -80,6 +80,7 @@ export function onProbeResult(
     monitorMs !== null && resting
       ? engine.nowMs + service.config.monitorMs * restingProbeFactor
       : monitorMs;
+  noteShared(engine, service, probe);
   if (!isOld && tellsCopies(service, probe)) service.copyCut = false;
   // While the replicas on other nodes may be out of date, those nodes can not start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.

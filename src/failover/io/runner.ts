@@ -31,7 +31,7 @@ export interface Runner extends Pick<
   PlanRunner,
   'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
 > {
-  probe(service: ServiceConfig): Promise<ServiceProbe>;
+  probe(service: ServiceConfig, alone?: boolean): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }
@@ -57,7 +57,7 @@ export function createRunner(options: RunnerOptions): Runner {
     hold: () => runner.hold(),
     isQuiet: (service) => runner.isQuiet(service),
     counts: () => runner.counts(),
-    probe: (service) => promised(hostRuntime, runner.probe(service)),
+    probe: (service, alone) => promised(hostRuntime, runner.probe(service, alone)),
     ready: (question) => promised(hostRuntime, runner.ready(question)),
     close: () => promised(hostRuntime, runner.close()),
   };

@@ -7,6 +7,7 @@ import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {Places} from '../../kernel/places.ts';
 import {all, caught, Task, type Runtime, type Work} from '../../kernel/work.ts';
+import type {Grounds} from '../grounds.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';
 import {ProbesAtRest} from '../probes-at-rest.ts';
@@ -63,10 +64,10 @@ export class Prober {
    * probe begins after it has ended. Right after the service has started, the results that
    * confirmed its resources as up are reused (see `keep`).
    */
-  *probe(service: ServiceConfig): Work<ServiceProbe> {
+  *probe(service: ServiceConfig, grounds: Grounds): Work<ServiceProbe> {
     const asked = this.#asked.get(service.name);
-    if (asked === undefined) return yield* this.#begin(service).result();
-    asked.next ??= new Task(this.#options.runtime, this.#after(asked.running, service));
+    if (asked === undefined) return yield* this.#begin(service, grounds).result();
+    asked.next ??= new Task(this.#options.runtime, this.#after(asked.running, service, grounds));
     return yield* asked.next.result();
   }
 
@@ -115,13 +116,17 @@ export class Prober {
     for (const {running, next} of this.#asked.values()) yield* (next ?? running).result();
   }
 
-  *#after(running: Task<ServiceProbe>, service: ServiceConfig): Work<ServiceProbe> {
+  *#after(
+    running: Task<ServiceProbe>,
+    service: ServiceConfig,
+    grounds: Grounds,
+  ): Work<ServiceProbe> {
     yield* running.result();
-    return yield* this.#begin(service).result();
+    return yield* this.#begin(service, grounds).result();
   }
 
-  #begin(service: ServiceConfig): Task<ServiceProbe> {
-    const running = new Task(this.#options.runtime, this.#askAll(service));
+  #begin(service: ServiceConfig, grounds: Grounds): Task<ServiceProbe> {
+    const running = new Task(this.#options.runtime, this.#askAll(service, grounds));
     const asked: Asked = {running, next: null};
     this.#asked.set(service.name, asked);
     running.onEnd(() => {
@@ -130,12 +135,14 @@ export class Prober {
     return running;
   }
 
-  *#askAll(service: ServiceConfig): Work<ServiceProbe> {
+  *#askAll(service: ServiceConfig, grounds: Grounds): Work<ServiceProbe> {
     const {runtime} = this.#options;
     const keep = this.#atRest.begin(service, runtime.nowMs());
     const enabled = service.resources.filter(({disabled}) => !disabled);
     const known = this.#afterStart.take(service, runtime.nowMs());
-    const works = enabled.map((resource) => this.#ask(service, resource, known.get(resource.rid)));
+    const works = enabled.map((resource) =>
+      this.#ask(service, resource, known.get(resource.rid), grounds),
+    );
     const probe = mergeProbes(yield* all(runtime, works), enabled);
     keep(probe);
     return probe;
@@ -145,11 +152,13 @@ export class Prober {
     service: ServiceConfig,
     resource: ResourceConfig,
     known: ProbeOutcome | undefined,
+    grounds: Grounds,
   ): Work<ResourceProbe> {
     const {signal} = this.#controller;
     const {runtime} = this.#options;
     const lookNow = (): Work<ProbeOutcome> => {
       const actor = {
+        ...grounds,
         runtime,
         driver: this.#options.driverFor(resource),
         resource,

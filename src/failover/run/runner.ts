@@ -199,9 +199,9 @@ export class PlanRunner {
     return running !== undefined;
   }
 
-  /** Probes every enabled resource, with a timeout. */
-  probe(service: ServiceConfig): Work<ServiceProbe> {
-    return this.#prober.probe(service);
+  /** Probes every enabled resource, with a timeout. For `alone` see `Grounds`. */
+  probe(service: ServiceConfig, alone = false): Work<ServiceProbe> {
+    return this.#prober.probe(service, {alone});
   }
 
   /** Asks the resources whether they could start. */
