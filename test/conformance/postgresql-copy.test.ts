@@ -29,9 +29,8 @@ mkdir -m 2775 /run/postgresql
 chown postgres: /run/postgresql
 cat >/run/copy <<'${end}'
 ${copy()}${end}
-printf '#!/bin/sh\\nexit 3\\n' >/run/ha
-chmod 755 /run/copy /run/ha
-PATH=/run:$PATH
+chmod 755 /run/copy
+export PATH=/run:$PATH HA_EPOCH=1
 pg_createcluster 15 main >/dev/null
 echo "listen_addresses = ''" >/etc/postgresql/15/main/conf.d/own.conf
 query() { (cd /; runuser -u postgres -- psql -XqtAc "$1"); }
@@ -58,8 +57,13 @@ copy demote
 ask demoted
 crash
 copy status || echo "down $?"
+copy stop
 copy start
-copy promote || echo "refused $?"
+copy promote >/dev/null || echo "refused $?"
+copy ready >/dev/null || echo "not ready $?"
+HA_FORCE=1 copy promote
+ask forced
+copy writes
 `);
   expect(text.trim().split('\n')).toEqual([
     'started t|9',
@@ -67,5 +71,8 @@ copy promote || echo "refused $?"
     'demoted t|9',
     'down 3',
     'refused 1',
+    'not ready 1',
+    'forced f|9',
+    'copy: others=behind',
   ]);
 });
