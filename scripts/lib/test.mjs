@@ -94,6 +94,12 @@ export async function test(args) {
   return runTests(selection, {part, lintFailed: checked && (await lint()) !== 0});
 }
 
+/** `npm run test:recipes [-- PAGE...]`: on bare machines, and past the first failover. */
+export function testRecipes(pages) {
+  Object.assign(process.env, {BARE: '1', LONG: '1'});
+  return test((pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`));
+}
+
 /** `npm run test:vm`: what needs a kernel of its own, in virtual machines. */
 export async function testMachines(args) {
   installPackages();

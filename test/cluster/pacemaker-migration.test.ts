@@ -175,7 +175,7 @@ async function watchAddress({node}: Machine): Promise<() => Promise<readonly str
 }
 
 async function migration(cluster: Cluster): Promise<void> {
-  const machines = await Machine.install(cluster, {}, boot);
+  const machines = await Machine.install(cluster, {}, {setup: boot});
   const [node1, node2] = machines as [Machine, Machine];
   await startPacemaker(machines);
   const url = `http://${address}/`;

@@ -1,9 +1,18 @@
 import {postgresqlTraffic} from './kit/postgresql.ts';
 import {recipeTest} from './kit/recipe-test.ts';
 
+/** Begins new files of the log, and drops the old ones, as a gigabyte of changes would. */
+const churn = `cd /; runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 <<'END'
+alter system set wal_keep_size = 0;
+select pg_reload_conf();
+${'select pg_switch_wal(); checkpoint;\n'.repeat(6)}
+alter system reset wal_keep_size;
+select pg_reload_conf();
+END`;
+
 recipeTest('postgresql-replication', {
   ...postgresqlTraffic,
   service: 'db',
   machines: {bmcs: true},
-  ready: 'until [ -e /run/ha-db-complete ]; do sleep 0.2; done',
+  churn,
 });

@@ -32,6 +32,7 @@ recipeTest('samba-zfs', {
     '/dev/disk/by-id/wwn-0x5000c500a1b2c302': 256,
   },
   boot: zfs,
+  packages: ['zfs-fuse'],
   machines: {bmcs: true},
   write: (number) => [
     'sh',

@@ -9,6 +9,7 @@ import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {prepareZfs} from '../cluster/kit/zfs-pair.ts';
+import {packagesOf} from './kit/bare.ts';
 import {pageBlocks, type PageBlock} from './kit/blocks.ts';
 import {Client} from './kit/client.ts';
 import {Machine} from './kit/machine.ts';
@@ -29,7 +30,11 @@ const atEither = (words: string): readonly string[] => [
 
 async function story(cluster: Cluster): Promise<void> {
   const blocks = pageBlocks('docs/recipes/two-sites.md');
-  const machines = await Machine.install(cluster, {});
+  const machines = await Machine.install(
+    cluster,
+    {},
+    {packages: (name) => [...packagesOf(blocks, name), 'zfs-fuse', 'openssh-server']},
+  );
   await prepareZfs({cluster});
   const client = await Client.plug(cluster, {
     write: (number) => atEither(`--upload-file /dev/null http://$host/${number}`),

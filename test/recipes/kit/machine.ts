@@ -10,6 +10,7 @@ import type {Cluster} from '../../cluster/harness/cluster.ts';
 import {must} from '../../cluster/harness/command.ts';
 import {openPath, type OwnPath} from '../../cluster/harness/disk.ts';
 import {projectRoot, type ClusterNode} from '../../cluster/harness/node.ts';
+import {hiding, lackedPrograms} from './bare.ts';
 import {programs} from './programs.ts';
 
 /** Opens a disk of that node at each boot. `name` is unique in the run. */
@@ -21,6 +22,15 @@ interface Equipment {
   /** Name below /dev -> file of the host with its contents, or how to open it. */
   readonly images: Readonly<Record<string, string | OpenDisk>>;
   readonly setup: readonly string[];
+  /** The programs of the host that it lacks. */
+  readonly lacked: readonly string[];
+}
+
+interface Software {
+  /** Lines of sh at each boot, before the units start. */
+  readonly setup?: readonly string[] | undefined;
+  /** What is installed on that machine. With `BARE=1` it has no other programs, if there is any. */
+  readonly packages?: (name: string) => readonly string[];
 }
 
 const mebibyte = 1_024 * 1_024;
@@ -37,25 +47,24 @@ export class Machine {
   readonly #directory: string;
   readonly #hosts: string;
   readonly #setup: readonly string[];
+  readonly #lacked: readonly string[];
   #paths: OwnPath[] = [];
   #boots = 0;
 
-  private constructor(cluster: Cluster, node: ClusterNode, {images, setup}: Equipment) {
+  private constructor(cluster: Cluster, node: ClusterNode, {images, setup, lacked}: Equipment) {
     this.node = node;
     this.#images = images;
     this.#setup = setup;
+    this.#lacked = lacked;
     this.#directory = dirname(cluster.shared);
     this.#hosts = cluster.nodes.map(({name, number}) => `10.50.0.${number} ${name}\n`).join('');
   }
 
-  /**
-   * All nodes as machines on which nothing of ours was typed yet. `setup` are lines of sh at each
-   * boot, before the units start.
-   */
+  /** All nodes as machines on which nothing of ours was typed yet. */
   static async install(
     cluster: Cluster,
     disks: Disks,
-    setup: readonly string[] = [],
+    {setup = [], packages}: Software = {},
   ): Promise<readonly Machine[]> {
     const folder = join(cluster.shared, 'disks');
     mkdirSync(folder);
@@ -74,7 +83,9 @@ export class Machine {
       const own = imageOf(node.name, ownDiskMebibytes);
       await must(['mkfs.ext4', '-qF', own]);
       const images = {[ownDisk]: own, ...Object.fromEntries(shared)};
-      const machine = new Machine(cluster, node, {images, setup});
+      const names = process.env['BARE'] === '1' ? (packages?.(node.name) ?? []) : [];
+      const lacked = names.length === 0 ? [] : await lackedPrograms(names);
+      const machine = new Machine(cluster, node, {images, setup, lacked});
       await machine.#boot();
       machines.push(machine);
     }
@@ -93,6 +104,15 @@ export class Machine {
     // What an operator typed was on the disk long before the power goes.
     await this.node.must(['sync', '-f', '/run/vda']);
     return output;
+  }
+
+  /** Leaves no room on its own disk, until the result is called. */
+  async fillDisk(): Promise<() => Promise<unknown>> {
+    const fill = `free=$(df -B1 --output=avail /run/vda | tail -1)
+      fallocate -l $((free - 1000000)) /run/vda/filler
+      ! cat /dev/zero >>/run/vda/filler`;
+    await this.node.must(['sh', '-ec', fill], {deadlineMs: typedMs});
+    return () => this.type('rm /run/vda/filler');
   }
 
   /** Pulls the plug. */
@@ -138,6 +158,7 @@ export class Machine {
       'cat >/etc/hosts',
       // For the scripts of a service, which have the PATH of the daemon.
       `ln -sf ${projectRoot}/bin/ha /usr/local/bin/ha`,
+      ...(this.#lacked.length === 0 ? [] : hiding(this.#lacked)),
       ...programs.install(join(this.node.directory, 'logs')),
       ...this.#setup,
       `${programs.path}/systemctl boot`,

@@ -40,9 +40,12 @@ export const programs = {
     `mkdir ${path}`,
     `cat >${path}/systemctl <<'END_OF_PROGRAM'\n${systemctl(logs)}END_OF_PROGRAM`,
     `cat >${path}/apt <<'END_OF_PROGRAM'\n${apt}END_OF_PROGRAM`,
+    `chmod 755 ${path}/*`,
+    'if [ -e /usr/bin/ipmitool ]; then',
     `cp /usr/bin/ipmitool ${path}/ipmitool-itself`,
     `printf '#!/bin/sh\\nexec ${path}/ipmitool-itself -C 3 "$@"\\n' >${path}/ipmitool`,
-    `chmod 755 ${path}/*`,
+    `chmod 755 ${path}/ipmitool`,
     `mount --bind ${path}/ipmitool /usr/bin/ipmitool`,
+    'fi',
   ],
 };

@@ -2,13 +2,17 @@
  * Plays a page of docs/recipes from empty machines: its set-up, its rehearsal, and power cuts of
  * the active node, while a client writes. `CRASHES=20` plays twenty instead of one, without the
  * pause that the nodes make between two takeovers, and prints how long the client had to wait.
+ * `LONG=1` goes on after the failover, and `BARE=1` hides the programs that the page does not
+ * install. `npm run test:recipes` sets both.
  */
 
+import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect, vi} from 'vitest';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {askStatus} from '../../cluster/kit/status.ts';
+import {packagesOf} from './bare.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
 import {Machine, type Disks} from './machine.ts';
@@ -23,20 +27,26 @@ export interface Recipe extends Traffic {
   readonly boot?: readonly string[];
   /** What else stands in "What you need": management controllers, further links or nodes. */
   readonly machines?: Omit<ClusterOptions, 'disk' | 'diskPath'>;
-  /** Waits until its machine can take over, where `ha status` does not show that. */
-  readonly ready?: string;
+  /** Packages beside those of the page: for "What you need", or for what the test emulates. */
+  readonly packages?: readonly string[];
+  /** Lines of sh on the active machine: they need room, and leave an absent copy far behind. */
+  readonly churn?: string;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
 }
 
 const crashes = Number(process.env['CRASHES'] ?? 1);
+const isLong = process.env['LONG'] === '1';
+/** The long form takes as long as so many power cuts. */
+const longCrashes = isLong ? 6 : 0;
+const fullMs = 20_000;
 const crashMsMax = 300_000;
 const readyMs = 180_000;
 
 /** The blocks of a page. For several power cuts its cluster gets `damping = 0`. */
 function blocksOf(name: string): readonly PageBlock[] {
   const blocks = pageBlocks(`docs/recipes/${name}.md`);
-  if (crashes === 1) return blocks;
+  if (crashes === 1 && !isLong) return blocks;
   const head = '[cluster]\n';
   expect(blocks.some(({text}) => text.includes(head))).toBe(true);
   return blocks.map((block) => ({
@@ -47,13 +57,18 @@ function blocksOf(name: string): readonly PageBlock[] {
 
 /** `name` is that of the page. */
 export function recipeTest(name: string, recipe: Recipe): void {
-  vi.setConfig({testTimeout: crashMsMax * (crashes + 1)});
+  vi.setConfig({testTimeout: crashMsMax * (crashes + longCrashes + 1)});
   describe(`docs/recipes/${name}.md`, () => {
     const options = {...recipe.machines, disk: 'none'} as const;
     clusterTest('leads to a service that survives a power cut', options, (cluster) =>
       new Play(cluster, recipe).run(blocksOf(name)),
     );
   });
+}
+
+async function shutDown(machine: Machine): Promise<void> {
+  await machine.type('ha daemon stop --yes');
+  await machine.powerOff();
 }
 
 class Play {
@@ -67,9 +82,12 @@ class Play {
   }
 
   async run(blocks: readonly PageBlock[]): Promise<void> {
-    const {disks, boot} = this.#recipe;
+    const {disks, boot, packages = []} = this.#recipe;
     const made = typeof disks === 'function' ? await disks(this.#cluster) : disks;
-    this.#machines = await Machine.install(this.#cluster, made ?? {}, boot);
+    this.#machines = await Machine.install(this.#cluster, made ?? {}, {
+      setup: boot,
+      packages: (name) => [...packagesOf(blocks, name), ...packages],
+    });
     await this.#recipe.around?.(this.#cluster, this.#machines);
     const client = await Client.plug(this.#cluster, this.#recipe);
     const isRehearsal = ({section}: PageBlock): boolean => section.startsWith('Rehearse');
@@ -91,6 +109,7 @@ class Play {
       expect(await client.missing(), `lost by power cut ${gaps.length}`).toEqual([]);
       console.info(`power cut ${gaps.length}: ${gap.toFixed(0)} ms without an answer`);
     }
+    if (isLong) await this.#liveOn(client);
     const {count} = client;
     expect(await client.lost()).toEqual([]);
     gaps.sort((left, right) => left - right);
@@ -112,10 +131,66 @@ class Play {
     return gap;
   }
 
+  /** After each event the service must be back by itself, be ready to move, and have all writes. */
+  async #liveOn(client: Client): Promise<void> {
+    const {service, churn = ':'} = this.#recipe;
+    const events: Record<string, (active: Machine, other: Machine) => Promise<unknown>> = {
+      'the service goes back': async (active, other) => {
+        await active.type(`ha switch ${service}`);
+        expect((await this.#untilReady()).name).toBe(other.name);
+      },
+      'one reboots after the other': async (active, other) => {
+        for (const machine of [other, active]) {
+          await shutDown(machine);
+          await client.served();
+          await machine.powerOn();
+          await this.#untilReady();
+        }
+      },
+      'both are shut down': async (active, other) => {
+        for (const machine of [active, other]) {
+          await client.served();
+          await shutDown(machine);
+        }
+        await Promise.all([active.powerOn(), other.powerOn()]);
+      },
+      'both lose their power': async (active, other) => {
+        await Promise.all([active.powerOff(), other.powerOff()]);
+        await Promise.all([active.powerOn(), other.powerOn()]);
+      },
+      'the disk of the active machine fills': async (active) => {
+        const makeRoom = await active.fillDisk();
+        await active.node.exec(['sh', '-c', churn], {deadlineMs: readyMs});
+        await delay(fullMs);
+        await makeRoom();
+      },
+      'the other machine falls behind, and then takes over': async (active, other) => {
+        await other.powerOff();
+        await client.served();
+        await active.type(churn);
+        await other.powerOn();
+        await this.#crash(client);
+      },
+    };
+    for (const [title, happen] of Object.entries(events)) {
+      const active = await this.#untilReady();
+      const beganMs = performance.now();
+      console.info(`${title} ...`);
+      await happen(
+        active,
+        this.#machines.find((one) => one !== active)!,
+      );
+      await this.#untilReady();
+      await client.served();
+      expect(await client.missing(), `lost when ${title}`).toEqual([]);
+      console.info(`${title}: ${client.gapSince(beganMs).toFixed(0)} ms without an answer`);
+    }
+  }
+
   /** Waits until the service runs and can be taken over. Returns the active machine. */
   async #untilReady(): Promise<Machine> {
-    const {service, ready} = this.#recipe;
-    const active = await waitFor(
+    const {service} = this.#recipe;
+    return waitFor(
       `${service} runs and can be taken over`,
       async () => {
         const views = await Promise.all(this.#machines.map(({node}) => askStatus(node)));
@@ -128,8 +203,6 @@ class Play {
       },
       readyMs,
     );
-    if (ready !== undefined) for (const machine of this.#machines) await machine.type(ready);
-    return active;
   }
 
   #type(blocks: readonly PageBlock[]): Promise<void> {
