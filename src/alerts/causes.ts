@@ -43,7 +43,10 @@ const readyGraceMs: Readonly<Record<string, number>> = {
  */
 export function causesOf(view: DaemonView): readonly Cause[] | null {
   if (view.joining) return null;
-  const takeover = view.nodes.some(isLost) ? (view.takeover.worstMs ?? takeoverMsDefault) : 0;
+  // A service that waits for the end of damping is down, and people must hear of it.
+  const {worstMs, damping} = view.takeover;
+  const undampedMs = (worstMs ?? takeoverMsDefault) - (damping?.leftMs ?? 0);
+  const takeover = view.nodes.some(isLost) ? undampedMs : 0;
   const causes = new Map<string, Cause>();
   for (const item of conditions(view)) {
     const cause = causeOf(view, item, takeover);

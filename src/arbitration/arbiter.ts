@@ -91,9 +91,14 @@ export type ArbiterQuestion =
     }
   /**
    * Renews the lease. `member` is the new text of the `member` entry, or null if it has not
-   * changed.
+   * changed. With `testsWrite`, a renewal that succeeds is followed by a test of a write.
    */
-  | {readonly kind: 'renew'; readonly leaseId: string; readonly member: MemberEntry | null}
+  | {
+      readonly kind: 'renew';
+      readonly leaseId: string;
+      readonly member: MemberEntry | null;
+      readonly testsWrite?: true;
+    }
   /** Gives up the node's own lease, because no service runs here any more. */
   | {readonly kind: 'release'; readonly leaseId: string}
   /**
@@ -118,6 +123,12 @@ export type ArbiterQuestion =
  */
 export type ArbiterFault = 'unreachable' | 'credentials' | 'tls' | 'foreign';
 
+/** Why etcd did not take a write. `isRefused` is false if it only gave no answer in time. */
+export interface WriteFault {
+  readonly isRefused: boolean;
+  readonly detail: string;
+}
+
 export type ArbiterOutcome =
   | {
       readonly ok: true;
@@ -131,6 +142,8 @@ export type ArbiterOutcome =
        */
       readonly grantedMs: number | null;
       readonly rows: readonly ArbiterRow[];
+      /** Set if a write was tested, and failed. The renewal counts all the same. */
+      readonly writeFault?: WriteFault;
     }
   | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
 

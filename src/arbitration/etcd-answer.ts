@@ -57,6 +57,9 @@ export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
   return judgeError(detail, status, numberIn(error, 'code') ?? numberIn(error, 'grpc_code'));
 }
 
+/** True if etcd has said that its database is full. It then still reads, and renews leases. */
+export const isFull = (detail: string): boolean => detail.includes('database space exceeded');
+
 function judgeError(detail: string, status: number, code: number | null): Refusal {
   if (detail.includes('authentication is not enabled')) {
     return refused('credentials', detail, 'no-users');

@@ -142,6 +142,19 @@ export function sealAnewBody(
 }
 
 /**
+ * Returns a transaction that tests a write to `key`, which is in base64. Its condition is never
+ * true, so it adds no revision. But etcd treats it as a write: it needs the permission, goes
+ * through the log of a majority, and is refused if the database is full.
+ */
+export function trialWriteBody(key: string): Json {
+  return {
+    compare: [{target: 'VERSION', key, result: 'LESS', version: '0'}],
+    success: [{request_put: {key, value: key}}],
+    failure: [],
+  };
+}
+
+/**
  * Returns the condition that a key has this revision. Revision 0 means that the key does not exist.
  */
 function compareRevision(context: WireContext, key: string, revision: number): Json {

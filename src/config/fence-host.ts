@@ -44,6 +44,7 @@ export function checkFenceHost(
       report('HA_CONF_FENCE_PROGRAM', fence.place, message);
     }
     checkAgent(fence, facts, report);
+    checkIpmitool(fence, facts, report);
     checkParameters(fence, facts, report);
     checkPasswordFile(fence, facts, report);
   }
@@ -74,6 +75,14 @@ function checkAgent({method, timeoutMs, place}: FenceConfig, facts: HostFacts, r
   if (seconds === undefined || timeoutMs < offMsMax(agent, parameters)) return;
   const neededMs = offMsMax(agent, parameters, seconds);
   if (timeoutMs < neededMs) tellShort({agent, timeoutMs, neededMs, place}, report);
+}
+
+/** Debian's package fence-agents does not bring ipmitool. */
+function checkIpmitool({node, method, place}: FenceConfig, facts: HostFacts, report: Report): void {
+  if (method.kind !== 'agent' || method.parameters.has('ipmitool_path')) return;
+  if (facts.fencePrograms?.get(method.agent)?.lacksIpmitool !== true) return;
+  const message = `${method.agent} can not fence ${node}: it needs the program ipmitool`;
+  report('HA_CONF_FENCE_PROGRAM', place, message, 'Install the package ipmitool.');
 }
 
 function checkParameters({method, place}: FenceConfig, facts: HostFacts, report: Report): void {

@@ -36,6 +36,12 @@ function keyOf({node, method}: FenceConfig): string {
   return JSON.stringify([node, ...words]);
 }
 
+/** A text that changes with every setting on which the answers of the device depend. */
+export function deviceSettings(fence: FenceConfig): string {
+  const {level, method} = fence;
+  return JSON.stringify([level, keyOf(fence), method.kind === 'agent' && method.passwordFile]);
+}
+
 /**
  * Returns a text that identifies the device. The text stays the same after a restart of the daemon,
  * and after a change of the password.

@@ -40,6 +40,12 @@ export const fenceKeys = {
     fallback:
       '`beat` + `delay` + `stall` from `[cluster]`, plus the longest `timeout` of the other nodes',
   },
+  test_interval: {
+    type: 'duration',
+    minMs: secondMs,
+    maxMs: 24 * 60 * minuteMs,
+    fallback: '5m; after a failure 1m, then longer',
+  },
 } as const satisfies KeyTable;
 
 const timeoutMsDefault = 20 * secondMs;
@@ -107,6 +113,7 @@ function readOne(section: IniSection, target: Target, report: Report): FenceConf
   const values = readSection({...section, entries: ours}, fenceKeys, {report, nodes: []});
   const method = methodOf(values, theirs, report);
   if (method === null || isUnfit(method, values, report)) return null;
+  const testIntervalMs = values.get('test_interval');
   return {
     ...target,
     method,
@@ -114,6 +121,7 @@ function readOne(section: IniSection, target: Target, report: Report): FenceConf
     ...timeoutOf(method, values, report),
     retries: values.get('retries') ?? retriesDefault,
     delayMs: values.get('delay'),
+    ...(testIntervalMs !== null && {testIntervalMs}),
     place: {file: section.file, line: section.line},
   };
 }

@@ -19,6 +19,8 @@ export interface FenceProgramFact {
   readonly unfit?: string;
   /** The agent's default timeouts. Absent if they are unknown. */
   readonly seconds?: FenceSeconds;
+  /** Set if the agent calls ipmitool, and this host lacks it. */
+  readonly lacksIpmitool?: true;
 }
 
 /** A problem with a file from which a resource reads an environment variable. */

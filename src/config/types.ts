@@ -212,6 +212,8 @@ export interface FenceConfig {
    * exact rule). Null if the delay is not configured; ha then computes it.
    */
   readonly delayMs: number | null;
+  /** The least time between two tests of the device by one node. Nodes need not agree on it. */
+  readonly testIntervalMs?: number;
   readonly place: Place;
 }
 

@@ -5,6 +5,7 @@
  */
 
 import type {PowerState} from '../failover/types.ts';
+import {hideSecretWords} from '../kernel/secret-names.ts';
 import type {RunResult} from './host/run.ts';
 
 export type FenceAction = 'off' | 'on' | 'status';
@@ -39,4 +40,14 @@ export function powerStateOf({kind, code}: Pick<RunResult, 'kind' | 'code'>): Po
 export function scrub(text: string, secrets: readonly string[]): string {
   const longestFirst = secrets.filter(Boolean).toSorted((a, b) => b.length - a.length);
   return longestFirst.reduce((seen, secret) => seen.replaceAll(secret, '***'), text);
+}
+
+/**
+ * Returns the last line that says something, without secrets. Fence agents end many of their error
+ * messages with the same hint at `-h`.
+ */
+export function quotable(output: string, secrets: readonly string[]): string {
+  const lines = scrub(output, secrets).split('\n');
+  const last = lines.findLast((line) => line.trim() !== '' && !/use '?-h'? for usage/.test(line));
+  return hideSecretWords((last ?? '').slice(0, 1_000), '***');
 }

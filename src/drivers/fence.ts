@@ -10,11 +10,11 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../config/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../config/types.ts';
-import type {FenceReport, PowerState} from '../failover/types.ts';
+import type {FenceReport, PowerReport} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
 import {powerPollMs, whyNoPower} from '../kernel/fence-agent.ts';
 import {isSecretName} from '../kernel/secret-names.ts';
-import {agentInput, powerStateOf, scrub, type FenceAction} from './fence-protocol.ts';
+import {agentInput, powerStateOf, quotable, scrub, type FenceAction} from './fence-protocol.ts';
 import {settled} from './host/faults.ts';
 import {fenceMetadata} from './host/fence-metadata.ts';
 import {run, type RunResult} from './host/run.ts';
@@ -159,18 +159,22 @@ async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
  * Asks the fence device once for the node's power state. An "off" from this query is only a hint,
  * and is not enough for a takeover. The answers "off" and "unknown" are logged. Never rejects.
  */
-export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerState> {
+export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerReport> {
+  const sinceMs = performance.now();
   const device = await reach(fence, ports);
   if (!device.ok) {
     ports.log(`power check of ${fence.node}: ${device.fault}`);
-    return 'unknown';
+    // A timer may fire a little early.
+    const isLate = performance.now() - sinceMs > 0.99 * fence.timeoutMs;
+    return {state: 'unknown', detail: device.fault, ...(isLate && {isLate})};
   }
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
   ports.seenOn.note(fence, state);
-  if (state === 'on' || ports.signal.aborted) return state;
-  ports.log(`power check of ${fence.node}: ${text}: ${state}`);
-  return state;
+  if (state !== 'on' && !ports.signal.aborted) {
+    ports.log(`power check of ${fence.node}: ${text}: ${state}`);
+  }
+  return {state, detail: text, ...(result.kind === 'timed-out' && {isLate: true})};
 }
 
 type Device =
@@ -237,7 +241,10 @@ async function callOnce(order: {
       : {}),
   });
   const program = `${argv[0] ?? ''} ${action}`;
-  return {result, text: scrub(sentence({program, result, deadlineMs}), access.secrets)};
+  const {secrets} = access;
+  const said = {stdout: quotable(result.stdout, secrets), stderr: quotable(result.stderr, secrets)};
+  const text = sentence({program, result: {...result, ...said}, deadlineMs});
+  return {result, text: scrub(text, secrets)};
 }
 
 function argvOf(method: FenceMethod, action: FenceAction): readonly string[] {

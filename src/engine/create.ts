@@ -12,6 +12,7 @@ import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {cause, persistChanged, record} from './state/emit.ts';
 import {createRetry} from './service/failed-start.ts';
+import {planTests} from './proof/fence-test.ts';
 import {createFence} from './proof/fencing.ts';
 import {createLook} from './service/probe-freshness.ts';
 import {enterLeftovers} from './service/leftovers.ts';
@@ -283,6 +284,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     complete: false,
   };
   engine.peers.set(name, peer);
+  planTests(engine, peer);
   engine.peersByHash.set(peer.hash, peer);
 }
 

@@ -9,6 +9,7 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../kernel/exit-codes.ts';
 import type {ServiceName} from '../kernel/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
+import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetClaim, keepClaim} from './state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
 import {answer, cause, notice, persistChanged, record, reply} from './state/emit.ts';
@@ -72,6 +73,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     engine.arbiter = {...createArbiter(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
+  for (const peer of engine.peers.values()) planTests(engine, peer);
   renameServices(engine, before);
   reloadServices(engine, config);
   noteInForce(engine, before);

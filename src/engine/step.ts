@@ -37,6 +37,7 @@ import {letGo, onReload} from './reload.ts';
 import {yieldAdopted} from './service/removed.ts';
 import {followFolders} from './service/renamed.ts';
 import {onReadyResult} from './readiness/ask.ts';
+import {tendProofs} from './readiness/proofs.ts';
 import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
 import type {Rights} from '../ownership/rights.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
@@ -159,6 +160,7 @@ function act(engine: Engine): void {
   if (beat) {
     outliveLater(engine);
     tendReach(engine);
+    tendProofs(engine);
   }
   endGraceEarly(engine);
   noteTold(engine);

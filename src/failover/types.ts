@@ -87,6 +87,14 @@ export interface ActionPlan extends Grounds {
 /** What a fence device reports about its node. Any answer except on or off is `unknown`. */
 export type PowerState = 'on' | 'off' | 'unknown';
 
+export interface PowerReport {
+  readonly state: PowerState;
+  /** What the program did: its exit code and its last line, without secrets. */
+  readonly detail?: string;
+  /** Set if the device did not answer in time. */
+  readonly isLate?: true;
+}
+
 /** The result of an attempt to switch a node off. */
 export interface FenceReport {
   /** True only if it was verified that the node is off. False proves nothing. */

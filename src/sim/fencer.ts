@@ -60,13 +60,17 @@ export class SimFencer {
     });
   }
 
-  look(node: NodeName, attempt: number): void {
+  look(node: NodeName, attempt: number, level: number): void {
     const {life, give} = this.#ports;
-    const [fence] = this.#ports.fences(node);
+    const fence = this.#ports.fences(node).find((one) => one.level === level);
     const tell = (answer: BmcAnswer | null): void => {
       const state = powerOf(answer);
       if (fence !== undefined) this.#seenOn.note(fence, state);
-      life.event(() => give({type: 'power', node, attempt, state}));
+      const said = {
+        detail: `status: ${answer ?? 'no answer'}`,
+        ...(answer === null && {isLate: true as const}),
+      };
+      life.event(() => give({type: 'power', node, attempt, state, ...said}));
     };
     if (fence === undefined) tell(null);
     else drive(this.#ports.life, this.#ask(fence, 'status', life.nowMs() + fence.timeoutMs), tell);

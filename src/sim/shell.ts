@@ -99,7 +99,7 @@ export class SimShell {
         return;
       }
       case 'look-power':
-        return this.#fencer.look(effect.node, effect.attempt);
+        return this.#fencer.look(effect.node, effect.attempt, effect.level);
       case 'ask-arbiter':
         return this.#askEtcd(effect.id, effect.question);
       case 'self-fence':

@@ -5,10 +5,11 @@ import type {MediumPeerView, MediumView, NodeState, NodeView} from '../engine/st
 import {formatAge} from '../kernel/duration.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {guardlessNodes, unguardedInstance} from './guard.ts';
-import {isFenceUnsure, isProtected} from './headline.ts';
+import {isProtected} from './headline.ts';
 import type {Item} from './item.ts';
 import {peerStateNotes} from './links.ts';
 import {isPresent, isRunning, movesByItself} from './model.ts';
+import {unreadyNodes} from './readiness.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {unguarded} from './unguarded.ts';
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
@@ -22,7 +23,6 @@ export function nodeItems(view: DaemonView): readonly Item[] {
     ...view.nodes.flatMap((node) => [
       ...stateItem(view, node),
       ...skewItem(view, node),
-      ...fenceItem(node),
       ...modeItems(view, node),
     ]),
     ...guardlessNodes(view).map(guardlessItem),
@@ -96,8 +96,13 @@ function unprovenServices(view: DaemonView): string | null {
   const others = view.nodes.some((node) => !node.local && isPresent(node));
   const held = view.clusterFrozen !== null || view.nodeFrozen !== null || own?.drained === true;
   if (!others || held || view.joining || isProtected(view)) return null;
-  // An unguarded service has its own item, which names the cause.
-  const told = new Set(view.services.filter(unguardedInstance).map(({name}) => name));
+  // A service that is unguarded, or has no ready node, has its own item, which names the cause.
+  const unready = unreadyNodes(view).flatMap(({isDecisive, service}) =>
+    isDecisive ? service : [],
+  );
+  const told = new Set(
+    [...view.services.filter(unguardedInstance), ...unready].map(({name}) => name),
+  );
   const isAllTold = view.services.filter(movesByItself).every(({name}) => told.has(name));
   if (!view.takeover.possible) return isAllTold ? null : 'no service would';
   const except = view.takeover.except ?? [];
@@ -181,21 +186,6 @@ function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
         ...skewSentences(view, node.name),
       ],
       commands: skewCommands(view, node.name),
-    },
-  ];
-}
-
-function fenceItem(node: NodeView): readonly Item[] {
-  if (!isFenceUnsure(node)) return [];
-  return [
-    {
-      ...base('FENCE_UNSURE', node.name, 'warning'),
-      title: `${node.name} is alive, but its fence device does not report it as on`,
-      sentences: [
-        'The device may be connected to the wrong machine. Until this is corrected, fencing ' +
-          'with this device does not count as proof for a takeover.',
-      ],
-      commands: ['ha check'],
     },
   ];
 }

@@ -15,12 +15,13 @@ const leaseWords = {
 
 export function arbiterText({arbiter}: DaemonView): string | null {
   if (arbiter === undefined) return null;
-  const {state, detail, leftMs, nodes} = arbiter;
+  const {state, detail, leftMs, nodes, writeFault} = arbiter;
   const lease =
     leftMs === null
       ? 'this node holds no lease'
       : `this node's lease is valid for ${formatSpan(leftMs)}`;
   const others = nodes.map(({node, lease: word}) => `${node} ${leaseWords[word]}`).join(', ');
-  const said = state === 'failed' ? `gives no valid answer (${detail})` : 'answers';
+  const answers = writeFault === undefined ? 'answers' : `takes no writes (${writeFault})`;
+  const said = state === 'failed' ? `gives no valid answer (${detail})` : answers;
   return `${said}; ${lease}; the arbiter last reported: ${others}`;
 }

@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {AlarmView, NodeView, ServiceView} from '../engine/state/view.ts';
+import type {AlarmView, ServiceView} from '../engine/state/view.ts';
 import {formatAge} from '../kernel/duration.ts';
 import {reasons} from '../kernel/reasons.ts';
 import {guardlessNodes} from './guard.ts';
@@ -127,7 +127,13 @@ function takeoverText(view: DaemonView): string {
   if (!takeover.possible || isAll) return 'no automatic takeover';
   const worst = takeover.worstMs === null ? '' : `, worst case ${formatWait(takeover.worstMs)}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
-  return `takeover possible (proof: ${takeover.source}${worst})${except}`;
+  return `takeover possible (proof: ${takeover.source}${worst})${except}${dampingText(view)}`;
+}
+
+function dampingText({takeover: {damping}}: DaemonView): string {
+  if (damping === undefined) return '';
+  const {delays, of, leftMs} = damping;
+  return `; damping delays the ${delays} of ${of} for ${formatWait(leftMs)}`;
 }
 
 function dualActive(view: DaemonView): string | null {
@@ -180,8 +186,9 @@ function downReason(view: DaemonView, service: ServiceView): string {
   if (failed !== undefined) return `${doubt}, ${failed.state} on ${failed.node}`;
   const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
   if (own === null || own.waiting === null) return doubt;
+  const damped = own.waiting.reason === 'fenced-recently' ? dampingText(view) : '';
   const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
-  return `${doubt}${doubt === '' ? ',' : ':'} ${reasons[own.waiting.reason]}${until}`;
+  return `${doubt}${doubt === '' ? ',' : ':'} ${reasons[own.waiting.reason]}${damped || until}`;
 }
 
 /**
@@ -278,25 +285,9 @@ function isDegraded(view: DaemonView): boolean {
  */
 export function isQuiet(view: DaemonView): boolean {
   if (headline(view, null).level !== 'OK' || guardlessNodes(view).length > 0) return false;
-  const nodesQuiet = view.nodes.every(
-    (node) => !node.configSkew && !node.keeping && !isFenceUnsure(node),
-  );
+  const nodesQuiet = view.nodes.every((node) => !node.configSkew && !node.keeping);
   const linksQuiet = view.media.every((medium) => medium.peers.every(({state}) => state === 'up'));
   return nodesQuiet && linksQuiet && view.services.every(isQuietService);
-}
-
-/**
- * How many ms a node can be up before the status warns that its fence device has never reported it
- * as "on". This is usually long enough to ask the device for the power status three times.
- */
-const fenceAskedMs = 300_000;
-
-/**
- * True if a node is alive, but its fence device has never reported it as "on". The device may
- * control the wrong machine, so fencing with it is not trusted.
- */
-export function isFenceUnsure(node: NodeView): boolean {
-  return isPresent(node) && node.fence?.seenOn === false && node.stateAgeMs > fenceAskedMs;
 }
 
 function isQuietService(service: ServiceView): boolean {

@@ -52,8 +52,12 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
     const isHeir = heirs.includes(instance);
     const word = isHeir ? instance.readiness?.word : instance.readiness?.startWord;
     if (word === undefined || word === 'ready') return [];
+    // A proof that is worse than the word is replaced by another one.
+    const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
     const checks = (instance.readiness?.checks ?? [])
-      .filter((one) => weakestOf([one]) !== null && (isHeir || !isOfTakeover(one)))
+      .filter(
+        (one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : !isOfTakeover(one)),
+      )
       .sort(byWord);
     // The word may be newer than the texts.
     const told = checks[0]?.word === word ? checks : [];

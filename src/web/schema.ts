@@ -110,6 +110,11 @@ const takeover = of<TakeoverView>()(
     proof,
     worstMs: ms.nullable(),
     except: texts.exactOptional(),
+    damping: object({
+      delays: z.enum(['fencing', 'takeover']),
+      of: z.string(),
+      leftMs: ms,
+    }).exactOptional(),
   }),
 ).meta({id: 'Takeover'});
 
@@ -182,6 +187,7 @@ const arbiter = of<ArbiterView>()(
     id: z.string(),
     state: z.enum(['held', 'none', 'failed']),
     detail: z.string(),
+    writeFault: z.string().exactOptional(),
     leftMs: ms.nullable(),
     ttlMs: ms,
     answeredAgeMs: ms.nullable(),

@@ -42,6 +42,16 @@ export const fenceRows = [
     at: 'cluster.conf:16',
   },
   {
+    code: 'HA_CONF_FENCE_PROGRAM',
+    texts: cluster(`${withDisk}${agent}ip = 10.0.0.9\n`),
+    facts: {
+      fencePrograms: new Map([
+        ['fence_ipmilan', {fault: '', parameters: null, lacksIpmitool: true as const}],
+      ]),
+    },
+    at: 'cluster.conf:16',
+  },
+  {
     code: 'HA_CONF_FENCE_PARAMETER',
     texts: cluster(`${withDisk}${agent}ipaddres = 10.0.0.9\n`),
     facts: program('', ['ipaddr', 'passwd']),

@@ -200,10 +200,14 @@ describe.skipIf(!hasEtcd)('etcd and its data', () => {
     expect((await good(other, mark('802'))).done).toBe(true);
   });
 
-  it('renews leases while its space is used up, and grants none', async () => {
+  it('renews leases while it is full, but grants none and fails a trial write', async () => {
     const etcd = await startOne(['--quota-backend-bytes', '1000000']);
     const own = client([etcd.url]);
     await good(own, acquire('811', {ttlMs: 600_000}));
+    const trial = {kind: 'renew', leaseId: '811', member: null, testsWrite: true} as const;
+    const {revision} = await good(own, renew('811'));
+    expect(await good(own, trial)).not.toHaveProperty('writeFault');
+    expect((await good(own, renew('811'))).revision).toBe(revision);
     const value = Buffer.alloc(900_000).toString('base64');
     // It counts what it has committed is a moment later: so it is filled until it refuses.
     await untilTrue(async () => {
@@ -211,6 +215,7 @@ describe.skipIf(!hasEtcd)('etcd and its data', () => {
       return JSON.stringify(answer).includes('database space exceeded');
     });
     expect((await good(own, renew('811'))).done).toBe(true);
+    expect(await good(own, trial)).toMatchObject({done: true, writeFault: {isRefused: true}});
     const refused = await ask(client([etcd.url], {self: node2}), acquire('812'));
     expect(refused).toMatchObject({ok: false, fault: 'unreachable'});
     expect(JSON.stringify(refused)).toContain('database space exceeded');

@@ -183,7 +183,7 @@ esac`;
     const known = level(await agent('known', switched('known')));
     const seenOn = new SeenOn();
     const signal = new AbortController().signal;
-    expect(await powerOf(known, {log: () => {}, signal, seenOn})).toBe('on');
+    expect(await powerOf(known, {log: () => {}, signal, seenOn})).toMatchObject({state: 'on'});
     // The node loses its power by itself.
     await folder.file('known.power', 'off\n', 0o600);
     expect((await fenceFirst([known], seenOn)).report.off).toBe(true);
@@ -309,7 +309,7 @@ describe('a look at the power', () => {
     const lines: string[] = [];
     const signal = new AbortController().signal;
     const ports = {log: (line: string) => lines.push(line), signal, seenOn: new SeenOn()};
-    return {state: await powerOf(level(method, {timeoutMs}), ports), lines};
+    return {...(await powerOf(level(method, {timeoutMs}), ports)), lines};
   };
 
   test('asks for the status and for nothing else', async () => {
@@ -329,12 +329,21 @@ describe('a look at the power', () => {
     const timeoutMs = name === 'hung' ? 1_000 : patientMs;
     const found = await look(await agent(`look-${name}`, body), timeoutMs);
     expect([found.state, found.lines.length]).toEqual([state, lines]);
+    expect(found.isLate === true).toBe(name === 'hung');
+  });
+
+  test('tells the exit code and the reason, but no secret and no hint at the usage', async () => {
+    const reason = `echo 'no login with ${secret} or token=t0p' >&2`;
+    const body = `${reason}; echo "Please use '-h' for usage" >&2; exit 1`;
+    const {detail} = await look(await agent('look-why', body, secret));
+    expect(detail).toEqual(naming('exit code 1', 'with ***', 'token=***'));
   });
 
   test('without the password of the device knows nothing', async () => {
     const method = await agent('look-locked', obeys);
     const found = await look({...method, passwordFile: `${folder.path}/nowhere`});
-    expect(found).toEqual({state: 'unknown', lines: [expect.stringContaining('ENOENT')]});
+    const detail: unknown = expect.stringContaining('ENOENT');
+    expect(found).toEqual({state: 'unknown', detail, lines: [detail]});
   });
 });
 

@@ -18,7 +18,7 @@ const goldenOf = (name: string): readonly string[] =>
 
 /** What the screen says of a reason in words of its own. */
 const ownWords: Readonly<Record<string, string>> = {
-  'fence-unsure': 'is alive, but its fence device does not report it as on',
+  'fence-unsure': 'FENCE_UNSURE',
   'service-down': 'may still run there',
   'resource-impaired': 'but a resource is impaired',
 };

@@ -5,13 +5,15 @@
 
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
-import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../arbiter.ts';
+import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
+import {isFull} from '../etcd-answer.ts';
 import {
   numberIn,
   rangeBody,
   readAnswer,
   readKeepAlive,
   sealAnewBody,
+  trialWriteBody,
   txnBody,
   type Seal,
   type WireContext,
@@ -127,7 +129,14 @@ export class EtcdArbiter {
     }
     const done = alive.ttlMs > 0 && this.#holds(outcome, leaseId);
     if (done && !this.#isSealed) await this.#sealAnew(outcome, untilMs);
-    return {...outcome, grantedMs: alive.ttlMs, done};
+    const writeFault = done && question.testsWrite === true ? await this.#testWrite(untilMs) : null;
+    return {...outcome, grantedMs: alive.ttlMs, done, ...(writeFault !== null && {writeFault})};
+  }
+
+  async #testWrite(untilMs: number): Promise<WriteFault | null> {
+    const {root, toBase64} = this.#context;
+    const asked = await this.#post('/v3/kv/txn', trialWriteBody(toBase64(`${root}/`)), untilMs);
+    return asked.ok ? null : {isRefused: isRefusal(asked), detail: asked.detail};
   }
 
   /**
@@ -188,7 +197,7 @@ export class EtcdArbiter {
   /** Tries the members one after the other. Each gets an equal share of the remaining time. */
   async #post(path: string, body: object, untilMs: number): Promise<Asked> {
     const {endpoints} = this.#options.config;
-    let worst: Fault = lost('no endpoint');
+    let worst: Fault = lost('no time was left for the request');
     for (let tried = 0; tried < endpoints.length; tried += 1) {
       const index = (this.#favourite + tried) % endpoints.length;
       const leftMs = untilMs - this.#options.nowMs();
@@ -199,13 +208,17 @@ export class EtcdArbiter {
         this.#favourite = index;
         return asked;
       }
-      // If all members fail, report the first error that is not `unreachable`, if there is one.
+      // If all members fail, report the first refusal, if there is one.
       // Such an error needs an operator, whereas an unreachable member might recover by itself.
-      if (worst.fault === 'unreachable') worst = asked;
+      if (!isRefusal(worst)) worst = asked;
     }
     this.#favourite = (this.#favourite + 1) % Math.max(1, endpoints.length);
     return worst;
   }
+}
+
+function isRefusal({fault, detail}: Fault): boolean {
+  return fault !== 'unreachable' || isFull(detail);
 }
 
 function lost(detail: string): Fault {

@@ -52,6 +52,7 @@ export async function check(invocation: Invocation): Promise<number> {
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
+  const failing = failingProofs(view);
   if (flags['json'] === true) {
     const valid = config !== null;
     const judged = {
@@ -62,6 +63,7 @@ export async function check(invocation: Invocation): Promise<number> {
       weak,
       differences,
       hostIds,
+      failing,
     };
     printJson(world, {...judged, ...line});
   } else if (line === null) {
@@ -76,6 +78,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...differenceLines(differences),
       ...poolFaultLines(hostIds),
       ...arbiterLines(config?.arbiter?.id, view),
+      ...failingLines(failing),
       ...gradeLines(line, weak, isAllGuarded),
       ...serviceLines(line.services, {all}),
       ...guardLines(line.guarded, {all}),
@@ -133,6 +136,22 @@ function arbiterLines(id: string | undefined, view: DaemonView | null): readonly
     'but takeovers that rely on the arbiter are not possible until it answers.';
   const text = `${id} does not answer requests from this node: ${view.arbiter.detail}. ${effect}`;
   return [blank, ...labelled('away', 'bad', `${text} Type: ha witness check`)];
+}
+
+/** The daemon tests the proofs, so that this command does not log in to a fence device. */
+function failingProofs(view: DaemonView | null): readonly string[] {
+  const {id, state, writeFault} = view?.arbiter ?? {};
+  const isFull = state !== 'failed' && writeFault !== undefined;
+  const ofFences = (view?.alarms ?? []).filter(({code}) => /^FENCE_(?:UNSURE|LIED)$/.test(code));
+  return [
+    ...ofFences.map(({text}) => text),
+    ...(isFull ? [`${id} takes no writes: ${writeFault}`] : []),
+  ];
+}
+
+function failingLines(failing: readonly string[]): readonly Line[] {
+  const effect = 'The grade below assumes that it works.';
+  return failing.flatMap((text) => [blank, ...labelled('fails', 'bad', `${text}. ${effect}`)]);
 }
 
 /**

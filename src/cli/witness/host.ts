@@ -56,6 +56,8 @@ export interface Settling {
    * - `renew`: give it a new certificate, and restart it
    */
   readonly port: 'keep' | 'restart' | 'renew';
+  /** Set to give unused space back, so that an etcd that was full takes writes again. */
+  readonly reclaims?: true;
 }
 
 /**
@@ -65,7 +67,7 @@ export interface Settling {
 export async function settle(
   paths: Paths,
   record: WitnessRecord,
-  {changed, port}: Settling,
+  {changed, port, reclaims}: Settling,
 ): Promise<string | null> {
   const folder = folderOf(paths);
   await writeFiles(folder, record, port === 'renew');
@@ -73,7 +75,8 @@ export async function settle(
   if (fault !== null) return fault;
   const store = new WitnessStore(`${folder}/password`);
   try {
-    return (await store.untilAnswers()) ?? (await store.settle(record, changed));
+    const failure = (await store.untilAnswers()) ?? (await store.settle(record, changed));
+    return failure ?? (reclaims === true ? await store.reclaim() : null);
   } finally {
     store.close();
   }
@@ -134,23 +137,31 @@ export interface Served {
   readonly sinceMs: number;
   /** The nodes that hold a lease now. Null if etcd does not answer. */
   readonly nodes: readonly string[] | null;
+  /** The number of its keys. Only counted if the witness is full. */
+  readonly keyCount?: number;
 }
 
 export async function served(
   paths: Paths,
   {clusters}: WitnessRecord,
-): Promise<{readonly clusters: readonly Served[]; readonly bytes: number | null}> {
+): Promise<{
+  readonly clusters: readonly Served[];
+  readonly bytes: number | null;
+  readonly isFull: boolean;
+}> {
   const store = new WitnessStore(`${folderOf(paths)}/password`);
   try {
     const bytes = await store.bytes();
+    const isFull = bytes !== null && (await store.isFull());
     const rows: Served[] = [];
     for (const {name, sinceMs} of clusters) {
       // If `bytes` is null, etcd did not answer the query above. Then do not ask for the leases,
       // because the query for each cluster would take seconds to time out.
       const nodes = bytes === null ? null : await store.holders(name);
-      rows.push({name, sinceMs, nodes});
+      const keyCount = isFull ? await store.keyCount(name) : null;
+      rows.push({name, sinceMs, nodes, ...(keyCount !== null && {keyCount})});
     }
-    return {clusters: rows, bytes};
+    return {clusters: rows, bytes, isFull};
   } finally {
     store.close();
   }

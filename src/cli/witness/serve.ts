@@ -83,7 +83,7 @@ export async function create(invocation: Invocation): Promise<number> {
       `this machine is a witness already, with the address ${record.address}`,
     );
   }
-  return settled(invocation, record, {changed: namesOf(record), port: 'restart'});
+  return settled(invocation, record, {changed: namesOf(record), port: 'restart', reclaims: true});
 }
 
 async function settled(
@@ -211,7 +211,11 @@ export async function remove(invocation: Invocation): Promise<number> {
       );
     }
   }
-  return settled(invocation, withMember(record, name, null), {changed: [], port: 'restart'});
+  return settled(invocation, withMember(record, name, null), {
+    changed: [],
+    port: 'restart',
+    reclaims: true,
+  });
 }
 
 /**
@@ -249,21 +253,27 @@ export async function list(invocation: Invocation): Promise<number> {
   const record = await known(invocation);
   if (typeof record === 'number') return record;
   const {address} = record;
-  const {clusters, bytes} = await served(paths, record);
+  const {clusters, bytes, isFull} = await served(paths, record);
   const isUp = bytes !== null;
-  if (flags['json'] === true) printJson(world, {address, port: witnessPort, isUp, bytes, clusters});
+  if (flags['json'] === true)
+    printJson(world, {address, port: witnessPort, isUp, isFull, bytes, clusters});
   else {
     const state = isUp ? `${Math.ceil(bytes / 1_000_000)} of 67 MB used` : 'etcd does not answer';
     printLines(world, [
-      [`witness ${address}:${witnessPort}: ${clustersOf(record)}, ${state}`],
+      [`witness ${address}:${witnessPort}: ${clustersOf(record)}, ${isFull ? 'FULL' : state}`],
       ...table(
-        clusters.map(({name, sinceMs, nodes}) => [
+        clusters.map(({name, sinceMs, nodes, keyCount}) => [
           name,
           `since ${new Date(sinceMs).toISOString().slice(0, 10)}`,
           nodes === null ? '' : nodes.length === 0 ? 'no lease' : `leases: ${nodes.join(' ')}`,
+          ...(keyCount === undefined ? [] : [plural(keyCount, 'key')]),
         ]),
       ),
     ]);
+  }
+  if (isFull) {
+    const way = 'Remove the cluster that has filled it: ha witness remove NAME';
+    return fail(invocation, `the witness takes no writes, so it permits no takeover. ${way}`);
   }
   return isUp ? exitCodes.done : exitCodes.unreachable;
 }

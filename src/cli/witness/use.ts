@@ -8,11 +8,12 @@ import {rm} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {isIPv6} from 'node:net';
 import {resolve} from 'node:path';
-import {EtcdSession, type Asked} from '../../arbitration/io/etcd-session.ts';
+import {EtcdSession, type Asked, type Request} from '../../arbitration/io/etcd-session.ts';
+import {trialWriteBody} from '../../arbitration/etcd-wire.ts';
 import {clusterFile} from '../../config/cluster-file.ts';
 import {findKey, setKey} from '../../config/edit-ini.ts';
 import {rewriteIni} from '../../config/rewrite-ini.ts';
-import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
+import type {ArbiterFiles} from '../../config/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {nodeName} from '../../kernel/ids.ts';
 import {ok, type Result} from '../../kernel/result.ts';
@@ -148,24 +149,28 @@ async function tried(grant: Grant, path: string): Promise<string | null> {
   await replaceFile(trial, accessText(grant), 0o600);
   try {
     const files = {ca: trial, cert: trial, key: trial, user: grant.name, password: trial};
-    const asked = await read(urlOf(grant.address), files, prefixOf(grant.name));
+    const asked = await ask(urlOf(grant.address), files, {
+      path: '/v3/kv/range',
+      body: {key: keyOf(prefixOf(grant.name))},
+    });
     return asked.ok ? null : `could not log in to the witness: ${asked.detail}`;
   } finally {
     await rm(trial, {force: true});
   }
 }
 
-async function read(url: string, files: ArbiterFiles, prefix: string): Promise<Asked> {
+const keyOf = (prefix: string): string => Buffer.from(`${prefix}/`).toString('base64');
+
+async function ask(url: string, files: ArbiterFiles, request: Request): Promise<Asked> {
   const session = new EtcdSession(files, nowMs);
-  const key = Buffer.from(`${prefix}/`).toString('base64');
   try {
-    return await session.ask(url, {path: '/v3/kv/range', body: {key}}, questionMs);
+    return await session.ask(url, request, questionMs);
   } finally {
     session.close();
   }
 }
 
-/** Shows which members of the arbiter answer this node. cluster.conf lists the members. */
+/** Shows which members of the arbiter take a write of this node. cluster.conf lists them. */
 export async function check(invocation: Invocation): Promise<number> {
   const {world, paths} = invocation;
   const loaded = await usableConfig(invocation);
@@ -179,14 +184,18 @@ export async function check(invocation: Invocation): Promise<number> {
   }
   const files = arbiter.files.get(nodeName(paths.nodeName ?? hostname()));
   const lines = await Promise.all(
-    arbiter.endpoints.map((url) => answerOf(url, files ?? null, arbiter)),
+    arbiter.endpoints.map((url) =>
+      answerOf(url, files ?? null, `${arbiter.prefix}/${loaded.config.name}`),
+    ),
   );
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = answering > arbiter.endpoints.length / 2;
   const effect = 'Services keep running, but takeovers that rely on the arbiter are not possible.';
   if (!isEnough) {
-    world.stdout.write(`Too few etcd members answer: the arbiter needs a majority. ${effect}\n`);
+    world.stdout.write(
+      `Too few etcd members take a write: the arbiter needs a majority. ${effect}\n`,
+    );
   }
   return isEnough ? exitCodes.done : exitCodes.unreachable;
 }
@@ -194,13 +203,13 @@ export async function check(invocation: Invocation): Promise<number> {
 async function answerOf(
   url: string,
   files: ArbiterFiles | null,
-  {prefix}: ArbiterConfig,
+  root: string,
 ): Promise<{readonly isOk: boolean; readonly text: string}> {
   if (files === null) {
     return {isOk: false, text: `${url}: not checked, because this machine is not a cluster node`};
   }
   const startMs = nowMs();
-  const asked = await read(url, files, prefix);
+  const asked = await ask(url, files, {path: '/v3/kv/txn', body: trialWriteBody(keyOf(root))});
   const text = asked.ok ? `${url}: answers after ${Math.ceil(nowMs() - startMs)} ms` : asked.detail;
   return {isOk: asked.ok, text};
 }

@@ -18,7 +18,10 @@ export async function fenceProgramFact(
   const metadata = await fenceMetadata(checked.path, {deadlineMs});
   if (!metadata.ok) return {fault: '', parameters: null, unfit: metadata.error};
   const {parameters, seconds} = metadata.value;
-  return {fault: '', parameters, seconds, unfit: whyNoPower(program, metadata.value) ?? ''};
+  const lacksIpmitool =
+    parameters.includes('ipmitool_path') && !(await checkProgram('ipmitool')).ok;
+  const unfit = whyNoPower(program, metadata.value) ?? '';
+  return {fault: '', parameters, seconds, unfit, ...(lacksIpmitool && {lacksIpmitool})};
 }
 
 /**

@@ -48,7 +48,7 @@ export interface EffectPorts {
      */
     begin(node: NodeName, attempt: number, known?: boolean): void;
     /** Queries the power state of a node. The engine gets the result as the input `power`. */
-    look(node: NodeName, attempt: number): void;
+    look(node: NodeName, attempt: number, level: number): void;
   };
   readonly arbiter: {ask(id: number, question: ArbiterQuestion): void};
   selfFence(method: WatchdogConfig['selfFence']): void;
@@ -121,7 +121,7 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'fence':
       return ports.fencer.begin(effect.node, effect.attempt, effect.known === true);
     case 'look-power':
-      return ports.fencer.look(effect.node, effect.attempt);
+      return ports.fencer.look(effect.node, effect.attempt, effect.level);
     case 'ask-arbiter':
       return ports.arbiter.ask(effect.id, effect.question);
     case 'drain':
@@ -229,7 +229,13 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       return;
     }
     case 'look-power':
-      ports.give({type: 'power', node: effect.node, attempt: effect.attempt, state: 'unknown'});
+      ports.give({
+        type: 'power',
+        node: effect.node,
+        attempt: effect.attempt,
+        state: 'unknown',
+        detail: why,
+      });
       return;
     case 'drain':
       ports.give({type: 'drained'});

@@ -1,12 +1,12 @@
 /** Calls the fence devices of other nodes for the engine, and reports the results. */
 
-import {SeenOn} from '../../config/fence-seen.ts';
+import {isBlind, SeenOn} from '../../config/fence-seen.ts';
 import {powerDeviceOf} from '../../config/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {fenceNode, powerOf, type Fenced, type FencePorts} from '../../drivers/fence.ts';
 import {apart, settled} from '../../drivers/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
-import type {PowerState} from '../../failover/types.ts';
+import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 
 export interface FencerPorts {
@@ -52,20 +52,18 @@ export class Fencer {
     });
   }
 
-  /** Asks whether the node has power. This changes nothing. */
-  look(node: NodeName, attempt: number): void {
+  /** Asks one device whether the node has power. An earlier query about that node is cancelled. */
+  look(node: NodeName, attempt: number, level: number): void {
+    this.#looks.get(node)?.abort();
     const ending = new AbortController();
     this.#looks.set(node, ending);
     const signal = AbortSignal.any([this.#closing.signal, ending.signal]);
-    const looking = settled<PowerState>(
+    const looking = settled<PowerReport>(
       `reading the power status of ${node}`,
-      () => this.#look(node, signal),
-      () => 'unknown',
+      () => this.#look(node, level, signal),
+      (detail) => ({state: 'unknown', detail}),
     );
-    void looking.then((state) => {
-      this.#ports.give({type: 'power', node, attempt, state});
-      apart(`querying the other fence devices of ${node}`, () => this.#lookFurther(node, signal));
-    });
+    void looking.then((report) => this.#ports.give({type: 'power', node, attempt, ...report}));
   }
 
   /**
@@ -84,23 +82,13 @@ export class Fencer {
     return fenceNode(levels, this.#portsUntil(this.#closing.signal));
   }
 
-  async #look(node: NodeName, signal: AbortSignal): Promise<PowerState> {
-    const device = powerDeviceOf(this.#ports.config(), node);
-    return device === null ? 'unknown' : powerOf(device, this.#portsUntil(signal));
-  }
-
-  /**
-   * A fence device's "off" is only believed if the device has reported "on" before. To get that
-   * report in time, this queries the node's other fence devices while the node is presumably still
-   * on. `#look` queries only one device.
-   */
-  async #lookFurther(node: NodeName, signal: AbortSignal): Promise<void> {
-    const config = this.#ports.config();
-    const device = powerDeviceOf(config, node);
-    for (const fence of config.fences) {
-      const isOpen = fence.node === node && fence !== device && !this.#seenOn.knows(fence);
-      if (isOpen && !signal.aborted) await powerOf(fence, this.#portsUntil(signal));
-    }
+  async #look(node: NodeName, level: number, signal: AbortSignal): Promise<PowerReport> {
+    const device = this.#ports
+      .config()
+      .fences.find((one) => one.node === node && one.level === level);
+    if (device === undefined || isBlind(device))
+      return {state: 'unknown', detail: 'it has no status'};
+    return powerOf(device, this.#portsUntil(signal));
   }
 
   #portsUntil(signal: AbortSignal): FencePorts {

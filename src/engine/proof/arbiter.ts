@@ -12,6 +12,7 @@ import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitra
 import {heldMs, markEveryMs} from '../../config/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
+import {isWriteDue, noteWrite} from './arbiter-write.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {cause, notice, record} from '../state/emit.ts';
@@ -33,6 +34,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     heldUntilMs: -Infinity,
     everHeld: false,
     fault: null,
+    write: {atMs: nowMs, fault: null, lostCount: 0},
     answeredMs: null,
     clusterId: null,
     revision: 0,
@@ -132,7 +134,8 @@ function ask(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): 
 function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
   const {arbiter, node, incarnation: life, nonce} = engine;
   if (arbiter.leaseId !== null) {
-    return {kind: 'renew', leaseId: arbiter.leaseId, member: memberNews(engine)};
+    const test = isWriteDue(engine, config) && {testsWrite: true as const};
+    return {kind: 'renew', leaseId: arbiter.leaseId, member: memberNews(engine), ...test};
   }
   const own = arbiter.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
@@ -277,6 +280,9 @@ function hold(
   arbiter.heldUntilMs = Math.max(arbiter.heldUntilMs, untilMs);
   if (question.member !== null) arbiter.written = question.member;
   arbiter.everHeld = true;
+  if (question.kind === 'acquire' || question.testsWrite === true) {
+    noteWrite(arbiter, outcome.writeFault ?? null, issuedMs);
+  }
   if (question.kind === 'renew') return;
   arbiter.leaseId = question.leaseId;
   arbiter.nextMs = engine.nowMs + config.renewMs;

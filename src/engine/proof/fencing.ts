@@ -16,7 +16,8 @@ import type {Cause} from '../../kernel/words.ts';
 import {ordersMax} from '../../kernel/limits.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import type {FenceRuntime, PeerRuntime} from '../state/peer.ts';
-import {createPowerLook, hasSaidOn} from './power-check.ts';
+import {planTests} from './fence-test.ts';
+import {createPowerLook, hasSaidOn, isTrusted} from './power-check.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {FenceFact} from '../state/saved-state.ts';
@@ -111,6 +112,7 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
 export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void {
   const {fence} = peer;
   fence.dueMs = Infinity;
+  fence.look.testing = null;
   fence.state = 'pending';
   fence.attempt += 1;
   fence.incarnation = peer.incarnation;
@@ -185,7 +187,8 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   fence.lied = true;
   // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
   // more report "on" while the node is alive.
-  fence.look.device = null;
+  fence.look.tests = [];
+  planTests(engine, peer);
   fence.sinceMs = engine.nowMs;
   fence.detail =
     'its fence device reported "off", ' +
@@ -198,10 +201,10 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
 }
 
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
-  const {state, sinceMs, detail, lied, look} = peer.fence;
+  const {state, sinceMs, detail, lied} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : look.trusted;
+  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTrusted(peer);
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
   return {state, levels, detail, lied, seenOn, ageMs};
 }

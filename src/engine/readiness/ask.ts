@@ -9,7 +9,7 @@ import {runnerOf} from '../service/orders.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../state/claims.ts';
 import {isAlive} from '../state/peer.ts';
-import type {Question} from '../state/readiness.ts';
+import {answered, type Question} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
 
@@ -18,8 +18,6 @@ const monitorFactor = 6;
 const unmonitoredMs = 60_000;
 /** The pause between checks during a planned move, and the first one after a fault was found. */
 const soonMs = 2_000;
-/** So many answers of a resource are remembered, to notice that it flaps. */
-const rememberedMax = 8;
 
 function intervalMs({config}: ServiceRuntime): number {
   return config.readyMs ?? (monitorFactor * config.monitorMs || unmonitoredMs);
@@ -82,9 +80,7 @@ export function onReadyResult(
   for (const {rid, disabled} of service.config.resources) {
     if (disabled) continue;
     const check = input.checks.find(({about}) => about === rid) ?? unanswered(rid);
-    const isFault = check.word === 'not-ready' || check.word === 'unknown';
-    const faults = [...(ready.answers.get(rid)?.faults ?? []), isFault].slice(-rememberedMax);
-    ready.answers.set(rid, {check, atMs: engine.nowMs, faults});
+    ready.answers.set(rid, answered(ready.answers.get(rid) ?? null, check, engine.nowMs));
   }
   ready.beganMs = asked.sinceMs;
   ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;

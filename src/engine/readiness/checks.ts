@@ -67,7 +67,7 @@ function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly Aged
     });
 }
 
-function believed({check, faults}: Answered, isOverdue: boolean): Check {
+export function believed({check, faults}: Answered, isOverdue: boolean): Check {
   const {about, word, detail} = check;
   const flaps = faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
   if (flaps >= flapsMin) {

@@ -2,16 +2,24 @@
 
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
-import type {AgedCheck, ReadyClaim} from '../../kernel/readiness.ts';
+import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
 import {announceService} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
 import {askResources} from './ask.ts';
 import {startChecks} from './checks.ts';
+import {lacksProof} from './proofs.ts';
 
 /** True if the service runs on this node, or is being started or stopped here. */
 export function isActiveHere({state}: ServiceRuntime): boolean {
   return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
+}
+
+/** True if only a planned move would bring the copy of this node up to date. */
+export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
+  const isMended = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
+  const mayBe = [...service.ready.answers.values()].some(({check}) => isMended(check));
+  return mayBe && startChecks(engine, service).some(isMended);
 }
 
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
@@ -20,7 +28,7 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const isAsked = !isActiveHere(service) && config.nodes.length > 1;
   const checks = isAsked ? startChecks(engine, service) : [];
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
-  const isUnproved = checks.some(({isMendedByMove}) => isMendedByMove === true);
+  const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
   const told = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh}));
   if (told === ready.told) return;

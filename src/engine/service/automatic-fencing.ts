@@ -20,6 +20,7 @@ import type {Cause, ServiceState} from '../../kernel/words.ts';
 import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {beginFence, rememberFences} from '../proof/fencing.ts';
+import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing, offFromMs} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {claimOf} from '../state/state.ts';
@@ -57,6 +58,7 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
     if (why === null) peer.fence.dueMs = Infinity;
     else if (peer.fence.dueMs === Infinity) aim(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) fire(engine, peer, why ?? '');
+    testDevices(engine, peer);
     lookAtPower(engine, peer);
   }
   rememberFences(engine);

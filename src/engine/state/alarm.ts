@@ -19,6 +19,7 @@ export const alarmReasons = {
   DUP_NODE: 'duplicate-node',
   FENCE_FAILED: 'fence-failed',
   FENCE_LIED: 'fence-lied',
+  FENCE_UNSURE: 'fence-unsure',
   GUARD_FAILED: 'guard-failed',
   IMPAIRED: 'resource-impaired',
   JEOPARDY: 'links-degraded',

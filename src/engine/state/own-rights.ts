@@ -8,6 +8,7 @@ import type {
   ArbiterQuestion,
   ArbiterRow,
   MemberEntry,
+  WriteFault,
 } from '../../arbitration/arbiter.ts';
 import type {leasesOf} from '../../config/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
@@ -26,6 +27,8 @@ export interface ArbiterRuntime {
   heldUntilMs: number;
   everHeld: boolean;
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
+  /** The last test of a write that counts, and how many since then have got no answer. */
+  write: {readonly atMs: number; readonly fault: WriteFault | null; readonly lostCount: number};
   /** The send time of the last request that the arbiter answered. Null if it has answered none. */
   answeredMs: number | null;
   /**

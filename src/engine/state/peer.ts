@@ -8,6 +8,7 @@ import type {ServiceState} from '../../kernel/words.ts';
 import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigWord} from './change.ts';
+import type {Answered} from './readiness.ts';
 
 /** What another node reports about one service. */
 export interface PeerClaim {
@@ -53,6 +54,8 @@ export interface PeerRuntime {
   /** What each shared disk was seen to carry of this node. */
   readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;
+  /** Which proofs this node had against it at the last beat (readiness/proofs.ts). */
+  lastMeans?: {readonly means: Means; readonly key: string};
   frozen: boolean;
   drained: boolean;
   unfit: boolean;
@@ -120,6 +123,14 @@ export interface PeerRuntime {
   complete: boolean;
   /** The last verdicts about the node, one for each class of services. */
   readonly judged: Map<ServiceClass, JudgedRuntime>;
+}
+
+/** Which means of proof this node has against a peer. */
+export interface Means {
+  /** False while the ping targets do not answer. */
+  readonly isConnected: boolean;
+  readonly hasLease: boolean;
+  readonly hasFence: boolean;
 }
 
 /** A verdict, and the input from which it was computed. */
@@ -220,32 +231,40 @@ export interface FenceRuntime {
   readonly asked: number[];
 }
 
-/** What the fence device reports about the power of the node, while this node waits to fence it. */
+/** The scheduled test of one fence device (proof/fence-test.ts). */
+export interface FenceTest {
+  readonly device: FenceConfig;
+  /** True if the device has told this daemon "on" while the node was alive. */
+  hasSaidOn: boolean;
+  last: Answered | null;
+  /** A failure that does not count yet, because the node has not been heard since. */
+  doubted: Omit<Answered, 'faults'> | null;
+  /** How many tests in a row have failed. */
+  failures: number;
+  dueMs: number;
+}
+
+/** What the fence devices report about the power of the node. */
 export interface PowerLook {
-  /** The fence device to which this data belongs. A reload may replace it. */
-  device: FenceConfig | null;
-  /** True if the device has reported "on" while the node was alive. */
-  trusted: boolean;
+  /** One for each level. */
+  tests: readonly FenceTest[];
+  /** The test that is running. */
+  testing: {readonly attempt: number; readonly test: FenceTest} | null;
   /**
-   * A checksum of the settings of the fence device that has reported "on" while the node was alive.
-   * Null if no device has. Unlike `trusted`, this is saved across restarts of the daemon.
+   * A checksum of the settings of the first fence device, if it has reported "on" while the node
+   * was alive. Unlike the tests, this is saved across restarts of the daemon.
    */
   known: string | null;
-  /** True while a request for the power state is pending. There is only one at a time. */
-  asked: boolean;
+  /** The `attempt` of the request that is pending in a fencing delay. There is only one. */
+  asked: number | null;
   /**
-   * Counts the fencing delays, that is, the waits before this peer is fenced. Each power query
+   * Counts the tests, and the waits before this peer is fenced. Each power query
    * carries the current count, so that a late response from an earlier delay can be ignored.
    */
   attempt: number;
   /** The earliest time of the next request. */
   dueMs: number;
-  /**
-   * Counts the power queries, to limit the polling of the fence device.
-   * - While the node is alive, the device is polled until it reports "on". Each other response
-   *   doubles the polling interval.
-   * - During a fencing delay, the count starts at 0, and polling stops when it reaches a limit.
-   */
+  /** Counts the power queries of a fencing delay. Polling stops when it reaches a limit. */
   vain: number;
   /** If the device reports "off", the fencing delay ends early, but never before this time. */
   freeMs: number;

@@ -34,6 +34,14 @@ export interface Answered {
   readonly faults: readonly boolean[];
 }
 
+/** So many answers are remembered, to notice that a check flaps. */
+const rememberedMax = 8;
+
+export function answered(last: Answered | null, check: Check, atMs: number): Answered {
+  const isFault = check.word === 'not-ready' || check.word === 'unknown';
+  return {check, atMs, faults: [...(last?.faults ?? []), isFault].slice(-rememberedMax)};
+}
+
 export interface Question {
   readonly sinceMs: number;
   readonly planCount: number;

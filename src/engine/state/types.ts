@@ -12,7 +12,7 @@ import type {
   PlanId,
   PlanOutcome,
   PlanProgress,
-  PowerState,
+  PowerReport,
   ServiceProbe,
 } from '../../failover/types.ts';
 import type {GuardOrder, GuardReport} from '../../guard/types.ts';
@@ -182,12 +182,7 @@ export type Input =
       readonly report: FenceReport;
     }
   /** The response to `look-power`. Every request gets one, even if the device did not answer. */
-  | {
-      readonly type: 'power';
-      readonly node: NodeName;
-      readonly attempt: number;
-      readonly state: PowerState;
-    }
+  | ({readonly type: 'power'; readonly node: NodeName; readonly attempt: number} & PowerReport)
   /**
    * The replies of ping targets, each with the time of its request. `fault` says why pings can not
    * be sent.
@@ -367,8 +362,13 @@ export type Effect =
        */
       readonly known?: true;
     }
-  /** Asks only the first fence device for its `status`. The result is the input `power`. */
-  | {readonly type: 'look-power'; readonly node: NodeName; readonly attempt: number}
+  /** Asks one fence device for its `status`. The result is the input `power`. */
+  | {
+      readonly type: 'look-power';
+      readonly node: NodeName;
+      readonly attempt: number;
+      readonly level: number;
+    }
   /**
    * Sends a question to the arbiter. The result is the input `arbiter-answer`, within the
    * configured time limit.

@@ -233,6 +233,15 @@ export interface TakeoverView {
   readonly worstMs: number | null;
   /** Services that would stay down, because a proof or some data is missing. */
   readonly except?: readonly ServiceName[];
+  /**
+   * The longest wait that `damping` would add on this node: for the fencing of a node, or for the
+   * takeover of a service. It is part of `worstMs`.
+   */
+  readonly damping?: {
+    readonly delays: 'fencing' | 'takeover';
+    readonly of: string;
+    readonly leftMs: number;
+  };
 }
 
 export interface EngineView {
@@ -345,6 +354,8 @@ export interface ArbiterView {
    */
   readonly state: 'held' | 'none' | 'failed';
   readonly detail: string;
+  /** Set if etcd answers, but takes no writes: why. */
+  readonly writeFault?: string;
   /** How long our lease is still valid. Null if there is none. */
   readonly leftMs: number | null;
   readonly ttlMs: number;

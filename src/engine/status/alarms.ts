@@ -138,7 +138,12 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
-  if (!isNews && (fault === null || fault.kind === 'unreachable')) return null;
+  const remedies = ['ha witness check', 'ha check'];
+  if (!isNews && (fault === null || fault.kind === 'unreachable')) {
+    if (arbiter.write.fault === null) return null;
+    const text = `${id} takes no writes, so it permits no takeover: ${arbiter.write.fault.detail}`;
+    return warning('ARBITER_FAILED', text, remedies);
+  }
   const dead =
     'another node has marked this node as dead in the arbiter, so this node can not get a ' +
     'lease for its services';
@@ -146,7 +151,7 @@ function arbiterAlarm(engine: Engine): Alarm | null {
     fault === null
       ? `${id}: ${dead}`
       : `${id} can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
-  const alarm = warning('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
+  const alarm = warning('ARBITER_FAILED', text, remedies);
   const isMendable = fault === null || fault.kind === 'unreachable';
   return isMendable ? alarm : {...alarm, severity: 'critical'};
 }
@@ -208,6 +213,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   // announced time.
   if (peer.keepingUntilMs !== null && engine.nowMs < peer.keepingUntilMs) return;
   addOfFence(standing, peer);
+  if (alive && !peer.fence.lied) addOfTests(standing, peer);
   if (peer.state === 'silent') {
     const text = `${peer.name} is silent`;
     standing.set(
@@ -240,6 +246,16 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
     const text = `${name} could not be fenced: ${fence.detail}`;
     const remedies = ['ha check', `ha fence ${name} --yes`];
     standing.set(`fence/${name}`, critical('FENCE_FAILED', text, remedies));
+  }
+}
+
+/** A device that fails its test raises the alarm even if another proof replaces it. */
+function addOfTests(standing: Map<string, Alarm>, {fence}: PeerRuntime): void {
+  for (const {last} of fence.look.tests) {
+    if (last === null || last.check.word === 'ready') continue;
+    const {about, detail} = last.check;
+    const remedies = ['ha check', 'ha daemon reload'];
+    standing.set(about, warning('FENCE_UNSURE', `[${about}]: ${detail}`, remedies));
   }
 }
 

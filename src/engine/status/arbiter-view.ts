@@ -14,6 +14,7 @@ export function arbiterView(engine: Engine): ArbiterView | null {
     id: config.arbiter.id,
     state: fault !== null ? 'failed' : holds ? 'held' : 'none',
     detail: fault === null ? '' : `${fault.kind}: ${fault.detail}`,
+    ...(arbiter.write.fault !== null && {writeFault: arbiter.write.fault.detail}),
     leftMs: holds ? heldUntilMs - nowMs : null,
     ttlMs: config.arbiter.ttlMs,
     answeredAgeMs: answeredMs === null ? null : nowMs - answeredMs,

@@ -1,9 +1,11 @@
 /** The readiness of each node for a service, as the status shows it. */
 
 import type {NodeName} from '../../kernel/ids.ts';
-import {weakestOf, type AgedCheck} from '../../kernel/readiness.ts';
+import {holdsMove, weakestOf, type AgedCheck} from '../../kernel/readiness.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
+import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';
+import {needsMove} from '../readiness/tell.ts';
 import {isAlive} from '../state/peer.ts';
 import {heardChecks} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -23,18 +25,31 @@ export function readinessView(
   const claim = readyOn(engine, service, node);
   if (claim === null || state === undefined || active.has(state)) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
-  const word = claim.isUnproved ? 'not-ready' : claim.word;
+  const startWord = claim.word;
+  const isUnproven =
+    peer === undefined && lacksProof(engine, service, (one) => meansAgainst(engine, one));
+  const isHindered =
+    peer === undefined ? isUnproven || needsMove(engine, service) : claim.isUnproved;
   const {beganMs} = service.ready;
   const age = peer === undefined && beganMs > -Infinity && {ageMs: engine.nowMs - beganMs};
-  const found = {word, startWord: claim.word, ...age};
-  if (word === 'ready' && !inFull) {
+  if (startWord === 'ready' && !isHindered && !inFull) {
     const checks = peer === undefined ? ownCopies(engine, service) : [];
-    return {readiness: {...found, why: null, checks}};
+    return {readiness: {word: startWord, startWord, ...age, why: null, checks}};
   }
   const heard = service.ready.heard.get(node);
   const checks =
-    heard === undefined ? startChecks(engine, service) : heardChecks(heard, engine.nowMs);
-  return {readiness: {...found, why: weakestOf(checks), checks}};
+    heard === undefined
+      ? [...startChecks(engine, service), ...proofChecks(engine, service)]
+      : heardChecks(heard, engine.nowMs);
+  // A proof that fails does not count if another one replaces it. Only that node knows for sure.
+  const isCopy = checks.some(({isMendedByMove}) => isMendedByMove === true);
+  const proofsCount = peer === undefined ? isUnproven : isHindered && !isCopy;
+  const counted = checks.filter(({isProof}) => proofsCount || isProof !== true);
+  const why = weakestOf(counted);
+  const hindrance = weakestOf(counted.filter((one) => !holdsMove(one)))?.word ?? 'not-ready';
+  const word =
+    weakestOf([{word: startWord}, {word: isHindered ? hindrance : 'ready'}])?.word ?? 'ready';
+  return {readiness: {word, startWord, ...age, why, checks}};
 }
 
 /** A copy that is ready may still lack something, which the metrics show. */

@@ -1,51 +1,67 @@
 /**
- * Shows what would happen if another node failed now, and which proof a takeover would have. It
- * uses the same computation as `ha check`, and also considers current faults.
+ * Shows what would happen if the node that runs a service failed now, and which proof a takeover
+ * would have. A passive node knows that from its own tests. The active node is told by the others.
  */
 
 import {proofRank} from '../../arbitration/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/sites.ts';
-import {takeoverOf} from '../../config/takeover.ts';
 import type {Takeover} from '../../config/takeover.ts';
-import {isHeld} from '../../ownership/arbiter-right.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
-import {canBeFenced} from '../proof/power-check.ts';
-import {unguardedOn} from '../state/guard.ts';
+import {Reading} from '../../ownership/evidence.ts';
+import {unprovenPeers} from '../../ownership/pass-peers.ts';
+import {lastOwner} from '../../ownership/title.ts';
+import {allMeans, isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
+import {isActiveHere, needsMove} from '../readiness/tell.ts';
+import {claimsToRun} from '../state/claims.ts';
+import {spentMs} from '../state/fences.ts';
+import {isAlive, isShut, type Means, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {TakeoverView} from '../state/view.ts';
-import {lastOwner} from '../../ownership/title.ts';
-import {spentMs} from '../state/fences.ts';
-import {Reading} from '../../ownership/evidence.ts';
-import {unprovenPeers} from '../../ownership/pass-peers.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
+
+type Damping = NonNullable<TakeoverView['damping']>;
+
+interface Forecast {
+  readonly takeover: Takeover;
+  readonly damping: Damping | null;
+}
 
 export function takeoverView(engine: Engine): TakeoverView {
   const {frozen, drained, clusterFrozen} = engine.facts;
   if ((frozen ?? drained ?? clusterFrozen) !== null || engine.leaving !== 'no') return impossible;
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
   const reading = new Reading(engine);
-  const taken = possibleTakeovers(
-    engine,
-    wanted.filter(
-      (service) =>
-        !lacksCopy(service) && !needsOrder(service) && !isHeldBack(engine, service, reading),
-    ),
+  const means = new Map(
+    [...engine.peers.values()].map((peer) => [peer, meansAgainst(engine, peer)]),
   );
-  const able = [...taken.values()];
+  const forecasts = wanted.map((service) =>
+    lacksCopy(service) || needsOrder(service) || isHeldBack(engine, service, reading)
+      ? null
+      : forecastOf(engine, service, means),
+  );
+  const able = forecasts.filter((one) => one !== null);
   if (able.length === 0) return impossible;
   // If the services have different classes, show the proof for the most demanding one.
-  const hardest = able.reduce((left, right) =>
-    proofRank(right.proofNeeded) > proofRank(left.proofNeeded) ? right : left,
-  );
+  const {source, proof} = most(able, ({takeover}) => proofRank(takeover.proofNeeded)).takeover;
+  const {damping} = most(able, (one) => one.damping?.leftMs ?? 0);
   return {
     possible: true,
-    source: hardest.source,
-    proof: hardest.proof,
-    worstMs: Math.max(...[...taken].map(([service, one]) => worstMs(engine, service, one))),
-    except: wanted.filter((service) => !taken.has(service)).map(({config}) => config.name),
+    source,
+    proof,
+    worstMs: worstMs(most(able, worstMs)),
+    except: wanted.filter((_, at) => forecasts[at] === null).map(({config}) => config.name),
+    ...(damping !== null && {damping}),
   };
+}
+
+function most(forecasts: readonly Forecast[], size: (one: Forecast) => number): Forecast {
+  return forecasts.reduce((left, right) => (size(right) > size(left) ? right : left));
+}
+
+function worstMs({takeover, damping}: Forecast): number {
+  return (takeover.worstMs ?? 0) + (damping?.leftMs ?? 0);
 }
 
 /** True if a takeover would lose the writes since the last copy, and only an operator may do so. */
@@ -65,47 +81,61 @@ function isHeldBack(engine: Engine, service: ServiceRuntime, reading: Reading): 
   );
 }
 
-/** Describes the possible takeover for each service that could be taken over now. */
-function possibleTakeovers(
+/** Null if no node could take the service over. */
+function forecastOf(
   engine: Engine,
-  services: readonly ServiceRuntime[],
-): ReadonlyMap<ServiceRuntime, Takeover> {
-  const unfenced = new Set(
-    [...engine.peers.values()].filter((peer) => !canBeFenced(engine, peer)).map(({name}) => name),
-  );
-  // Services with the same class and the same nodes share one result.
-  const known = new Map<string, Takeover>();
-  const possible = new Map<ServiceRuntime, Takeover>();
-  for (const service of services) {
-    const {serviceClass, nodes} = service.config;
-    const unguarded = isUnguarded(engine, service);
-    const key = `${serviceClass} ${unguarded} ${nodes.join(' ')}`;
-    const takeover =
-      known.get(key) ?? takeoverOf(engine.config, serviceClass, {nodes, unfenced, unguarded});
-    known.set(key, takeover);
-    if (takeover.possible && isInOrder(engine, takeover)) possible.set(service, takeover);
+  service: ServiceRuntime,
+  known: ReadonlyMap<PeerRuntime, Means>,
+): Forecast | null {
+  const {config} = service;
+  const last = lastOwner(engine, service);
+  const owner = last === null ? undefined : engine.peers.get(last);
+  const peers = mainNodes(config).flatMap((node) => engine.peers.get(node) ?? []);
+  const unguarded =
+    owner === undefined
+      ? last !== null && engine.guard.unguarded.has(config.name)
+      : isUnguarded(owner, service);
+  const means = common((owner === undefined ? peers : [owner]).map((peer) => known.get(peer)!));
+  const own = takeoverWith(engine, config, {means, unguarded});
+  const told = toldUnproved(service, peers);
+  // What the active node can prove about the others does not help when it has failed.
+  if (isActiveHere(service) && told.length > 0 && told.every(Boolean)) return null;
+  if (own === null || (owner !== undefined && needsMove(engine, service))) {
+    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded});
+    return takeover !== null && told.includes(false) ? {takeover, damping: null} : null;
   }
-  return possible;
+  if (owner === undefined) return {takeover: own, damping: null};
+  const byFence = {
+    takeover: own,
+    damping: dampingOf('fencing', owner.name, spentMs(engine, owner)),
+  };
+  const lease = takeoverWith(engine, config, {means: {...means, hasFence: false}, unguarded});
+  if (lease === null) return byFence;
+  const {takenOverAtMs} = service;
+  const leftMs = (takenOverAtMs ?? -Infinity) + engine.config.timing.dampingMs - engine.nowMs;
+  const byLease = {takeover: lease, damping: dampingOf('takeover', config.name, leftMs)};
+  return own.source === 'fencing' && worstMs(byFence) <= worstMs(byLease) ? byFence : byLease;
 }
 
-/** True if the service may outlive its lease on its active node. */
-function isUnguarded(engine: Engine, service: ServiceRuntime): boolean {
-  const {name} = service.config;
-  const last = lastOwner(engine, service);
-  const peer = last === null ? undefined : engine.peers.get(last);
-  if (peer !== undefined) return unguardedOn(peer, name) === 'service';
-  return last !== null && engine.guard.unguarded.has(name);
+function dampingOf(delays: Damping['delays'], of: string, leftMs: number): Damping | null {
+  return leftMs > 0 ? {delays, of, leftMs} : null;
 }
 
-/**
- * Returns the worst-case duration of a takeover of this service. If the active node was fenced
- * recently, this includes the wait until it may be fenced again.
- */
-function worstMs(engine: Engine, service: ServiceRuntime, takeover: Takeover): number {
-  const last = lastOwner(engine, service);
-  const peer = last === null ? undefined : engine.peers.get(last);
-  const isDelayed = takeover.source === 'fencing' && peer !== undefined;
-  return (takeover.worstMs ?? 0) + (isDelayed ? spentMs(engine, peer) : 0);
+function common(all: readonly Means[]): Means {
+  return {
+    isConnected: all.every(({isConnected}) => isConnected),
+    hasLease: all.every(({hasLease}) => hasLease),
+    hasFence: all.every(({hasFence}) => hasFence),
+  };
+}
+
+/** What each passive peer says of its proofs. They say nothing while the service runs nowhere. */
+function toldUnproved(service: ServiceRuntime, peers: readonly PeerRuntime[]): readonly boolean[] {
+  const passive = peers.filter((peer) => !claimsToRun(service, peer));
+  if (!isActiveHere(service) && passive.length === peers.length) return [];
+  return passive
+    .filter((peer) => isAlive(peer) && !isShut(peer))
+    .flatMap(({name}) => service.ready.heard.get(name)?.claim.isUnproved ?? []);
 }
 
 /**
@@ -117,27 +147,4 @@ function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
   if (config.orchestrate !== 'ha' || mainNodes(config).length < 2) return false;
   const last = lastOwner(engine, service);
   return last === null || !isDisasterNode(config, last);
-}
-
-/**
- * True if no current fault on this node would prevent the takeover. This only matters for a
- * takeover that relies on an expired lease:
- * - If an arbiter is configured, this node must hold its own lease in the arbiter.
- * - If shared disks are configured, this node must be able to write to more than half of them,
- *   and must see the slots of the other nodes change there.
- */
-function isInOrder(engine: Engine, takeover: Takeover): boolean {
-  if (proofRank(takeover.proofNeeded) < proofRank('P2')) return true;
-  if (takeover.source === 'fencing') return true;
-  if (engine.config.arbiter !== null && !isHeld(engine)) return false;
-  if (engine.config.disks.length === 0) return true;
-  const usable = engine.config.disks.filter((disk) => {
-    const medium = engine.media.find((candidate) => candidate.id === disk.id);
-    const writeMs = medium?.writeMs ?? null;
-    const isStill = [...engine.peers.values()].some(({slots}) => slots.get(disk.id)?.isStill);
-    return (
-      !isStill && medium?.fault === null && writeMs !== null && engine.nowMs - writeMs < disk.deadMs
-    );
-  });
-  return usable.length * 2 > engine.config.disks.length;
 }

@@ -5,13 +5,16 @@
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import {field, numberIn, textIn} from '../../arbitration/etcd-wire.ts';
+import {isFull} from '../../arbitration/etcd-answer.ts';
+import {field, numberIn, textIn, trialWriteBody} from '../../arbitration/etcd-wire.ts';
 import {EtcdSession, type Asked} from '../../arbitration/io/etcd-session.ts';
 import {manager, prefixOf, type Member, type WitnessRecord} from '../record.ts';
 
 /** The address of etcd, reachable only from this machine. Must match conf/witness. */
-const endpoint = 'http://127.0.0.1:7720';
+const ownEndpoint = 'http://127.0.0.1:7720';
 const questionMs = 5_000;
+/** Compacting and defragmenting go through the whole database. */
+const reclaimMs = 60_000;
 const startMs = 30_000;
 const stepMs = 200;
 
@@ -34,9 +37,11 @@ const textsIn = (body: unknown, name: string): readonly string[] => {
 
 export class WitnessStore {
   readonly #session: EtcdSession;
+  readonly #endpoint: string;
 
   /** `passwordFile` contains the password of the user `root`. */
-  constructor(passwordFile: string) {
+  constructor(passwordFile: string, endpoint = ownEndpoint) {
+    this.#endpoint = endpoint;
     const none = {ca: null, cert: null, key: null};
     this.#session = new EtcdSession({...none, user: manager, password: passwordFile}, nowMs);
   }
@@ -92,6 +97,41 @@ export class WitnessStore {
     return asked.ok ? numberIn(asked.body, 'dbSize') : null;
   }
 
+  /** True if etcd refuses writes, because its database has reached the quota. */
+  async isFull(): Promise<boolean> {
+    const asked = await this.#ask('/v3/kv/txn', trialWriteBody(base64('/')));
+    return !asked.ok && isFull(asked.detail);
+  }
+
+  /** Returns how many keys a cluster has. Null if the request fails. */
+  async keyCount(name: string): Promise<number | null> {
+    const asked = await this.#ask('/v3/kv/range', {...rangeOf(name), count_only: true});
+    return asked.ok ? (numberIn(asked.body, 'count') ?? 0) : null;
+  }
+
+  /**
+   * Gives the space of deleted keys back. An etcd that was full takes no writes until it is
+   * compacted and defragmented, and its alarm is disarmed. Returns null, or the error message.
+   */
+  async reclaim(): Promise<string | null> {
+    try {
+      const status = await this.#must('/v3/maintenance/status', {});
+      const revision = textIn(field(status, 'header'), 'revision');
+      await this.#must('/v3/kv/compaction', {revision, physical: true}, 'has been compacted');
+      await this.#must('/v3/maintenance/defragment', {});
+      const alarms = field(await this.#must('/v3/maintenance/alarm', {action: 'GET'}), 'alarms');
+      for (const one of Array.isArray(alarms) ? (alarms as readonly unknown[]) : []) {
+        if (textIn(one, 'alarm') !== 'NOSPACE') continue;
+        const alarm = {memberID: textIn(one, 'memberID'), alarm: 'NOSPACE'};
+        await this.#must('/v3/maintenance/alarm', {...alarm, action: 'DEACTIVATE'});
+      }
+    } catch (error) {
+      return error instanceof Error ? error.message : String(error);
+    }
+    const way = '"ha witness" shows which cluster fills it';
+    return (await this.isFull()) ? `the witness is still full: ${way}` : null;
+  }
+
   /** Creates the user `root` and enables authentication, so that every request needs a password. */
   async #secure(password: string): Promise<void> {
     await this.#must('/v3/auth/user/add', {name: manager, password}, there);
@@ -120,7 +160,8 @@ export class WitnessStore {
   }
 
   async #ask(path: string, body: object): Promise<Asked> {
-    return this.#session.ask(endpoint, {path, body}, questionMs);
+    const isSlow = /compaction|defragment/.test(path);
+    return this.#session.ask(this.#endpoint, {path, body}, isSlow ? reclaimMs : questionMs);
   }
 
   /**

@@ -72,7 +72,7 @@ beforeEach(() => {
     guard: {order: () => undefined},
     fencer: {
       begin: (target, attempt) => void done.push(`fence ${target} ${attempt}`),
-      look: (target, attempt) => void done.push(`look ${target} ${attempt}`),
+      look: (target, attempt, level) => void done.push(`look ${target} ${attempt} ${level}`),
     },
     selfFence: (method) => void done.push(`fence ${method}`),
     service: () => ({}) as ServiceConfig,
@@ -99,7 +99,7 @@ describe('an effect', () => {
     [{type: 'notice', level: 'alarm', service: web, cause}, ['log error']],
     [{type: 'self-fence', cause, method: 'sysrq'}, ['log error', 'fence sysrq']],
     [{type: 'fence', node: nodeName('node2'), attempt: 3}, ['fence node2 3']],
-    [{type: 'look-power', node: nodeName('node2'), attempt: 3}, ['look node2 3']],
+    [{type: 'look-power', node: nodeName('node2'), attempt: 3, level: 2}, ['look node2 3 2']],
     [{type: 'feed-watchdog', untilMs: 7}, ['feed 7']],
     [{type: 'release-watchdog'}, ['release']],
     [{type: 'ask-arbiter', id: 3, question: {kind: 'read'}}, ['ask 3']],

@@ -40,13 +40,14 @@ async function fencer(status: string, verified = true) {
 
 test('a look is answered with its number', async () => {
   const {given, fencer: own} = await fencer('exit 2');
-  own.look(node, 7);
-  await eventually(() => expect(given).toEqual([{type: 'power', node, attempt: 7, state: 'off'}]));
+  own.look(node, 7, 1);
+  const answer = {type: 'power', node, attempt: 7, state: 'off', detail: naming('exit code 2')};
+  await eventually(() => expect(given).toEqual([answer]));
 });
 
 test('a device without a status is not called', async () => {
   const {given, fencer: own} = await fencer('', false);
-  own.look(node, 1);
+  own.look(node, 1, 1);
   await eventually(() => expect(given).toMatchObject([{type: 'power', state: 'unknown'}]));
 });
 
@@ -55,30 +56,27 @@ test('a look that hangs does not hold up the shot', async () => {
   const known = `[ -e ${folder.path}/known ] || { : >${folder.path}/known; exit 0; }`;
   const hung = `${known}; [ -e ${first} ] && exit 2; echo asked >${first}; exec sleep 50`;
   const {given, fencer: own} = await fencer(hung);
-  own.look(node, 0);
+  own.look(node, 0, 1);
   await eventually(() => expect(given).toMatchObject([{type: 'power', state: 'on'}]));
-  own.look(node, 1);
+  own.look(node, 1, 1);
   await eventually(async () => expect(await folder.read('first')).toBe('asked\n'));
   own.begin(node, 3);
   await eventually(() => expect(given).toHaveLength(3));
-  expect(given).toContainEqual({type: 'power', node, attempt: 1, state: 'unknown'});
+  expect(given).toContainEqual(
+    expect.objectContaining({type: 'power', attempt: 1, state: 'unknown'}),
+  );
   expect(given).toContainEqual(
     expect.objectContaining({type: 'fence-result', report: expect.objectContaining({off: true})}),
   );
 });
 
-test('a look asks the further levels too, so that their "off" counts later', async () => {
+test('a look at a further level makes its "off" count later', async () => {
   const {given, fences, fencer: own} = await fencer('exit 1');
   const off = [await folder.script('outlet-off', 'exit 0')];
   const outlet = await folder.script('outlet', `[ -e ${folder.path}/cut ] && exit 2; exit 0`);
-  const last = await folder.script('last', `echo asked >${folder.path}/last.said; exit 1`);
-  for (const [index, status] of [outlet, last].entries()) {
-    const method = {kind: 'command', off, status: [status]} as const;
-    fences.push({...fences[0]!, level: index + 2, method});
-  }
-  own.look(node, 1);
-  // One after the other: the second has answered when the third is asked.
-  await eventually(async () => expect(await folder.read('last.said')).toBe('asked\n'));
+  fences.push({...fences[0]!, level: 2, method: {kind: 'command', off, status: [outlet]}});
+  own.look(node, 1, 2);
+  await eventually(() => expect(given).toMatchObject([{type: 'power', state: 'on'}]));
   await folder.file('cut', '', 0o600);
   own.begin(node, 2);
   await eventually(() =>
@@ -103,7 +101,7 @@ test('a shot that throws has an end, and it proves nothing', async () => {
   };
   const own = new Fencer({config, log: () => {}, give: (input) => void given.push(input)});
   own.begin(node, 4);
-  own.look(node, 5);
+  own.look(node, 5, 1);
   await eventually(() => expect(given).toHaveLength(2));
   expect(given).toEqual([
     {
@@ -117,7 +115,7 @@ test('a shot that throws has an end, and it proves nothing', async () => {
         durationMs: expect.any(Number),
       },
     },
-    {type: 'power', node, attempt: 5, state: 'unknown'},
+    {type: 'power', node, attempt: 5, state: 'unknown', detail: naming('it is broken')},
   ]);
 });
 

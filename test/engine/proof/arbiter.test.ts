@@ -3,6 +3,7 @@
 import {beforeEach, describe, expect, it} from 'vitest';
 import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../../src/config/types.ts';
+import {arbiterChecks} from '../../../src/engine/readiness/proof-checks.ts';
 import {isHeld, markOf, wantMark} from '../../../src/ownership/arbiter-right.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
@@ -119,6 +120,44 @@ describe('an arbiter', () => {
     answer({}, issuedMs);
     desk.runUntil(issuedMs + 10_100);
     expect(isHeld(desk.engine)).toBe(false);
+  });
+});
+
+describe('the test of a write', () => {
+  /** Answers so many renewals, and returns for each whether it had the test. */
+  function renewals(count: number, said: Said = {}): readonly boolean[] {
+    return Array.from({length: count}, () => {
+      desk.runUntil(desk.engine.arbiter.nextMs);
+      const {question} = desk.engine.arbiter.asked!;
+      answer('testsWrite' in question ? said : {});
+      return 'testsWrite' in question;
+    });
+  }
+  const words = () => arbiterChecks(desk.engine).map(({word}) => word);
+
+  it('is made once in each ttl', () => {
+    holding();
+    expect(renewals(6)).toEqual([false, false, true, false, false, true]);
+    expect(words()).toEqual(['ready']);
+  });
+
+  it('that is refused raises an alarm, but keeps the lease', () => {
+    holding();
+    renewals(4, {writeFault: {isRefused: true, detail: 'database space exceeded'}});
+    expect([words(), isHeld(desk.engine)]).toEqual([['not-ready'], true]);
+    expect(desk.alarms()).toContain('ARBITER_FAILED');
+    renewals(2);
+    expect(words()).toEqual(['ready']);
+    expect(desk.alarms()).not.toContain('ARBITER_FAILED');
+  });
+
+  it('that is late counts only the third time, and then as unknown', () => {
+    const late = {writeFault: {isRefused: false, detail: 'no answer'}};
+    holding();
+    renewals(4, late);
+    expect(words()).toEqual(['ready']);
+    renewals(1, late);
+    expect(words()).toEqual(['unknown']);
   });
 });
 

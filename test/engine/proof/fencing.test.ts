@@ -269,7 +269,9 @@ describe('a silent node', () => {
     talk(next, again, 6_000);
     const {attempt} = next.effects.find((effect) => effect.type === 'look-power')!;
     next.give({type: 'power', node: node2, attempt, state: 'on'});
-    expect(view(next.engine, next.nowMs).takeover.worstMs).toBeGreaterThan(290_000);
+    const {worstMs, damping} = view(next.engine, next.nowMs).takeover;
+    expect(worstMs).toBeGreaterThan(290_000);
+    expect(damping).toEqual({delays: 'fencing', of: node2, leftMs: 300_000 - next.nowMs});
     next.runUntil(next.nowMs + 100_000);
     expect(shots(next)).toBe(0);
     expect(next.waiting()).toBe('fenced-recently');

@@ -82,25 +82,10 @@ describe('a silent node that is let fire first', () => {
   });
 });
 
-describe('a takeover by fencing', () => {
-  const isPromised = ({engine, nowMs}: Desk): boolean => view(engine, nowMs).takeover.possible;
-
-  test('is promised once the device has said "on" of the other node', () => {
-    const {one, two} = lost();
-    expect(isPromised(one)).toBe(false);
-    say(one, 'unknown');
-    expect(isPromised(one)).toBe(false);
-    talk(one, two, one.nowMs + 62_000);
-    say(one, 'on');
-    expect(isPromised(one)).toBe(true);
-  });
-
-  test('is promised at once where the device has no status', () => {
-    const method = {kind: 'command', off: ['/opt/off'], status: null} as const;
-    expect(isPromised(lost({fences: bothFences.map((fence) => ({...fence, method}))}).one)).toBe(
-      true,
-    );
-  });
+test('a takeover by fencing is promised at once where the device has no status', () => {
+  const method = {kind: 'command', off: ['/opt/off'], status: null} as const;
+  const {engine, nowMs} = lost({fences: bothFences.map((fence) => ({...fence, method}))}).one;
+  expect(view(engine, nowMs).takeover.possible).toBe(true);
 });
 
 describe('a device', () => {
@@ -114,11 +99,11 @@ describe('a device', () => {
 
   test('that never says it of a living node is told of, once', () => {
     const {one, two} = lost();
-    for (let turn = 0; turn < 6; turn += 1) {
+    for (let turn = 0; turn < 3; turn += 1) {
       say(one, 'off');
       talk(one, two, one.nowMs + 60_000 * 2 ** turn + 2_000);
     }
-    const told = words(one).filter((text) => text.includes('fence device'));
+    const told = words(one).filter((text) => text.includes('FENCE_UNSURE'));
     expect(told).toEqual([naming('node2', '"off"', '[fence#node2]')]);
   });
 

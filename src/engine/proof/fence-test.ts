@@ -1,0 +1,101 @@
+/**
+ * Tests the fence devices of each living peer, by asking them for its power state: when the daemon
+ * starts, and then on a schedule. A failed test changes what the status says, and nothing else. It
+ * takes back no trust, and a test that is running gives way to a real fencing.
+ */
+
+import {deviceMark, deviceSettings, isBlind} from '../../config/fence-seen.ts';
+import {powerDeviceOf} from '../../config/fence-time.ts';
+import type {FenceConfig} from '../../config/types.ts';
+import type {PowerReport} from '../../failover/types.ts';
+import type {Check} from '../../kernel/readiness.ts';
+import {fencesOf} from '../state/fences.ts';
+import {isAlive, type FenceTest, type PeerRuntime} from '../state/peer.ts';
+import {answered} from '../state/readiness.ts';
+import {heardAgeMs, type Engine} from '../state/state.ts';
+
+/** The pause between two tests of a device without the key `test_interval`. */
+const usualMs = 300_000;
+/** Without that key, the first pause after a failure. It doubles with each further one. */
+const againMs = 60_000;
+
+export function sectionOf({node, level}: FenceConfig): string {
+  return level === 1 ? `fence#${node}` : `fence#${node}.${level}`;
+}
+
+/** Called once per turn. Only one device is tested at a time. */
+export function testDevices(engine: Engine, peer: PeerRuntime): void {
+  const {fence} = peer;
+  const {look} = fence;
+  for (const test of look.tests) confirm(engine, peer, test);
+  if (!isAlive(peer) || fence.state === 'pending' || fence.dueMs !== Infinity) return;
+  const test = look.tests.find(({dueMs}) => dueMs <= engine.nowMs);
+  if (test === undefined || look.asked !== null) return;
+  if ([...engine.peers.values()].some((other) => other.fence.look.testing !== null)) return;
+  const {level, testIntervalMs = 0} = test.device;
+  test.dueMs = engine.nowMs + testIntervalMs;
+  look.attempt += 1;
+  look.testing = {attempt: look.attempt, test};
+  engine.out.push({type: 'look-power', node: peer.name, attempt: look.attempt, level});
+}
+
+/**
+ * Makes a test for each device. After a reload, a device is tested at once if it has changed, or
+ * has not passed its test.
+ */
+export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): void {
+  const before = look.tests;
+  look.testing = null;
+  look.tests = fencesOf(engine, name).map((device): FenceTest => {
+    const old = before.find((one) => deviceSettings(one.device) === deviceSettings(device));
+    const last = old?.last ?? null;
+    const test = {device, last, hasSaidOn: old?.hasSaidOn ?? false, failures: 0, doubted: null};
+    if (isBlind(device)) return {...test, dueMs: Infinity};
+    return {...test, dueMs: last?.check.word === 'ready' ? last.atMs + pauseMs(test) : 0};
+  });
+}
+
+function pauseMs({device, failures}: Pick<FenceTest, 'device' | 'failures'>): number {
+  const soonerMs = failures === 0 ? Infinity : againMs * 2 ** Math.min(failures - 1, 20);
+  return device.testIntervalMs ?? Math.min(usualMs, soonerMs);
+}
+
+export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {
+  const {look} = peer.fence;
+  const {test} = look.testing!;
+  look.testing = null;
+  if (!isAlive(peer)) return;
+  const check = checkOf(test.device, report);
+  test.failures = report.state === 'on' ? 0 : test.failures + 1;
+  test.dueMs = engine.nowMs + pauseMs(test);
+  test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs};
+  if (report.state !== 'on') return;
+  test.last = answered(test.last, check, engine.nowMs);
+  test.hasSaidOn = true;
+  if (test.device === powerDeviceOf(engine.config, peer.name)) look.known = deviceMark(test.device);
+}
+
+/**
+ * A node still counts as alive for a while after its power is cut. So a failure only counts when
+ * the node is heard after it. The device of a node that has died may well be right.
+ */
+function confirm(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
+  if (test.doubted === null) return;
+  const {check, atMs} = test.doubted;
+  const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
+  const isHeard = heardMs > atMs + engine.config.timing.delayMs;
+  if (isHeard && isAlive(peer)) test.last = answered(test.last, check, atMs);
+  if (isHeard || !isAlive(peer)) test.doubted = null;
+}
+
+function checkOf(device: FenceConfig, {state, detail = '', isLate}: PowerReport): Check {
+  const about = sectionOf(device);
+  const own = `the fence device of ${device.node}`;
+  if (state === 'on') return {about, word: 'ready', detail: `${own} reports "on"`};
+  const failed = {about, word: 'not-ready', remedy: 'ha check'} as const;
+  if (state === 'off') {
+    return {...failed, detail: `${own} reports "off", although ${device.node} is alive`};
+  }
+  if (isLate === true) return {...failed, word: 'unknown', detail: `${own} hangs: ${detail}`};
+  return {...failed, detail: `${own} fails: ${detail}`};
+}

@@ -1,0 +1,138 @@
+/**
+ * Works out whether this node could prove another one out, with the proofs that pass their tests
+ * now. Readiness and "takeover possible" both come from here. No verdict does.
+ */
+
+import {proofNeeded, proofRank} from '../../arbitration/types.ts';
+import {resetBarrier} from '../../config/guard.ts';
+import {isAcross} from '../../config/sites.ts';
+import {takeoverOf, type Takeover} from '../../config/takeover.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {AgedCheck} from '../../kernel/readiness.ts';
+import {claimsToRun} from '../state/claims.ts';
+import {unguardedOn} from '../state/guard.ts';
+import {isOff, type Means, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {heardAgeMs, markDirty, type Engine} from '../state/state.ts';
+import {arbiterChecks, diskChecks, fenceChecks, memberChecks, pingChecks} from './proof-checks.ts';
+
+export const allMeans: Means = {isConnected: true, hasLease: true, hasFence: true};
+
+const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
+
+/**
+ * This follows ownership/judge-fence.ts: a node that can not use its disks or its etcd may be the
+ * one that is cut off, so it does not fence either.
+ */
+export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
+  if (isOff(peer)) return allMeans;
+  const disks = diskChecks(engine, peer);
+  const hasDisks = disks.length === 0 || disks.filter(passes).length * 2 > disks.length;
+  const hasMedia = hasDisks && arbiterChecks(engine).every(passes);
+  const isConnected = pingChecks(engine).length === 0;
+  return {
+    isConnected,
+    hasLease: hasMedia && memberChecks(engine, peer).length === 0,
+    hasFence: hasMedia && isConnected && fenceChecks(engine, peer).some(passes),
+  };
+}
+
+const keyOf = ({isConnected, hasLease, hasFence}: Means): string =>
+  `${isConnected} ${hasLease} ${hasFence}`;
+
+/** Services with the same class and the same nodes share one forecast. */
+const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
+
+/** The takeover of a service with these means. Null if there is none. */
+export function takeoverWith(
+  {config}: Engine,
+  {serviceClass, nodes}: ServiceConfig,
+  {means, unguarded}: {readonly means: Means; readonly unguarded: boolean},
+): Takeover | null {
+  if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
+  const known = forecasts.get(config) ?? new Map<string, Takeover>();
+  const key = `${serviceClass} ${unguarded} ${keyOf(means)} ${nodes.join(' ')}`;
+  if (!known.has(key)) {
+    const unfenced = new Set(means.hasFence ? [] : nodes);
+    // Without a guard and without a watchdog, no lease counts.
+    const lease = means.hasLease ? {unguarded} : {unguarded: true, weak: new Set(nodes)};
+    known.set(key, takeoverOf(config, serviceClass, {nodes, unfenced, ...lease}));
+    forecasts.set(config, known);
+  }
+  const takeover = known.get(key)!;
+  return takeover.possible ? takeover : null;
+}
+
+/** The peer that runs the service, if the configuration promises that this node takes it over. */
+function promisedFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
+  const {config} = service;
+  if (config.orchestrate !== 'ha' || proofNeeded[config.serviceClass] === 'P0') return null;
+  const peer = [...engine.peers.values()].find((one) => claimsToRun(service, one));
+  if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;
+  const unguarded = isUnguarded(peer, service) && resetBarrier(engine.config, peer.name) !== null;
+  return takeoverWith(engine, config, {means: allMeans, unguarded}) === null ? null : peer;
+}
+
+export function isUnguarded(peer: PeerRuntime, {config}: ServiceRuntime): boolean {
+  return unguardedOn(peer, config.name) === 'service';
+}
+
+/**
+ * True if the configuration promises a takeover by this node, but the proof would fail now. The
+ * heartbeats use the means of the last beat, and the status those of this moment.
+ */
+export function lacksProof(
+  engine: Engine,
+  service: ServiceRuntime,
+  meansOf = (peer: PeerRuntime): Means => peer.lastMeans?.means ?? meansAgainst(engine, peer),
+): boolean {
+  const peer = promisedFrom(engine, service);
+  if (peer === null) return false;
+  const now = {means: meansOf(peer), unguarded: isUnguarded(peer, service)};
+  return takeoverWith(engine, service.config, now) === null;
+}
+
+/** The tests of the proofs that could serve a takeover of the service by this node. */
+export function proofChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const peer = promisedFrom(engine, service);
+  if (peer === null) return [];
+  const isWeak = proofRank(proofNeeded[service.config.serviceClass]) < proofRank('P2');
+  const checks = [...(isWeak ? [] : strongChecks(engine, service, peer)), ...pingChecks(engine)];
+  return checks.map((check) => ({...check, isProof: true}));
+}
+
+function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
+  const [arbiter, member] = [arbiterChecks(engine), memberChecks(engine, peer)];
+  return [
+    ...diskChecks(engine, peer),
+    ...(member.length > 0 && arbiter.every(passes) ? member : arbiter),
+    ...fenceChecks(engine, peer),
+    ...guardChecks(engine, service, peer),
+  ];
+}
+
+/** Each daemon watches its own guard, and tells in its heartbeats what that can end. */
+function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
+  const byLease = {means: {...allMeans, hasFence: false}, unguarded: false};
+  if (peer.guard === null || takeoverWith(engine, service.config, byLease) === null) return [];
+  const found = {about: 'guard', ageMs: heardAgeMs(engine, peer) ?? 0};
+  const {name} = service.config;
+  return isUnguarded(peer, service)
+    ? [{...found, word: 'not-ready', detail: `no guard can end ${name} on ${peer.name}`}]
+    : [{...found, word: 'ready', detail: `the guard of ${peer.name} holds ${name}`}];
+}
+
+/** Called at each beat. If a proof has come or gone, the services that it concerns tell it. */
+export function tendProofs(engine: Engine): void {
+  let isChanged = false;
+  for (const peer of engine.peers.values()) {
+    const means = meansAgainst(engine, peer);
+    const key = `${keyOf(means)} ${peer.guard} ${peer.guarded.size}`;
+    isChanged ||= key !== peer.lastMeans?.key;
+    peer.lastMeans = {means, key};
+  }
+  if (!isChanged) return;
+  for (const service of engine.services) {
+    if (lacksProof(engine, service) !== service.ready.told.isUnproved) markDirty(engine, service);
+  }
+}
