@@ -5,6 +5,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
+import {plural} from '../kernel/plural.ts';
 import {readyWords, weakestOf, type AgedCheck, type ReadyWord} from '../kernel/readiness.ts';
 import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
 import {clipMiddle} from './text.ts';
@@ -101,7 +102,7 @@ export function weakestText(all: readonly Unready[]): string | null {
   const [first] = all;
   if (first === undefined) return null;
   const more = all.reduce((sum, {checks}) => sum + Math.max(1, checks.length), 0) - 1;
-  const rest = more === 1 ? '1 more check has' : `${more} more checks have`;
+  const rest = plural(more, 'more check has', 'more checks have');
   return more === 0 ? unreadyText(first) : `${unreadyText(first)}; ${rest} not passed`;
 }
 

@@ -119,7 +119,8 @@ describe('a request', () => {
       {...base, op: 'reboot'},
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
-        'config-files, config-entries, log-part, ready-checks, ssh-keys, fence-copy, outdate-copy, hint, ' +
+        'config-files, config-entries, log-part, ready-checks, ssh-keys, fence-copy, ' +
+        'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, reload, processes, ' +
         'still-asked, forget, hello, found "reboot"',
