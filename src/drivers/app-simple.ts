@@ -33,6 +33,7 @@ import {wordsBefore} from './host/run-as.ts';
 import {keyOf, marksOf} from './resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, verdictByCodes, verdictOf} from './verdict.ts';
+import {commandReady} from './ready/programs.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -57,6 +58,8 @@ export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResourc
       return [stop === null ? `signal TERM (${kill})` : commandLine(stop)];
     },
     probe: (resource, context) => probe({host, resource, context, leaders}),
+    ready: (resource, context) =>
+      commandReady({host, resource, context}, resource.start[0] ?? '', resource),
     grip: (resource, context) => grip({host, resource, context, leaders}),
     start: (resource, context) => begin({host, resource, context, leaders}),
     stop: (resource, context) => finish({host, resource, context, leaders}),

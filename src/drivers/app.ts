@@ -17,6 +17,10 @@ import {wordsBefore} from './host/run-as.ts';
 import {withOthers} from './script-copy.ts';
 import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, lastActionCounts, unverifiable, verdictByCodes, verdictOf} from './verdict.ts';
+import type {Readiness} from '../kernel/readiness.ts';
+import {allOf, refusal, unmeasured} from './ready/answers.ts';
+import {commandReady, programReady} from './ready/programs.ts';
+import {onOwnStorage, unlessProvided} from './ready/provided.ts';
 
 export function createAppDriver(host: DriverHost): Driver<AppResource> {
   /** The resources that this daemon has stopped successfully and has not started since. */
@@ -38,6 +42,7 @@ export function createAppDriver(host: DriverHost): Driver<AppResource> {
     prepare: ({start}) => prepareCall(start?.[0]),
     probe: (resource, context) =>
       probe({host, resource, context, wasStopped: stopped.has(keyOf(resource, context))}),
+    ready: (resource, context) => ready({host, resource, context}),
     start: (resource, context) => actAndNote({host, resource, context}, 'start'),
     stop: (resource, context) => actAndNote({host, resource, context}, 'stop'),
   };
@@ -77,6 +82,19 @@ async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly
     `# ${describe(resource, action).join('')}: the scripts can not be listed until ${point} ` +
       'is mounted',
   ];
+}
+
+async function ready(order: Order): Promise<Readiness> {
+  const {start, launchers} = order.resource;
+  if (start !== null) return commandReady(order, start[0] ?? '', order.resource);
+  if (launchers === null) return unmeasured('it has no start command');
+  const covered = onOwnStorage(order, launchers);
+  if (covered !== null) return covered;
+  const read = await readWithin(order);
+  if (!read.ok) return unlessProvided(order, refusal(read.fault), {path: launchers});
+  const paths = read.launchers.start.map((name) => `${launchers}/${name}`);
+  if (paths.length === 0) return unmeasured(`${launchers} has no start script`);
+  return allOf(...paths.map((path) => programReady(order, path)));
 }
 
 async function act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {

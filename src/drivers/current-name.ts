@@ -15,10 +15,7 @@ export function withCurrentName(driver: Driver, {type}: ResourceConfig): Driver 
     probe: (resource, context) => driver.probe(resource, current(context)),
     start: (resource, context) => driver.start(resource, current(context)),
     stop: (resource, context) => driver.stop(resource, current(context)),
-    ...(driver.ready && {ready: (resource, context) => driver.ready!(resource, current(context))}),
-    ...(driver.obstacle && {
-      obstacle: (resource, context) => driver.obstacle!(resource, current(context)),
-    }),
+    ready: (resource, context) => driver.ready(resource, current(context)),
   };
 }
 

@@ -44,6 +44,12 @@ export function guardedDriver(driver: Driver, {rid, type}: ResourceConfig): Driv
         async () => driver.probe(resource, context),
         (detail) => ({state: 'unknown', code, verifiable: true, detail}),
       ),
+    ready: (resource, context) =>
+      settled<Readiness>(
+        what('check'),
+        async () => driver.ready(resource, context),
+        (detail) => ({word: 'unknown', detail}),
+      ),
     start: act('start'),
     stop: act('stop'),
     ...guardedExtras(driver, what),
@@ -59,22 +65,6 @@ function guardedExtras(driver: Driver, what: (action: string) => string): Partia
           what('description'),
           async () => driver.foresee!(resource, action, context),
           (why) => [`# ${why}`],
-        ),
-    }),
-    ...(driver.obstacle && {
-      obstacle: (resource, context) =>
-        settled(
-          what('start check'),
-          async () => driver.obstacle!(resource, context),
-          () => null,
-        ),
-    }),
-    ...(driver.ready && {
-      ready: (resource, context) =>
-        settled<Readiness>(
-          what('check'),
-          async () => driver.ready!(resource, context),
-          (detail) => ({word: 'unknown', detail}),
         ),
     }),
     ...(driver.grip && {

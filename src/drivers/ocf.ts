@@ -14,6 +14,9 @@ import {ocfRoot} from './host/ocf-root.ts';
 import type {RunResult} from './host/run.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './ocf-codes.ts';
 import {outcomeOf} from './outcome.ts';
+import type {Readiness} from '../kernel/readiness.ts';
+import {notReady} from './ready/answers.ts';
+import {programReady} from './ready/programs.ts';
 
 type Action = 'start' | 'stop' | 'monitor' | 'meta-data';
 
@@ -29,6 +32,7 @@ export function createOcfDriver(host: DriverHost): Driver<OcfResource> {
     label: ({provider, agent}) => `ocf:${provider}:${agent}`,
     describe: (resource, action) => [commandLine(agents.pathOf(resource), resource, action)],
     probe: (resource, context) => agents.probe({resource, context}),
+    ready: (resource, context) => agents.ready({resource, context}),
     start: (resource, context) => agents.start({resource, context}),
     stop: (resource, context) => agents.stop({resource, context}),
   };
@@ -76,6 +80,12 @@ class OcfAgents {
     if (seen.state === 'up') this.#up.add(key);
     if (seen.state === 'down') this.#up.delete(key);
     return seen;
+  }
+
+  async ready(order: Order): Promise<Readiness> {
+    const agent = await programReady({...order, host: this.#host}, this.pathOf(order.resource));
+    const refusal = agent.word === 'ready' ? await this.#refuseRoles(order) : null;
+    return refusal === null ? agent : notReady(refusal.detail);
   }
 
   async start(order: Order): Promise<StepOutcome> {

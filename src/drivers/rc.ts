@@ -7,8 +7,12 @@
 import type {RcResource} from '../config/resources/rc.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
 import {call, type DriverHost} from './call.ts';
-import {outcomeOf} from './outcome.ts';
+import {outcomeOf, sentence} from './outcome.ts';
 import {answer, lastActionCounts, unverifiable, verdictOf} from './verdict.ts';
+import type {Readiness} from '../kernel/readiness.ts';
+import {notReady, ready, unknown} from './ready/answers.ts';
+import {withTools} from './ready/programs.ts';
+import {unlessProvided} from './ready/provided.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -22,6 +26,7 @@ export function createRcDriver(host: DriverHost): Driver<RcResource> {
     label: ({service}) => service,
     describe: ({service}, action) => [`service ${service} one${action}`],
     probe: (resource, context) => probe({host, resource, context}),
+    ready: (resource, context) => scriptReady({host, resource, context}),
     start: (resource, context) => act({host, resource, context}, 'start'),
     stop: (resource, context) => act({host, resource, context}, 'stop'),
   };
@@ -48,8 +53,25 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     return unverifiable(`${service} has no status command; ${lastActionCounts}`);
   }
   const verdict = verdictOf({program: `service ${service}`, result, deadlineMs, table: 'lsb'});
-  if (!/does not exist in \S*rc\.d/.test(said)) return verdict;
+  if (!absentPattern.test(said)) return verdict;
   return answer('unknown', verdict.detail);
+}
+
+const absentPattern = /does not exist in \S*rc\.d/;
+
+/** Only service(8) knows all folders in which the script may be. */
+function scriptReady(order: Order): Promise<Readiness> {
+  const {service} = order.resource;
+  return withTools(order, [program(order)], async () => {
+    const argv = [program(order), service, 'onestatus'];
+    const result = await call({...order, action: 'status', argv});
+    const {deadlineMs} = order.context;
+    if (result.kind !== 'exited')
+      return unknown(sentence({program: 'service', result, deadlineMs}));
+    const isAbsent = absentPattern.test(`${result.stdout}\n${result.stderr}`);
+    if (isAbsent) return unlessProvided(order, notReady(`there is no rc.d script ${service}`));
+    return ready(`the rc.d script ${service} is there`);
+  });
 }
 
 function program({host}: Order): string {

@@ -13,7 +13,8 @@ import type {RunResult} from './host/run.ts';
 import {sentence} from './outcome.ts';
 import {readCopyLine, withOrigin} from './script-copy.ts';
 import {storedVariables, withStored} from './stored.ts';
-import {missingMount} from './unmounted-program.ts';
+import {pathReady} from './ready/paths.ts';
+import {programReady} from './ready/programs.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -33,7 +34,7 @@ export function withReadyAction(host: DriverHost, driver: Driver, config: Resour
     ...driver,
     async ready(resource, context) {
       const sinceMs = performance.now();
-      const own = (await driver.ready?.(resource, context)) ?? {word: 'n/a', detail: ''};
+      const own = await driver.ready(resource, context);
       if (own.word === 'not-ready') return own;
       const said = await ask({host, resource, context: withRest(context, sinceMs), argv});
       return weakestOf([said, own]) ?? said;
@@ -45,14 +46,13 @@ async function ask(order: Order): Promise<Readiness> {
   const sinceMs = performance.now();
   const {resource, argv} = order;
   const app = resource.type === 'app' || resource.type === 'app.simple' ? resource : null;
-  for (const path of [argv[0], app?.runAs.cwd]) {
-    if (path?.startsWith('/') !== true) continue;
-    // A mount point exists even while nothing is mounted on it, so only a path below one counts.
-    const point = await missingMount(path, order.context);
-    if (point !== null)
-      return {word: 'n/a', detail: `${path} is on ${point}, which is not mounted`};
-  }
-  const before = app === null ? null : await wordsBefore(app.runAs, order.context);
+  const program = await programReady(order, argv[0] ?? '');
+  if (program.word === 'n/a') return program;
+  // A working directory that only the start provides must not keep the command from being asked.
+  const cwd = app?.runAs.cwd ?? null;
+  const isThere = cwd !== null && (await pathReady(order, cwd, 'folder')).word === 'ready';
+  const runAs = app === null ? null : {...app.runAs, cwd: isThere ? cwd : null};
+  const before = runAs === null ? null : await wordsBefore(runAs, order.context);
   if (before?.ok === false) return {word: 'unknown', detail: before.error};
   const stored = await storedVariables(app ?? {}, withRest(order.context, sinceMs));
   if (stored.fault !== null) return {word: 'unknown', detail: stored.fault};

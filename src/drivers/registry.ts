@@ -57,6 +57,7 @@ import {TrackedDrivers} from './tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './triggers.ts';
 import {createZpoolDriver} from './zfs/zpool.ts';
 import {withReadyAction} from './ready-action.ts';
+import {withBlockingTriggers} from './ready/blocking-triggers.ts';
 
 export interface DriverRegistry {
   readonly driverFor: (resource: ResourceConfig) => Driver;
@@ -136,7 +137,8 @@ function wrapped(
   return (resource: ResourceConfig): Driver => {
     const asking = withReadyAction(host, ownDriver(resource), resource);
     const driver = withTriggers(host, formers.watch(asking, resource), resource);
-    const whole = resource.encap ? insideContainer(driver, ownDriver) : driver;
+    const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
+    const whole = withBlockingTriggers(host, placed);
     return guardedDriver(withTags(tracked?.track(whole, resource) ?? whole, resource), resource);
   };
 }

@@ -9,6 +9,8 @@ import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover
 import {call, prepareCall, withRest, type DriverHost} from './call.ts';
 import {outcomeOf} from './outcome.ts';
 import {lastActionCounts, unverifiable, verdictOf} from './verdict.ts';
+import {allOf} from './ready/answers.ts';
+import {programReady} from './ready/programs.ts';
 
 export function createScriptDriver(host: DriverHost): Driver<ScriptResource> {
   return {
@@ -23,6 +25,10 @@ export function createScriptDriver(host: DriverHost): Driver<ScriptResource> {
     },
     prepare: ({script, checkScript}) => prepareCall(checkScript === '' ? script : checkScript),
     probe: (resource, context) => probe(host, {resource, context}),
+    ready(resource, context) {
+      const paths = [resource.script, resource.checkScript].filter((path) => path !== '');
+      return allOf(...paths.map((path) => programReady({host, resource, context}, path)));
+    },
     start: (resource, context) => start(host, {resource, context}),
     stop: (resource, context) => act(host, {resource, context}, 'stop'),
   };

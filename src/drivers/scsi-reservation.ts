@@ -26,6 +26,11 @@ import {
   type Order,
 } from './scsi-reservation-tool.ts';
 import {answer} from './verdict.ts';
+import type {Readiness} from '../kernel/readiness.ts';
+import {allOf, isFault, notReady, ready, refusal, type Asking} from './ready/answers.ts';
+import {pathReady} from './ready/paths.ts';
+import {withTools} from './ready/programs.ts';
+import {unlessProvided} from './ready/provided.ts';
 
 export function createScsiReservationDriver(
   host: DriverHost,
@@ -77,6 +82,8 @@ export function createScsiReservationDriver(
       );
     },
     probe: (resource, context) => probe(workOf(resource, context)),
+    ready: (resource, context) =>
+      disksReady({host, resource, context}, workOf(resource, context), context.isElsewhere),
     start: (resource, context) =>
       timed(() => unbroken(() => start(workOf(resource, context, true)))),
     stop: (resource, context) => timed(() => unbroken(() => stop(workOf(resource, context)))),
@@ -149,6 +156,26 @@ async function lunsOf({disks, tree}: Work): Promise<readonly Lun[]> {
     luns.push(found.lun);
   }
   return luns;
+}
+
+/** The keys on the disks are read only after a start that was refused. */
+async function disksReady(asking: Asking, work: Work, isElsewhere: boolean): Promise<Readiness> {
+  const lunReady = (lun: Lun): Promise<Readiness> =>
+    withTools(asking, [lun.program], async () => {
+      const there = await pathReady(asking, lun.device, 'device or file');
+      if (isElsewhere || isFault(there)) return there;
+      const read = await readLun(lun, work.budget);
+      const why = read.ok ? obstacle(read.seen, work.self) : read.says;
+      return why === null
+        ? ready(`${lun.device} can be reserved`)
+        : notReady(`${lun.device}: ${why}`);
+    });
+  try {
+    return await allOf(...(await lunsOf(work)).map(lunReady));
+  } catch (error) {
+    if (!(error instanceof Broken)) throw error;
+    return unlessProvided(asking, refusal(error.outcome.detail), {isDevice: true});
+  }
 }
 
 async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {

@@ -20,3 +20,25 @@ export function sharedRead<Value>(look: () => Promise<Value>): () => Promise<Val
     return next;
   };
 }
+
+const recentMs = 1_000;
+const recentMax = 8_192;
+
+/**
+ * For checks that repeat, and on which no action depends: all callers that ask for the same thing
+ * within a second share one read.
+ */
+export function recentReads<Value>(
+  look: (what: string) => Promise<Value>,
+): (what?: string) => Promise<Value> {
+  const reads = new Map<string, {readonly atMs: number; readonly value: Promise<Value>}>();
+  return (what = '') => {
+    const atMs = performance.now();
+    const last = reads.get(what);
+    if (last !== undefined && atMs - last.atMs < recentMs) return last.value;
+    if (reads.size >= recentMax) reads.clear();
+    const value = look(what);
+    reads.set(what, {atMs, value});
+    return value;
+  };
+}

@@ -24,6 +24,10 @@ import {
 } from './systemd-unit.ts';
 import {RestartLoops} from './restart-loop.ts';
 import {answer} from './verdict.ts';
+import type {Readiness} from '../kernel/readiness.ts';
+import {notReady, ready, unknown} from './ready/answers.ts';
+import {withTools} from './ready/programs.ts';
+import {unlessProvided} from './ready/provided.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -45,6 +49,7 @@ export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
     label: ({unit}) => unit,
     describe: ({unit}, action) => [`systemctl ${action} ${unit}`],
     probe: (resource, context) => probe({host, resource, context, known}, loops),
+    ready: (resource, context) => unitReady({host, resource, context, known}),
     grip: (resource, context) => grip({host, resource, context, known}),
     start: (resource, context) => start({host, resource, context, known}),
     stop: (resource, context) => stop({host, resource, context, known}),
@@ -56,6 +61,18 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
+}
+
+function unitReady(order: Order): Promise<Readiness> {
+  return withTools(order, [program(order)], async () => {
+    const shown = await show(order);
+    if (shown.unit === null) return unknown(shown.fault);
+    const fault = loadFault(shown.unit);
+    if (fault === null) return ready(`${order.resource.unit} is loaded`);
+    return shown.unit.load === 'not-found'
+      ? unlessProvided(order, notReady(fault))
+      : notReady(fault);
+  });
 }
 
 async function grip(order: Order): Promise<Grip> {

@@ -6,6 +6,7 @@ import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
 import {emptyGrip} from '../kernel/grip.ts';
 import {neutral} from './verdict.ts';
+import {unmeasured} from './ready/answers.ts';
 
 const leftAlone: StepOutcome = {
   kind: 'done',
@@ -21,5 +22,7 @@ export function withTags(driver: Driver, {tags}: ResourceConfig): Driver {
   if (!tags.includes('noaction')) return asked;
   const act = async (): Promise<StepOutcome> => leftAlone;
   const grip = async () => emptyGrip;
-  return {...asked, describe: () => [], foresee: async () => [], grip, start: act, stop: act};
+  const ready = async () => unmeasured('it is not started, because of the tag noaction');
+  const acts = {grip, ready, start: act, stop: act};
+  return {...asked, describe: () => [], foresee: async () => [], ...acts};
 }

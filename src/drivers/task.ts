@@ -17,6 +17,7 @@ import {aroundService} from './service-triggers.ts';
 import {storedVariables, withStored} from './stored.ts';
 import {actBetween} from './triggers.ts';
 import {neutral} from './verdict.ts';
+import {unmeasured} from './ready/answers.ts';
 
 export interface TaskDriver extends Driver<AnyTask> {
   /**
@@ -40,6 +41,7 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
     label: taskLabel,
     describe: ({rid}, action) => (action === 'start' ? [] : [`cancel ${rid} if it is running`]),
     probe: async () => neutral('a task has no up or down state'),
+    ready: async () => unmeasured('a start does not run it'),
     start: async () => ({...neverStarted, untouched: true}),
     async stop(resource, context) {
       const ended = await runs.end(keyOf(resource, context), context);

@@ -320,16 +320,10 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    */
   heed?(resource: Config, hint: Hint): boolean;
   /**
-   * Returns the obstacle that would prevent a start now. Returns null if no obstacle is found.
-   * Changes nothing. If a driver does not have this function, only a start can show whether an
-   * obstacle exists.
-   */
-  obstacle?(resource: Config, context: ReadyContext): Promise<string | null>;
-  /**
    * Says whether the resource could start on this node, and with which data. It is asked again and
    * again while the service does not run here, so it must be cheap, and must change nothing.
    */
-  ready?(resource: Config, context: ReadyContext): Promise<Readiness>;
+  ready(resource: Config, context: ReadyContext): Promise<Readiness>;
   /**
    * Returns how the guard can end the resource as it is now, also before and during its start.
    * Changes nothing. Without this function, only the resource's own stop or a reset ends it.

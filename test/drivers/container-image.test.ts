@@ -55,6 +55,15 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     });
   });
 
+  it('is ready only where its image is', async () => {
+    const conf = `${section(30, '')}[container#31]\ntype = podman\nimage = none:1\n`;
+    const answers = await host.drive(conf, {}, ...steps(30, 'ready'), ...steps(31, 'ready'));
+    expect(answers).toMatchObject([
+      {word: 'ready'},
+      {word: 'unknown', detail: naming('none:1', 'download')},
+    ]);
+  });
+
   it('shares the namespace of another one, and is removed where it says so', async () => {
     const first = section(1, 'command = sleep 1000\n');
     const conf = `${first}${section(2, 'command = sleep 1000\nnetns = container#1\nrm = yes\n')}`;

@@ -64,16 +64,19 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
   });
 
   it('is down where it is on no disk of this node, and up where it runs without it', async () => {
-    const [missing, refused] = await host.drive(
+    const [asked, missing, refused] = await host.drive(
       container,
       {},
+      'ready container#0',
       'probe container#0',
       'start container#0',
     );
     expect(missing).toMatchObject({state: 'down', code: 'absent', detail: naming('c1')});
     expect(refused).toMatchObject({kind: 'failed'});
+    expect(asked?.word).toBe('not-ready');
     await make();
-    await host.drive(container, {}, 'start container#0');
+    const [made] = await host.drive(container, {}, 'ready container#0', 'start container#0');
+    expect(made?.word).toBe('ready');
     await rename(`${folder.path}/c1/config`, `${folder.path}/c1/hidden`);
     expect(await host.driven(container, 'probe container#0')).toEqual(['up']);
   });

@@ -45,7 +45,8 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
       'up',
     ]);
     expect(await tags()).toEqual({'app-log': ['local', 'node1']});
-    expect(await hostOf('node2').driven(conf, 'probe lv#1')).toEqual(['down']);
+    const passive = await hostOf('node2').drive(conf, {}, 'probe lv#1', 'ready lv#1');
+    expect(passive.map(({state, word}) => state ?? word)).toEqual(['down', 'ready']);
     expect(await node1.driven(conf, 'stop lv#1', 'probe lv#1')).toEqual(['done', 'down']);
     expect(await tags()).toEqual({'app-log': ['local']});
   });
@@ -53,7 +54,8 @@ describe.skipIf(!canEmulate)('a logical volume', {timeout: 60_000}, () => {
   it('is refused where somebody else has it, and stays tagged where it is busy', async () => {
     const node1 = hostOf('node1');
     await set({tags: [], volumes: ['app-log'], volumeTags: {'app-log': ['other']}});
-    const [strange] = await node1.drive(conf, {}, 'start lv#1');
+    const [strange, asked] = await node1.drive(conf, {}, 'start lv#1', 'ready lv#1');
+    expect(asked).toMatchObject({word: 'not-ready', detail: strange?.detail});
     expect(strange).toMatchObject({
       kind: 'failed',
       untouched: true,
@@ -180,6 +182,16 @@ describe.skipIf(!canEmulate)('an array', {timeout: 60_000}, () => {
     ]);
   });
 
+  it('is ready with all its disks, or with fewer where that was written', async () => {
+    const [half, none] = [uuid.replace('8', '1'), uuid.replace('8', '2')];
+    const host = await hostWith({[uuid]: {members: 2, there: 2}, [half]: {members: 2, there: 1}});
+    const words = [uuid, half, `${half}\ndegraded = yes`, none].map(async (text) => {
+      const [asked] = await host.drive(`[md#1]\nuuid = ${text}\n`, {}, 'ready md#1');
+      return asked?.word;
+    });
+    expect(await Promise.all(words)).toEqual(['ready', 'not-ready', 'ready', 'not-ready']);
+  });
+
   it('is found by its disks if its section has no UUID', async () => {
     const disks = [await folder.file('sda', ''), await folder.file('sdb', '')];
     const host = await hostWith({[uuid]: {members: 2, there: 2, disks}});
@@ -286,14 +298,14 @@ describe.skipIf(!canEmulate)('devices of a program', {timeout: 60_000}, () => {
       'start raw#1',
       'stop raw#1',
     );
-    expect(seen).toMatchObject({state: 'n/a', detail: '1 device exists'});
+    expect(seen).toMatchObject({word: 'n/a', detail: '1 device exists'});
     expect([start?.kind, stop?.kind]).toEqual(['done', 'done']);
     const found = await stat(own);
     expect([found.uid, (found.mode & 0o777).toString(8)]).toEqual([1, '640']);
     const lacking = `[raw#1]\ndevs = ${devs} ${folder.path}/none ${folder.path}/make\n`;
     const [part, refused] = await host.drive(lacking, {}, 'probe raw#1', 'start raw#1');
     const faults = `${folder.path}/none is missing, ${folder.path}/make is not a device`;
-    expect(part).toMatchObject({state: 'n/a', impaired: true, detail: faults});
+    expect(part).toMatchObject({word: 'n/a', impaired: true, detail: faults});
     expect(refused).toMatchObject({kind: 'failed', untouched: true, detail: faults});
   });
 });

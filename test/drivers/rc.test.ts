@@ -3,7 +3,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {RcResource} from '../../src/config/resources/rc.ts';
 import {createRcDriver} from '../../src/drivers/rc.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
-import {contextFor, makeFolder, type Folder} from './scripts.ts';
+import {askReady, contextFor, makeFolder, type Folder} from './scripts.ts';
 
 let folder: Folder;
 beforeAll(async () => {
@@ -45,6 +45,13 @@ describe('a service of rc.d', () => {
   ])('whose status says: %s', async (script, state, verifiable) => {
     const own = await driver(script);
     expect(await own.probe(nginx, contextFor(nginx))).toMatchObject({state, verifiable});
+  });
+
+  test.each([
+    ['echo "nginx is not running."; exit 1', 'ready'],
+    ['echo "nginx does not exist in /etc/rc.d or the local" >&2; exit 1', 'not-ready'],
+  ])('is ready only if its script is there: %s', async (script, word) => {
+    expect((await askReady(await driver(script), nginx)).word).toBe(word);
   });
 
   test('is called with the verbs that do not ask rc.conf', async () => {

@@ -23,7 +23,7 @@ afterEach(() => folder.remove());
 
 function ask(resource: ResourceConfig, more: object = {}): Promise<Readiness> {
   const context = {...contextFor(resource), isElsewhere: true, standsOnOthers: false, ...more};
-  return driverFor(resource).ready!(resource, context);
+  return driverFor(resource).ready(resource, context);
 }
 
 async function asking(text: string): Promise<ResourceConfig> {

@@ -12,9 +12,10 @@ import type {FsResource} from '../../src/config/resources/fs.ts';
 import type {ScsiReservation} from '../../src/config/resources/scsi-reservation.ts';
 import type {ScriptResource} from '../../src/config/resources/script.ts';
 import type {ResourceConfig, ServiceConfig} from '../../src/config/types.ts';
-import type {DriverContext, ReadyContext} from '../../src/failover/types.ts';
+import type {Driver, DriverContext, ReadyContext} from '../../src/failover/types.ts';
 import type {LastRun} from '../../src/kernel/copy-readiness.ts';
 import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
+import type {Readiness} from '../../src/kernel/readiness.ts';
 
 export interface Folder {
   readonly path: string;
@@ -146,6 +147,15 @@ export function asking(context: DriverContext): ReadyContext {
 /** The service has been up on that node for a minute. */
 export function runOn(node: string, changes: Partial<LastRun> = {}): LastRun {
   return {node: nodeName(node), epoch: 1, upMs: 60_000, isAhead: false, ...changes};
+}
+
+/** A regular check of readiness, or the one after a refused start. */
+export function askReady<Config extends ResourceConfig>(
+  driver: Driver<Config>,
+  resource: Config,
+  isElsewhere = true,
+): Promise<Readiness> {
+  return driver.ready(resource, {...asking(contextFor(resource)), isElsewhere});
 }
 
 /** Waits for a named condition; a machine that stalls gets half a minute. */

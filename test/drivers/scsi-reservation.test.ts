@@ -9,7 +9,7 @@ import {wordsOf} from '../../src/drivers/scsi-reservation-tool.ts';
 import {keyOf} from '../../src/kernel/reservation-key.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {naming} from '../naming.ts';
-import {contextFor, makeFolder, reservationResource, type Folder} from './scripts.ts';
+import {askReady, contextFor, makeFolder, reservationResource, type Folder} from './scripts.ts';
 
 /**
  * A disk with the paths sda to sdd: `keys` has `PATH KEY` per registration, `holder` a key. A file
@@ -89,6 +89,18 @@ describe('a disk', () => {
     const outcome = await on().start();
     expect(outcome).toMatchObject({kind: 'failed', untouched: true, code: 'unsupported'});
     expect(await on().probe()).toMatchObject({state: 'unknown'});
+  });
+
+  test('is ready if it is there, and is asked for its keys only after a refusal', async () => {
+    const driver = createScsiReservationDriver({node: nodeName('node1')}, tree);
+    await folder.file('disk/keys', '/dev/other 0xabc\n');
+    expect((await askReady(driver, resource)).word).toBe('ready');
+    expect(await folder.read('disk/log')).toBe('');
+    expect(await askReady(driver, resource, false)).toEqual({
+      word: 'not-ready',
+      detail: naming('0xabc'),
+    });
+    expect((await askReady(driver, multipath())).word).toBe('not-ready');
   });
 
   test('with an answer that is half understood is unknown', async () => {

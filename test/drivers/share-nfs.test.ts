@@ -95,7 +95,8 @@ describe.skipIf(!canShare)('a share of NFS', {timeout: 60_000}, () => {
     expect(wrong?.kind).toBe('failed');
     expect(wrong?.detail).toContain('unknown keyword "bogus"');
     const none = `[share#1]\npath = ${folder.path}/none\nopts = *(ro)\n`;
-    const [missing] = await host.drive(none, {}, 'start share#1');
+    const [missing, asked] = await host.drive(none, {}, 'start share#1', 'ready share#1');
+    expect(asked).toMatchObject({word: 'not-ready', detail: naming(`${folder.path}/none`)});
     expect(missing).toMatchObject({
       kind: 'failed',
       code: 'absent',

@@ -47,6 +47,15 @@ function fail(code: number, text: string): never {
   process.exit(code);
 }
 
+if (words[1] === '--scan') {
+  for (const [uuid, {members, there, disks}] of Object.entries(arrays)) {
+    const names = disks ?? Array.from({length: there}, (_, at) => `/dev/sd${'abcd'[at]}1`);
+    console.log(`ARRAY /dev/md/0  level=raid1 metadata=1.2 num-devices=${members} UUID=${uuid}`);
+    console.log(`   devices=${names.join(',')}`);
+  }
+  process.exit(0);
+}
+
 if (words[0] === '--examine') {
   const disk = words.at(-1) ?? '';
   const hangs = Object.values(arrays).some(({hung}) => hung?.includes(disk));

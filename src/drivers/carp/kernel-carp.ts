@@ -17,11 +17,14 @@ import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import {parseCarpLines} from '../host/carp/ifconfig-text.ts';
+import {isWhole, parseCarpLines} from '../host/carp/ifconfig-text.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {judgeCarp, passiveSkew, type CarpVerdict} from './judge.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady, ready, unknown} from '../ready/answers.ts';
+import {unlessProvided} from '../ready/provided.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -43,6 +46,10 @@ export function createKernelCarp(host: DriverHost): CarpWays {
   return {
     describe: (resource, action) => [argvFor(resource, action).join(' ')],
     probe: (resource, context) => probe(order(resource, context)),
+    async ready(resource, context) {
+      const asked = order(resource, context);
+      return unlessProvided(asked, await groupReady(asked));
+    },
     async grip(resource) {
       const [program = '', ...words] = argvFor(resource, 'stop');
       return {commands: [[host.programs?.[program] ?? program, ...words]], isWhole: true};
@@ -85,6 +92,20 @@ async function look(order: Order): Promise<CarpVerdict> {
   if ('fault' in seen) return {state: 'unknown', detail: seen.fault, adrift: false};
   const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
   return judgeCarp(resource, {line, text: seen.text});
+}
+
+/** A start only changes the advskew of a group that rc.conf has made. */
+async function groupReady(order: Order): Promise<Readiness> {
+  const {resource} = order;
+  const seen = await ask(order, ['ifconfig', resource.device]);
+  if ('fault' in seen) return (/does not exist/.test(seen.fault) ? notReady : unknown)(seen.fault);
+  const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
+  const {state, detail} = judgeCarp(resource, {line, text: seen.text});
+  if (line === null && isWhole(seen.text, resource.device)) return notReady(detail);
+  if (state === 'unknown') return unknown(detail);
+  const hasAddress = seen.text.split(/\s+/).includes(resource.address.text);
+  // The state INIT means that the interface is down or has no carrier.
+  return line?.state === 'INIT' || !hasAddress ? notReady(detail) : ready(detail);
 }
 
 async function probe(order: Order): Promise<ProbeOutcome> {

@@ -16,13 +16,19 @@ import {sameNetwork} from '../../kernel/ip-address.ts';
 import {createSimpleAppDriver} from '../app-simple.ts';
 import {withRest, type DriverHost} from '../call.ts';
 import {readSecret} from '../host/secret-file.ts';
-import {interfaceFault} from '../ip/interfaces.ts';
+import {interfaceFault, type Interface} from '../ip/interfaces.ts';
 import {createIpDriver} from '../ip/ip.ts';
 import {glimpse, readInterfaces} from '../ip/read-interfaces.ts';
 import {refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {HeardHosts} from './heard-hosts.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {allOf, notReady, ready, statMs, unknown, type Asking} from '../ready/answers.ts';
+import {withTools} from '../ready/programs.ts';
+import {unlessProvided} from '../ready/provided.ts';
+import {inTime} from '../host/in-time.ts';
+import {interfaceReady} from '../ip/ready.ts';
 
 /** The polling interval while waiting for ucarp to become the master, ms. */
 const pauseMs = 100;
@@ -54,6 +60,7 @@ export function createUcarp(host: DriverHost): CarpWays {
         ? [argvFor(resource, 'ADDRESS').join(' ')]
         : ['send SIGTERM to ucarp, which then removes the address'],
     probe: (resource, context) => ucarp.probe(resource, context),
+    ready: (resource, context) => ucarpReady({host, resource, context}),
     grip: (resource, context) => ucarp.grip(resource, context),
     start: (resource, context) => timed(() => ucarp.start(resource, context)),
     stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
@@ -209,12 +216,14 @@ function addressOf({address, ...resource}: CarpResource): IpResource {
  * Returns the address from which ucarp sends. This is an address of the interface in the same
  * network as the service's address. If there is none, it is the first address of the interface.
  */
-async function sourceFor({
-  address,
-  device,
-}: CarpResource): Promise<{readonly text: string} | {readonly fault: string}> {
+async function sourceFor(resource: CarpResource): Promise<Source> {
   const interfaces = await readInterfaces();
-  if (typeof interfaces === 'string') return {fault: interfaces};
+  return typeof interfaces === 'string' ? {fault: interfaces} : sourceIn(interfaces, resource);
+}
+
+type Source = {readonly text: string} | {readonly fault: string};
+
+function sourceIn(interfaces: readonly Interface[], {address, device}: CarpResource): Source {
   const on = interfaces.find(({name}) => name === device);
   const fault = interfaceFault({device, checkCarrier: true}, on);
   if (on === undefined || fault !== null) return {fault: fault ?? ''};
@@ -222,4 +231,28 @@ async function sourceFor({
   const near = own.find((one) => sameNetwork(one.address, address, one.prefix)) ?? own[0];
   const lacks = `${device} has no IPv4 address that ucarp could use as its source address`;
   return near === undefined ? {fault: lacks} : {text: near.address.text};
+}
+
+function ucarpReady(asking: Asking<CarpResource>): Promise<Readiness> {
+  const {resource} = asking;
+  const judge = (interfaces: readonly Interface[]): Readiness => {
+    const source = sourceIn(interfaces, resource);
+    return 'fault' in source
+      ? notReady(source.fault)
+      : ready(`${resource.device} is up with ${source.text}`);
+  };
+  return withTools(asking, ['ucarp'], () =>
+    allOf(interfaceReady(asking, judge), passwordReady(asking)),
+  );
+}
+
+async function passwordReady(asking: Asking<CarpResource>): Promise<Readiness> {
+  const path = asking.resource.passwordFile;
+  if (path === null) return notReady('the section has no key "password_file"');
+  const what = {name: `password ${path}`, deadlineMs: statMs, late: null};
+  const secret = await inTime(what, () => readSecret(path));
+  if (secret === null) return unknown(`${path}: its file system does not answer`);
+  return secret.ok
+    ? ready(`${path} can be read`)
+    : unlessProvided(asking, notReady(secret.fault), {path});
 }

@@ -3,4 +3,7 @@
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {Driver} from '../../failover/types.ts';
 
-export type CarpWays = Pick<Driver<CarpResource>, 'describe' | 'probe' | 'grip' | 'start' | 'stop'>;
+export type CarpWays = Pick<
+  Driver<CarpResource>,
+  'describe' | 'probe' | 'ready' | 'grip' | 'start' | 'stop'
+>;

@@ -19,6 +19,10 @@ import {engineOf} from './engine.ts';
 import {runningGrip, startingGrip, type Running} from './image-grip.ts';
 import {leftOf, unseenEnd} from './left-behind.ts';
 import {shutdownSeconds} from './shutdown.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {allOf, ready, unknown} from '../ready/answers.ts';
+import {variablesReady, withTools} from '../ready/programs.ts';
+import {unlessProvided} from '../ready/provided.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -54,6 +58,12 @@ export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
     foresee: async (resource, action, context) =>
       describe((await order(resource, context)).resource, action),
     probe: async (resource, context) => probe(await order(resource, context), loops),
+    async ready(resource, context) {
+      const asked = await order(resource, context);
+      return withTools(asked, [asked.resource.engine], async () =>
+        allOf(unlessProvided(asked, await imageReady(asked)), variablesReady(asked, resource)),
+      );
+    },
     async grip(resource, context) {
       const seen = running.get(keyOf(resource, context));
       if (seen !== undefined) return runningGrip(host, seen);
@@ -213,6 +223,22 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
     ),
     impaired: true,
   };
+}
+
+/** Without the image a start depends on a registry, which is not asked. */
+async function imageReady(order: Order): Promise<Readiness> {
+  const {engine, name, image, remove, detach} = order.resource;
+  const argv = [engine, 'image', 'inspect', '--format', '{{.Id}}', image];
+  const result = await engineCall(order, 'status', argv);
+  if (result.kind === 'exited' && result.code === 0) return ready(`the image ${image} is there`);
+  if (!/no such (?:image|object)|image not known/i.test(result.stderr)) {
+    const {deadlineMs} = order.context;
+    return unknown(sentence({program: `${engine} image inspect`, result, deadlineMs}));
+  }
+  const seen = remove || !detach ? 'absent' : await look(order);
+  if (seen !== 'absent' && 'state' in seen) return ready(`the container ${name} is there`);
+  const detail = `the image ${image} is missing, so a start must download it`;
+  return {...unknown(detail), remedy: commandLine([engine, 'pull', image])};
 }
 
 function remedy({resource: {engine, name}}: Order): string {

@@ -11,6 +11,7 @@ import {withRest} from '../call.ts';
 import {refused, timed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {containerOf} from './enter.ts';
+import {unmeasured} from '../ready/answers.ts';
 
 export function insideContainer(
   driver: Driver,
@@ -34,6 +35,7 @@ export function insideContainer(
     foresee: async (resource, action) => describe(resource, action),
     // The resource ends with its container.
     grip: async () => emptyGrip,
+    ready: async () => unmeasured('it is inside the container of the service'),
     async probe(resource, context) {
       const sinceMs = performance.now();
       const seen = await look(resource, context);

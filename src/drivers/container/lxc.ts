@@ -15,6 +15,11 @@ import {lxcPlace, wordsInside} from './enter.ts';
 import {FirstSeen} from './first-seen.ts';
 import {shutdownSeconds} from './shutdown.ts';
 import {untilAnswered} from './wait.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady, ready, unknown} from '../ready/answers.ts';
+import {pathReady} from '../ready/paths.ts';
+import {withTools} from '../ready/programs.ts';
+import {unlessProvided} from '../ready/provided.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -42,6 +47,7 @@ export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
       ),
     ],
     probe: (resource, context) => probe(order(resource, context)),
+    ready: (resource, context) => containerReady(order(resource, context)),
     grip: (resource, context) => grip(order(resource, context)),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
@@ -105,6 +111,19 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const left = await firsts.left(keyOf(resource));
   if (left === null) return answer('down', why, isMissing ? 'absent' : undefined);
   return answer('unknown', `${why}, but its init process (pid ${left}) is still running`, 'busy');
+}
+
+function containerReady(order: Order): Promise<Readiness> {
+  const {name, folder, configFile} = order.resource;
+  return withTools(order, ['lxc-start', 'lxc-stop', 'lxc-info'], async () => {
+    const file = configFile ?? (folder === null ? null : `${folder}/${name}/config`);
+    if (file !== null) return pathReady(order, file, 'file');
+    // lxc.conf may name another folder than the usual one, so LXC is asked.
+    const {state, code, detail} = await probe(order);
+    if (state === 'unknown') return unknown(detail);
+    const path = `/var/lib/lxc/${name}/config`;
+    return code === 'absent' ? unlessProvided(order, notReady(detail), {path}) : ready(detail);
+  });
 }
 
 /**

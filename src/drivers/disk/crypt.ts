@@ -16,6 +16,11 @@ import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {readMappedDevices} from './mapped-devices.ts';
 import {untilFree} from './until-free.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {allOf, ready, refusal} from '../ready/answers.ts';
+import {pathReady} from '../ready/paths.ts';
+import {withTools} from '../ready/programs.ts';
+import {unlessProvided} from '../ready/provided.ts';
 
 /** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;
@@ -36,6 +41,7 @@ export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
       ),
     ],
     probe: (resource) => probe(resource),
+    ready: (resource, context) => cryptReady({host, resource, context}),
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: (resource, context) => timed(() => stop({host, resource, context})),
   };
@@ -64,6 +70,16 @@ async function probe({name}: CryptResource): Promise<ProbeOutcome> {
     `/dev/mapper/${name} exists, but is not an encrypted device`,
     'mismatch',
   );
+}
+
+/** The key is not tried, because that reads the disk, and takes a second and much memory. */
+function cryptReady(order: Order): Promise<Readiness> {
+  const {device, keyFile: path} = order.resource;
+  return withTools(order, ['cryptsetup'], async () => {
+    const fault = await keyFault(path);
+    const key = fault === null ? ready(`the key file ${path} is there`) : refusal(fault);
+    return allOf(pathReady(order, device, 'device or file'), unlessProvided(order, key, {path}));
+  });
 }
 
 async function start(order: Order): Promise<Untimed> {

@@ -7,6 +7,8 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {identify, loopsOver, type Loop} from '../fs/device-identity.ts';
+import {pathReady} from '../ready/paths.ts';
+import {withTools} from '../ready/programs.ts';
 
 /** The file system counts as hung if stat(2) of the file takes longer than this many ms. */
 const statMs = 5_000;
@@ -22,7 +24,10 @@ export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
     ],
     foresee: (resource, action) => foresee(resource, action),
     probe: (resource) => probe(resource),
-    obstacle: (resource) => obstacle(resource),
+    ready(resource, context) {
+      const asking = {host, resource, context};
+      return withTools(asking, ['losetup'], () => pathReady(asking, resource.file, 'file'));
+    },
     start: (resource, context) => start({host, resource, context}),
     stop: (resource, context) => stop({host, resource, context}),
   };
@@ -64,12 +69,6 @@ async function probe(resource: LoopResource): Promise<ProbeOutcome> {
   if (seen.loops.length > 0) return answer('up', devices(seen));
   if (!seen.isThere) return answer('down', `${resource.file}: no such file`);
   return answer('down', `no loop device uses ${resource.file}`);
-}
-
-async function obstacle(resource: LoopResource): Promise<string | null> {
-  const seen = await see(resource);
-  if (typeof seen === 'string') return seen;
-  return seen.isThere || seen.loops.length > 0 ? null : `${resource.file}: no such file`;
 }
 
 async function foresee(

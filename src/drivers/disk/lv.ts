@@ -20,6 +20,11 @@ import {
   volumeCommand,
   type LogicalVolume,
 } from './volume-group.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady} from '../ready/answers.ts';
+import {withTools} from '../ready/programs.ts';
+import {FoundDisks} from '../ready/found-disks.ts';
+import {disksOfGroup, unreported} from './lvm-ready.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -29,6 +34,7 @@ interface Order {
 }
 
 export function createLvDriver(host: DriverHost): Driver<LvResource> {
+  const disks = new FoundDisks();
   const order = (resource: LvResource, context: DriverContext): Order => ({
     host,
     resource,
@@ -41,6 +47,10 @@ export function createLvDriver(host: DriverHost): Driver<LvResource> {
     describe: (resource, action) => describe(host, pathOf(resource), action),
     foresee: (resource, action, context) => foresee(order(resource, context), action),
     probe: (resource) => probe(resource),
+    ready(resource, context) {
+      if (!context.isElsewhere) disks.forget(resource);
+      return volumeReady(order(resource, context), disks);
+    },
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
@@ -104,19 +114,40 @@ async function start(order: Order): Promise<Untimed> {
   const path = pathOf(order.resource);
   const volume = await findVolume(order);
   if (typeof volume === 'string') return refused(`lv ${path} not found: ${volume}`, 'absent');
+  const orders = startChanges(order, volume);
+  if (typeof orders === 'string') return refused(orders, 'held-elsewhere');
+  return inTurn(orders, (words) => change(order, 'start', words));
+}
+
+function volumeReady(order: Order, disks: FoundDisks): Promise<Readiness> {
+  const name = `lv ${pathOf(order.resource)}`;
+  const search = async (): Promise<readonly string[] | Readiness> => {
+    const volume = await readVolume(order);
+    if (typeof volume === 'string') return unreported(`${name} not found: ${volume}`);
+    const orders = startChanges(order, volume);
+    return typeof orders === 'string'
+      ? notReady(orders)
+      : disksOfGroup(within(order), order.resource.group);
+  };
+  return withTools(order, ['lvs', 'lvchange'], () => disks.ready(order, name, search));
+}
+
+/** Returns the arguments of each `lvchange` of a start, or why the tags forbid the start. */
+function startChanges(order: Order, volume: LogicalVolume): ReturnType<typeof changesFor> {
+  const path = pathOf(order.resource);
   const who = {own: order.host.node, nodes: order.context.service.nodes};
   const [own, group] = [judgeTags(volume.tags, who), judgeTags(volume.groupTags, who)];
   const orders = changesFor(own, 'start', order.host.node);
-  if (typeof orders === 'string') return refused(`${path} ${orders}`, 'held-elsewhere');
+  if (typeof orders === 'string') return `${path} ${orders}`;
   const groupOwners = [...group.foreign, ...group.strange];
   if (groupOwners.length > 0) {
     const hint = 'a tagged volume group can only be used by a resource of type vg, not lv';
     const tagged =
       `another host has reserved the whole volume group of ${path} with the LVM tag ` +
       groupOwners.join(' ');
-    return refused(`${tagged}: ${hint}`, 'held-elsewhere');
+    return `${tagged}: ${hint}`;
   }
-  return inTurn(orders, (words) => change(order, 'start', words));
+  return orders;
 }
 
 /**

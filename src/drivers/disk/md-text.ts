@@ -39,7 +39,15 @@ export const membersCommand = ['mdadm', '--examine', '--scan', '--verbose'] as c
 
 /** Returns the devices of the array with this UUID. They are on the line after its `ARRAY` line. */
 export function parseMembers(text: string, uuid: string): readonly string[] {
-  const block = text.split(/^(?=ARRAY )/m).find((one) => one.includes(`UUID=${uuid}`));
-  const [, devices = ''] = /\sdevices=(\S+)/.exec(block ?? '') ?? [];
+  const [, devices = ''] = /\sdevices=(\S+)/.exec(blockOf(text, uuid)) ?? [];
   return devices.split(',').filter((device) => device !== '');
+}
+
+/** How many devices the complete array has. 0 if the text does not say. */
+export function parseMemberCount(text: string, uuid: string): number {
+  return Number(/\snum-devices=(\d+)/.exec(blockOf(text, uuid))?.[1] ?? 0);
+}
+
+function blockOf(text: string, uuid: string): string {
+  return text.split(/^(?=ARRAY )/m).find((one) => one.includes(`UUID=${uuid}`)) ?? '';
 }

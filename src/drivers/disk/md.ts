@@ -19,6 +19,8 @@ import {answer} from '../verdict.ts';
 import {ArrayUuids, type Asked, type Identified} from './md-identity.ts';
 import {parseMdstat, parseUuid, type MdArray} from './md-text.ts';
 import {untilFree} from './until-free.ts';
+import {FoundDisks} from '../ready/found-disks.ts';
+import {arrayReady} from './md-ready.ts';
 
 interface Order extends Asked {
   readonly uuid: string;
@@ -26,6 +28,7 @@ interface Order extends Asked {
 
 export function createMdDriver(host: DriverHost): Driver<MdResource> {
   const uuids = new ArrayUuids();
+  const disks = new FoundDisks();
   const askedFor = (resource: MdResource, context: DriverContext): Asked => ({
     host,
     resource,
@@ -54,6 +57,7 @@ export function createMdDriver(host: DriverHost): Driver<MdResource> {
       if (found.uuid !== null) return probe({...asked, uuid: found.uuid});
       return answer(found.isAbsent ? 'down' : 'unknown', found.fault);
     },
+    ready: (resource, context) => arrayReady({host, resource, context}, disks),
     start: (resource, context) =>
       timed(async () => {
         const asked = askedFor(resource, context);

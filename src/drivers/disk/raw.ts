@@ -12,6 +12,8 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {neutral} from '../verdict.ts';
+import {allOf} from '../ready/answers.ts';
+import {pathReady} from '../ready/paths.ts';
 
 /** Timeout for stat(2) of a device, ms. */
 const statMs = 5_000;
@@ -31,7 +33,8 @@ export function createRawDriver(host: DriverHost): Driver<RawResource> {
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
     probe: (resource) => probe(resource),
-    obstacle: async (resource) => (await faultsOf(resource)).join(', ') || null,
+    ready: (resource, context) =>
+      allOf(...resource.devices.map((one) => pathReady({host, resource, context}, one, 'device'))),
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
   };

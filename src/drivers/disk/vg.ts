@@ -23,13 +23,20 @@ import {
   reportCommand,
   type VolumeGroup,
 } from './volume-group.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady} from '../ready/answers.ts';
+import {withTools} from '../ready/programs.ts';
+import {FoundDisks} from '../ready/found-disks.ts';
+import {disksOfGroup, unreported} from './lvm-ready.ts';
 
 export function createVgDriver(host: DriverHost): Driver<VgResource> {
+  const disks = new FoundDisks();
   const order = (resource: VgResource, context: DriverContext): Order => ({
     host,
     resource,
     context,
     sinceMs: performance.now(),
+    disks,
   });
   return {
     type: 'disk.vg',
@@ -37,7 +44,10 @@ export function createVgDriver(host: DriverHost): Driver<VgResource> {
     describe: ({name}, action) => describe(host, name, action),
     foresee: (resource, action, context) => foresee(order(resource, context), action),
     probe: (resource, context) => probe(order(resource, context)),
-    obstacle: (resource, context) => obstacle(order(resource, context)),
+    ready(resource, context) {
+      if (!context.isElsewhere) disks.forget(resource);
+      return groupReady(order(resource, context));
+    },
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
@@ -48,6 +58,7 @@ interface Order {
   readonly resource: VgResource;
   readonly context: DriverContext;
   readonly sinceMs: number;
+  readonly disks: FoundDisks;
 }
 
 function describe(host: DriverHost, name: string, action: 'start' | 'stop'): readonly string[] {
@@ -74,12 +85,19 @@ async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly
   return foreseenCommands({tags, isUp}, action, {program: 'vgchange', name, node});
 }
 
-async function obstacle(order: Order): Promise<string | null> {
+function groupReady(order: Order): Promise<Readiness> {
   const {name} = order.resource;
-  const group = await readGroup(order);
-  if (typeof group === 'string') return `vg ${name} not found: ${group}`;
-  const orders = changesFor(judgeTags(group.tags, ownersOf(order)), 'start', order.host.node);
-  return typeof orders === 'string' ? `${name} ${orders}` : null;
+  const search = async (): Promise<readonly string[] | Readiness> => {
+    const group = await readGroup(order);
+    if (typeof group === 'string') return unreported(`vg ${name} not found: ${group}`);
+    const orders = changesFor(judgeTags(group.tags, ownersOf(order)), 'start', order.host.node);
+    return typeof orders === 'string'
+      ? notReady(`${name} ${orders}`)
+      : disksOfGroup(within(order), name);
+  };
+  return withTools(order, ['vgs', 'vgchange'], () =>
+    order.disks.ready(order, `vg ${name}`, search),
+  );
 }
 
 /**
@@ -93,6 +111,9 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const active = activeVolumes(devices, name);
   if (active.length > 0) return answer('up', `${name}: ${active.join(', ')} active`);
   const group = await readGroup(order);
+  const isUsable =
+    typeof group !== 'string' && judgeTags(group.tags, ownersOf(order)).strange.length === 0;
+  if (!isUsable) order.disks.forget(order.resource);
   if (typeof group === 'string') return answer('down', `${name}: no volume is active; ${group}`);
   if (group.volumes > 0) return answer('down', `${name}: no volume is active`);
   const {isOurs} = judgeTags(group.tags, ownersOf(order));

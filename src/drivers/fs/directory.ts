@@ -14,6 +14,9 @@ import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {neutral} from '../verdict.ts';
 import {identify} from './device-identity.ts';
 import {ownerCommands} from './owner.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {ready, refusal} from '../ready/answers.ts';
+import {onOwnStorage, unlessProvided} from '../ready/provided.ts';
 
 /** The file system counts as hung if stat(2) of the folder takes longer than this many ms. */
 const statMs = 5_000;
@@ -40,6 +43,7 @@ function folderDriver(host: DriverHost): Omit<Driver<Folder>, 'type'> {
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
     probe: (resource, context) => probe({host, resource, context}),
+    ready: (resource, context) => folderReady({host, resource, context}),
     grip: async () => emptyGrip,
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
@@ -96,6 +100,15 @@ async function faultInside(order: Order): Promise<string | null> {
     return `${path} exists, but is not a folder`;
   }
   return sentence({program: 'test -d', result, deadlineMs: order.context.deadlineMs});
+}
+
+async function folderReady(order: Order): Promise<Readiness> {
+  const {path} = order.resource;
+  const covered = onOwnStorage(order, path);
+  if (covered !== null) return covered;
+  const fault = await faultOf(order);
+  if (fault === null) return ready(`no other file is in the place of ${path}`);
+  return unlessProvided(order, refusal(fault), {path});
 }
 
 async function probe(order: Order): Promise<ProbeOutcome> {

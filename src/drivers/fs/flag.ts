@@ -13,6 +13,7 @@ import type {DriverHost} from '../call.ts';
 import {BootFolder, faultOf} from '../host/boot-folder.ts';
 import {timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
+import {unmeasured} from '../ready/answers.ts';
 
 export function createFlagDriver(host: DriverHost): Driver<FlagResource> {
   const flags = new Flags(host.environment ?? {});
@@ -24,6 +25,7 @@ export function createFlagDriver(host: DriverHost): Driver<FlagResource> {
       `# the file ${pathOf(resource)} is ${action === 'start' ? 'made' : 'removed'}`,
     ],
     probe: (resource) => probe(flags, resource.name),
+    ready: async () => unmeasured('a flag needs nothing'),
     grip: async () => emptyGrip,
     start: ({name}) => timed(() => done(flags.pathOf(name), () => flags.make(name))),
     stop: ({name}) => timed(() => done(flags.pathOf(name), () => flags.remove(name))),

@@ -4,7 +4,6 @@
  */
 
 import {mkdir} from 'node:fs/promises';
-import {dirname} from 'node:path';
 import type {FsResource} from '../../config/resources/fs.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
@@ -13,7 +12,7 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {checkCommand, checkPassed, mountCommand, unmountCommand} from './commands.ts';
-import {identify, presentPath, type Identity} from './device-identity.ts';
+import {presentPath, type Identity} from './device-identity.ts';
 import {diskAnswers} from './disk-answers.ts';
 import {hasDevice, inspectMount, keyOf, type Kept, type Order, type Seen} from './inspect-mount.ts';
 import type {Mount} from './mount-table.ts';
@@ -22,6 +21,7 @@ import {ownerCommands} from './owner.ts';
 import {askMount} from './read-mounts.ts';
 import {unmount} from './unmount.ts';
 import {isOnDisk} from './judge-mount.ts';
+import {lookAtPoint, mountReady, occupiedFault} from './ready.ts';
 
 export function createFsDriver(host: DriverHost): Driver<FsResource> {
   const known: Order['known'] = new Map();
@@ -30,7 +30,7 @@ export function createFsDriver(host: DriverHost): Driver<FsResource> {
     label: ({device, mountPoint}) => `${device}@${mountPoint}`,
     describe,
     probe: (resource, context) => probe({host, known, resource, context}),
-    obstacle: (resource, context) => obstacle({host, known, resource, context}),
+    ready: (resource, context) => mountReady({host, resource, context}),
     start: (resource, context) => timed(() => start({host, known, resource, context})),
     stop: (resource, context) => timed(() => stop({host, known, resource, context})),
   };
@@ -121,18 +121,6 @@ async function judgeHealth(
   );
 }
 
-/**
- * Returns what would prevent a start, such as another file system on the mount point, or a missing
- * device.
- */
-async function obstacle(order: Order): Promise<string | null> {
-  const seen = await inspectMount(order);
-  if (typeof seen === 'string') return seen;
-  const hindrance = hindranceOf(order.resource, seen.verdict);
-  if (hindrance !== null) return hindrance.kind === 'done' ? null : hindrance.detail;
-  return deviceFault(order.resource, seen.identity);
-}
-
 async function start(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();
   const {resource} = order;
@@ -195,22 +183,11 @@ const protectedPattern = /write-protected/;
  */
 function hindranceOf(resource: FsResource, verdict: Seen['verdict']): Untimed | null {
   const {device, mountPoint} = resource;
-  switch (verdict.kind) {
-    case 'mounted':
-      return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already mounted`};
-    case 'unsure':
-    case 'in-use':
-      return refused(
-        `${verdict.by.source} is already mounted on ${mountPoint}, ` +
-          `so ${device} can not be mounted there`,
-        'busy',
-      );
-    case 'elsewhere':
-      return refused(`${device} is already mounted on ${verdict.at}`, 'busy');
-    case 'kept':
-    case 'absent':
-      return null;
+  if (verdict.kind === 'mounted') {
+    return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already mounted`};
   }
+  const fault = verdict.kind === 'kept' ? null : occupiedFault(resource, verdict);
+  return fault === null ? null : refused(fault, 'busy');
 }
 
 function deviceFault(resource: FsResource, identity: Identity | null): string | null {
@@ -249,26 +226,10 @@ function deviceToMount(
  */
 async function makeMountPoint(order: Order): Promise<string | null> {
   const {resource, context} = order;
-  const {mountPoint, statMs} = resource;
+  const {mountPoint} = resource;
   if (resource.encap) return makeInside(order);
-  let at = mountPoint;
-  let found = await identify(at, statMs);
-  // If the mount point does not exist yet, check its nearest existing parent folder instead.
-  while (found === 'missing' && at !== '/') found = await identify((at = dirname(at)), statMs);
-  if (found === 'hung') return `${mountPoint}: the file system at this path does not answer`;
-  if (found === 'missing' || found.kind !== 'folder') {
-    return `${at} is not a folder, so the mount point can not be used`;
-  }
-  // Symbolic links are refused, because the mount table lists only resolved paths. A probe would
-  // not find the mount under its configured path.
-  if (found.path !== at) {
-    const who = at === mountPoint ? 'it' : at;
-    return (
-      `${mountPoint}: the path must not contain symbolic links, but ${who} resolves to ` +
-      found.path
-    );
-  }
-  if (at === mountPoint) return null;
+  const {fault, isThere} = await lookAtPoint(resource);
+  if (fault !== null || isThere === true) return fault;
   try {
     context.log(`create missing mountpoint ${mountPoint}`);
     await mkdir(mountPoint, {recursive: true, mode: 0o755});

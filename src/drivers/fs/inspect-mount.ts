@@ -148,7 +148,7 @@ function identifyAt(
  * Identifies the device of the resource. Null if the resource has no device, or if the device does
  * not exist.
  */
-async function identityOf(
+export async function identityOf(
   resource: FsResource,
   mounts: readonly Mount[],
   place: MountPlace,

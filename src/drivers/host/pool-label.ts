@@ -45,6 +45,30 @@ export async function lastUser({name, devices}: PoolPlace, ask: Ask): Promise<Po
   return newestUser(texts.join('\n'), name);
 }
 
+/** The disks that have a label of the pool. Null if neither blkid nor zdb can tell. */
+export async function labelledDisks(
+  {name, devices}: PoolPlace,
+  ask: Ask,
+): Promise<readonly string[] | null> {
+  const listed = await ask(taggedCommand(name));
+  const tagged = parseTagged(listed.stdout);
+  if (tagged.length > 0) return tagged;
+  // blkid exits with 2 if no device has the label. It does not look at files.
+  if (devices.length === 0) return listed.code === 2 ? [] : null;
+  const found: string[] = [];
+  const disks = await entriesOf(devices);
+  let isSure = disks.length <= searchedMax;
+  for (let at = 0; at < Math.min(disks.length, searchedMax); at += labelsMax) {
+    const asked = disks.slice(at, at + labelsMax).map(async (disk) => {
+      const {kind, stdout} = await ask(['zdb', '-l', disk], labelMsMax);
+      isSure &&= kind === 'exited';
+      return newestUser(stdout, name) === null ? [] : [disk];
+    });
+    found.push(...(await Promise.all(asked)).flat());
+  }
+  return found.length > 0 || isSure ? found : null;
+}
+
 /**
  * The blkid command that lists the disks of a ZFS pool. blkid reports the pool's name as the LABEL
  * of each of its disks.

@@ -19,6 +19,10 @@ import {actInside, hasAddress} from './inside.ts';
 import {guessPrefix, noPrefix} from './interfaces.ts';
 import {readInterfaces} from './read-interfaces.ts';
 import {Names} from './resolve.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady, ready, unmeasured} from '../ready/answers.ts';
+import {withTools} from '../ready/programs.ts';
+import {interfaceReady} from './ready.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -40,6 +44,7 @@ export function createContainerAddressDriver(host: DriverHost): Driver<Container
     label: ({container, joined, plug}) => `${plug?.name ?? joined?.network}@${container}`,
     describe,
     probe: (resource, context) => probe(order(resource, context)),
+    ready: (resource, context) => plugReady(order(resource, context)),
     grip: async (resource, context) => grip(resource, context),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
@@ -85,6 +90,25 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   if (typeof found === 'string') return answer('unknown', found);
   const where = found ? `is in ${container}` : `is not configured on any interface of ${container}`;
   return answer(found ? 'up' : 'down', `${address.text} ${where}`);
+}
+
+/** podman makes its bridges when their first container starts. */
+const madeOnDemand = /^(?:cni-)?podman\d+$/;
+
+/** Carrier is not needed: a bridge has none until its first port is plugged in. */
+async function plugReady(order: Order): Promise<Readiness> {
+  const {plug, container} = order.resource;
+  if (plug === null || madeOnDemand.test(plug.device)) {
+    return unmeasured(`its network comes with ${container}`);
+  }
+  const {device} = plug;
+  return withTools(order, ['nsenter'], () =>
+    interfaceReady(order, (interfaces) =>
+      interfaces.some(({name}) => name === device)
+        ? ready(`${device} is there`)
+        : notReady(`interface ${device} not found`),
+    ),
+  );
 }
 
 async function addressOf({names, context}: Order, {name, address}: Plug) {

@@ -34,6 +34,9 @@ import {
 } from './interfaces.ts';
 import {glimpse, ipv6State, listCommand, readInterfaces, type Ipv6Line} from './read-interfaces.ts';
 import {Names} from './resolve.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {notReady, ready, unmeasured} from '../ready/answers.ts';
+import {interfaceReady} from './ready.ts';
 
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
@@ -52,7 +55,7 @@ export function createIpDriver(host: DriverHost): Driver<IpResource> {
     foresee: (...asked) => driver.foresee(...asked),
     probe: (resource, context) => driver.probe(resource, context),
     heed: concernsAddress,
-    obstacle: (resource, context) => driver.obstacle(resource, context),
+    ready: (resource, context) => driver.ready(resource, context),
     grip: (resource, context) => driver.grip(resource, context),
     start: (resource, context) => timed(() => driver.start(resource, context)),
     stop: (resource, context) => timed(() => driver.stop(resource, context)),
@@ -194,19 +197,28 @@ class IpDriver {
     return this.#settle(resource, {address, on, prefix}, withRest(context, sinceMs));
   }
 
-  /**
-   * Returns why a start would be refused now, or null. The check for address conflicts is skipped
-   * while the service runs on another node, because that node has the addresses.
-   */
-  async obstacle(resource: IpResource, context: ReadyContext): Promise<string | null> {
-    if (resource.encap) return null;
-    const found = await this.#find(resource, context);
-    if (typeof found === 'string') return found;
-    if (found.held !== null) return null;
-    const seat = seatOf(resource, found);
-    if (typeof seat === 'string') return seat;
-    if (context.isElsewhere) return null;
-    return (await this.#conflictOfAll(context, {isLook: true}))?.detail ?? null;
+  /** Nothing is sent to the network while another node may have the addresses. */
+  ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
+    return interfaceReady({host: this.#host, resource, context}, async (interfaces) => {
+      const address = await (context.isElsewhere
+        ? (resource.address ?? this.#names.recall(resource.name, context))
+        : this.#addressOf(resource, context));
+      if (typeof address === 'string') return notReady(address);
+      const held = findAddress(interfaces, address);
+      if (held !== null) return ready(`${address.text} is up on ${held.at.name}`);
+      const seat = seatOf(resource, {interfaces, address, held});
+      if (seat === noPrefix && resource.rid !== firstIp(context)?.rid) {
+        return unmeasured('its netmask may follow from an earlier address of the service');
+      }
+      if (typeof seat === 'string') return notReady(seat);
+      const conflict = context.isElsewhere
+        ? null
+        : await this.#conflictOfAll(context, {isLook: true});
+      if (conflict !== null) return notReady(conflict.detail);
+      return ready(
+        `${resource.device} is up${seat.on.hasCarrier === true ? ' and has carrier' : ''}`,
+      );
+    });
   }
 
   async grip(resource: IpResource, context: DriverContext): Promise<Grip> {

@@ -63,6 +63,12 @@ export class Names {
     return known?.address ?? `${fault}: ${asked.why}`;
   }
 
+  /** Like `resolve`, but asks a name server only for a name that was never resolved. */
+  async recall(name: string, patience: Patience): Promise<IpAddress | string> {
+    await (this.#loaded ??= this.#load());
+    return this.#known.get(name)?.address ?? this.resolve(name, patience);
+  }
+
   /**
    * Records on disk that the host name stands for this address ("pins" the name). A later stop can
    * then find the address, even after a restart of the daemon. Call this before adding the address

@@ -24,6 +24,10 @@ import {guestStem, type Seen, type Target, type TargetServer} from './server-typ
 import {serverFor} from './servers.ts';
 import {lookOf, runAll, type CommandFault, type Order} from './share-order.ts';
 import {isOfTrial} from './trial-names.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {allOf, notReady, ready, refusal} from '../ready/answers.ts';
+import {pathReady} from '../ready/paths.ts';
+import {unlessProvided} from '../ready/provided.ts';
 
 /**
  * Time limit for asking the iSCSI server for the identity of a disk, ms. The answer usually comes
@@ -62,6 +66,7 @@ export function createIscsiShareDriver(host: DriverHost): Driver<IscsiShare> {
       if (found.state === 'up') served.add(iqn);
       return found;
     },
+    ready: (resource, context) => shareReady(order(resource, context)),
     start: (resource, context) => change(() => start(order(resource, context))),
     async stop(resource, context) {
       const outcome = await change(() => stop(order(resource, context)));
@@ -142,6 +147,31 @@ async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
   const difference = differenceOf(resource, there);
   if (difference !== null) return answer('unknown', `${iqn}: ${difference}`, 'mismatch');
   return answer('up', `${device} is served as naa.${identity.naa}`);
+}
+
+async function shareReady(order: Order): Promise<Readiness> {
+  const {resource} = order;
+  const secret = await readSecret(resource);
+  const fault = typeof secret === 'object' ? secret?.fault : undefined;
+  return allOf(
+    unlessProvided(order, await serverReady(order)),
+    pathReady(order, resource.device, 'device or file'),
+    fault === undefined ? null : unlessProvided(order, refusal(fault), {path: resource.chap!.file}),
+  );
+}
+
+async function serverReady(order: Order): Promise<Readiness> {
+  const found = await look(order);
+  if (typeof found === 'string') return refusal(found);
+  const {resource} = order;
+  const {server, seen, there} = found;
+  const difference =
+    there === null || isTried(resource, there) ? null : differenceOf(resource, there);
+  if (difference !== null) return notReady(`${resource.iqn} already exists, but ${difference}`);
+  const lacks = server.lacks(resource, seen);
+  return lacks === null
+    ? ready('the iSCSI server answers')
+    : notReady(`the iSCSI server does not support ${lacks}`);
 }
 
 async function start(order: Order): Promise<Untimed> {

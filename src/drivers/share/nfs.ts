@@ -14,6 +14,12 @@ import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {clientWord} from './nfs-client.ts';
 import {readExports, statMs, type Order} from './nfs-table.ts';
+import type {Readiness} from '../../kernel/readiness.ts';
+import {allOf, ready, unknown, unmeasured} from '../ready/answers.ts';
+import {pathReady} from '../ready/paths.ts';
+import {withTools} from '../ready/programs.ts';
+import {unlessProvided} from '../ready/provided.ts';
+import {familyOf} from '../../kernel/families.ts';
 
 /**
  * This file contains the number of threads of the NFS server. It exists while the nfsd file system
@@ -27,6 +33,7 @@ export function createNfsShareDriver(host: DriverHost): Driver<NfsShare> {
     label: ({path}) => path,
     describe: (resource, action) => commandsOf(resource, action).map((argv) => commandLine(argv)),
     probe: (resource, context) => probe({host, resource, context}),
+    ready: (resource, context) => shareReady({host, resource, context}),
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: (resource, context) => timed(() => stop({host, resource, context})),
   };
@@ -76,6 +83,22 @@ async function probe(order: Order): Promise<ProbeOutcome> {
     code: 'degraded',
     detail: `${up.detail}, but no NFS server runs here`,
   };
+}
+
+function shareReady(order: Order): Promise<Readiness> {
+  return withTools(order, ['exportfs'], () =>
+    allOf(pathReady(order, order.resource.path, 'folder'), serverReady(order)),
+  );
+}
+
+/** A start succeeds without a server, but no client gets the folder. */
+async function serverReady(order: Order): Promise<Readiness> {
+  if (await serves(order.host)) return ready('an NFS server runs');
+  const app = order.context.service.resources.find(
+    ({type, disabled}) => !disabled && familyOf(type) === 'app',
+  );
+  if (app !== undefined) return unmeasured(`${app.rid} may start the NFS server`);
+  return unlessProvided(order, unknown('no NFS server runs'));
 }
 
 async function serves(host: DriverHost): Promise<boolean> {

@@ -15,6 +15,7 @@ import type {DriverHost} from '../call.ts';
 import {callsGrip} from '../calls-grip.ts';
 import {Runs} from '../runs.ts';
 import {neutral} from '../verdict.ts';
+import {unmeasured} from '../ready/answers.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
@@ -128,6 +129,7 @@ export function createCopier<Config extends CopyConfig>(
     describe: ({rid}, action) =>
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
     probe: async () => neutral('replication has no up or down state'),
+    ready: async () => unmeasured('a start does not run it'),
     grip: async (resource, context) => callsGrip(host, resource, context),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
     stop: (resource, context) => runs.end(keyOf(resource, context), context),

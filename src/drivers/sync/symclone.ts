@@ -27,6 +27,8 @@ import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {refreshDisks} from './refresh-disks.ts';
 import type {CopyRun} from './hp3par.ts';
+import {unmeasured} from '../ready/answers.ts';
+import {withTools} from '../ready/programs.ts';
 
 export interface CloneDriver extends Driver<SymcloneResource> {
   run(resource: SymcloneResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
@@ -57,6 +59,10 @@ export function createSymcloneDriver(host: DriverHost): CloneDriver {
     describe: (resource, action) =>
       action === 'stop' ? [] : [commandOf(resource, 'activate', 'PAIRS').join(' ')],
     probe: (resource, context) => probe({host, resource, context}),
+    ready: (resource, context) =>
+      withTools({host, resource, context}, [`${programs}/symclone`], async () =>
+        unmeasured('the array is not asked'),
+      ),
     start: (resource, context) => timed(() => activate({host, resource, context}, false)),
     stop: async () => ({kind: 'done', detail: 'the clones stay as they are', durationMs: 0}),
     run: (resource, context, {intent, scheduled, dryRun}) => {

@@ -17,9 +17,7 @@ import type {PoolOrder} from './look-pool.ts';
 export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   const {host, resource, context} = order;
   const own = await hostIdHere(host.root, host.platform);
-  const others = context.service.nodes
-    .filter((node) => node !== host.node)
-    .map((name) => ({name, hostId: host.hostIds?.().get(name)}));
+  const others = otherHostIds(order);
   const known = hostIdFault(own, others);
   if (known === null && others.every(({hostId}) => hostId !== undefined)) return null;
   const sinceMs = performance.now();
@@ -43,4 +41,10 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   }
   const harm = 'ZFS would not notice another host writing to the pool';
   return `${name} was not imported: ${fault}, so ${harm}. To correct this: ${remedy}`;
+}
+
+export function otherHostIds({host, context}: PoolOrder): Parameters<typeof hostIdFault>[1] {
+  return context.service.nodes
+    .filter((node) => node !== host.node)
+    .map((name) => ({name, hostId: host.hostIds?.().get(name)}));
 }

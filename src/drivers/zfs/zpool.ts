@@ -16,6 +16,8 @@ import {judgePool} from './judge-pool.ts';
 import {askPool, kernelStats, lookPool, type PoolSeen} from './look-pool.ts';
 import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
+import {FoundDisks} from '../ready/found-disks.ts';
+import {poolReady} from './pool-ready.ts';
 
 /**
  * The property that stores the epoch of the last start that used the pool. It is set on the root
@@ -42,6 +44,7 @@ interface Wanted {
 export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
   const known = new Map<string, Details>();
   const wanted = new Map<string, Wanted>();
+  const disks = new FoundDisks();
   const order = (resource: ZpoolResource, context: DriverContext): ImportOrder => ({
     host,
     resource,
@@ -60,6 +63,7 @@ export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
       const verdict = await probe(asked, known);
       return verdict.state === 'up' ? ((await probeMounts(asked, wanted)) ?? verdict) : verdict;
     },
+    ready: (resource, context) => poolReady({host, resource, context}, disks),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => {
       known.delete(resource.name);

@@ -3,12 +3,12 @@
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {hostRuntime} from '../../drivers/host/runtime.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
-import type {Check, Readiness} from '../../kernel/readiness.ts';
+import type {Check} from '../../kernel/readiness.ts';
 import {awaited, promised} from '../../kernel/work.ts';
 import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
-import type {Driver, ReadyContext, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
+import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
 
@@ -71,20 +71,9 @@ function asWork(driver: Driver): WorkDriver {
     probe: (resource, context) => awaited(driver.probe(resource, context)),
     start: (resource, context) => awaited(driver.start(resource, context)),
     stop: (resource, context) => awaited(driver.stop(resource, context)),
-    ready: (resource, context) => awaited(readyOf(driver, resource, context)),
+    ready: (resource, context) => awaited(driver.ready(resource, context)),
     ...(driver.clear && {clear: (...order) => awaited(driver.clear!(...order))}),
   };
-}
-
-async function readyOf(
-  driver: Driver,
-  resource: ResourceConfig,
-  context: ReadyContext,
-): Promise<Readiness> {
-  if (driver.ready !== undefined) return driver.ready(resource, context);
-  const isAsked = !context.isElsewhere && !context.standsOnOthers;
-  const detail = isAsked ? await driver.obstacle?.(resource, context) : null;
-  return typeof detail === 'string' ? {word: 'not-ready', detail} : {word: 'n/a', detail: ''};
 }
 
 /** Asks a driver outside of a start or stop. If it throws or takes too long, `failed` answers. */

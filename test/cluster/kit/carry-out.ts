@@ -103,7 +103,7 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
     }
     if (action === 'ready') {
       const asked = {...context, isElsewhere: true, standsOnOthers: false};
-      answers.push({...(await driver.ready!(resource, asked)), lines});
+      answers.push({...(await driver.ready(resource, asked)), lines});
       continue;
     }
     const answer =

@@ -8,6 +8,8 @@ import type {ClusterNode} from '../harness/node.ts';
 export interface Answer {
   readonly state?: string;
   readonly kind?: string;
+  /** Of a check of readiness. */
+  readonly word?: string;
   readonly code?: string;
   readonly detail: string;
   readonly untouched?: boolean;

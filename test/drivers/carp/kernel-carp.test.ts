@@ -10,7 +10,7 @@ import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
 import type {Member, Segment} from '../../emulators/carp/segment.ts';
 import {quickNode} from '../../quick-node.ts';
-import {contextFor, makeFolder, type Folder} from '../scripts.ts';
+import {askReady, contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';
 import {carpResource} from './resource.ts';
 
@@ -115,6 +115,14 @@ describe('CARP of the kernel', () => {
     expect(started.kind).toBe('failed');
     expect(started).toMatchObject({code: 'timed-out', detail: naming('carrier')});
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
+  });
+
+  it('is ready only with its group, and with carrier', async () => {
+    const driver = await driverOf('node2');
+    expect((await askReady(driver, carpResource())).word).toBe('ready');
+    expect((await askReady(driver, carpResource({vhid: 99}))).word).toBe('not-ready');
+    change(({members}) => (members['node2']!.state = 'INIT'));
+    expect((await askReady(driver, carpResource())).word).toBe('not-ready');
   });
 
   it('needs preempt before FreeBSD 10, and says so', async () => {

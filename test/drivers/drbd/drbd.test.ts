@@ -72,7 +72,7 @@ function probe(node: DrbdNode, told: Told = {}): Promise<ProbeOutcome> {
   return driverOf(node).probe(disk, contextFor(disk, {deadlineMs: 30_000, ...told}));
 }
 
-const ready = (driver = driverOf('node2')) => driver.ready!(disk, asking(contextFor(disk)));
+const ready = (driver = driverOf('node2')) => driver.ready(disk, asking(contextFor(disk)));
 
 /** As each passive node does after a boot. */
 async function settle(...nodes: readonly DrbdNode[]): Promise<void> {

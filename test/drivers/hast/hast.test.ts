@@ -50,7 +50,7 @@ function driverOf(node: HastNode, run = runOn('node1')): ReturnType<typeof creat
   });
 }
 
-const ready = (driver = driverOf('node2')) => driver.ready!(disk(), asking(contextFor(disk())));
+const ready = (driver = driverOf('node2')) => driver.ready(disk(), asking(contextFor(disk())));
 
 function act(
   node: HastNode,

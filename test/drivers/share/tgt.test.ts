@@ -16,7 +16,7 @@ import {compileInitiator} from '../../emulators/scsi.ts';
 import {answers} from '../../emulators/threepar/bench.ts';
 import {freePort} from '../../free-port.ts';
 import {must} from '../../cluster/harness/command.ts';
-import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
+import {askReady, contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {inShort} from '../in-short.ts';
 import {naming} from '../../naming.ts';
 
@@ -97,6 +97,8 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
 
   it('is opened to its clients once it is what they know, and to nobody else', async () => {
     expect(await probe(share)).toBe('down: iqn.2026-11.net.example:lun0 is not served');
+    expect((await askReady(driver, share)).word).toBe('ready');
+    expect((await askReady(driver, {...share, device: '/dev/lost'})).word).toBe('not-ready');
     const served = `${share.device} is served as naa.600144f0c49b910000004cbd12340abc`;
     expect(await start(share)).toMatchObject({kind: 'done', detail: served});
     expect(await probe(share)).toBe(`up: ${served}`);
@@ -172,6 +174,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     await start(share);
     const moved = {...share, device: await folder.file('other', 'x'.repeat(4_096))};
     const refused = await start(moved);
+    expect((await askReady(driver, moved)).word).toBe('not-ready');
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused.detail).toContain(`its lun 3 is ${share.device}, not ${moved.device}`);
     expect(await probe(share)).toMatch(/^up/);

@@ -82,7 +82,7 @@ class Desk {
   /** `readyMs` is 0, so that the array is asked each time. */
   ready(node: keyof typeof ends = 'node2', readyMs = 0) {
     const service = serviceOf([], {readyMs});
-    return this.driver.ready!(this.resource(node), asking({...this.context(), service}));
+    return this.driver.ready(this.resource(node), asking({...this.context(), service}));
   }
 
   async status(node: keyof typeof ends, changes: Partial<Hp3parResource> = {}): Promise<string> {

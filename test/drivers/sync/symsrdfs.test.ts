@@ -179,6 +179,6 @@ test.each([
   ['Suspended', 'not-ready'],
 ] as const)('the receiving side of a pair that is %s is %s', async (state, word) => {
   await set({state});
-  expect((await second.ready!(resource, asking(context()))).word).toBe(word);
+  expect((await second.ready(resource, asking(context()))).word).toBe(word);
   expect(await sent()).toEqual([]);
 });

@@ -25,7 +25,7 @@ function on(name: 'node1' | 'node2', run: LastRun | null, maxDelayMs = 3_600_000
   const driver = createOriginDriver(host);
   const gone = run === null ? [] : [run.node];
   return {
-    ready: () => driver.ready!(resource, asking(rig.context())),
+    ready: () => driver.ready(resource, asking(rig.context())),
     start: (epoch: number) => driver.start(resource, rig.context({epoch, gone, proof: 'P4'})),
     stop: (epoch: number) => driver.stop(resource, rig.context({epoch})),
   };

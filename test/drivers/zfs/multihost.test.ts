@@ -95,7 +95,13 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
 
   it('needs a host id, and says how to get one', async () => {
     await change(({hosts}) => (hosts['node2'] = {id: '0', isAlive: true}));
-    const [refused] = await drive('node2', {epoch: 2, proof: 'P4'}, 'start disk#1');
+    const [refused, asked] = await drive(
+      'node2',
+      {epoch: 2, proof: 'P4'},
+      'start disk#1',
+      'ready disk#1',
+    );
+    expect(asked).toMatchObject({word: 'not-ready', detail: naming('host id')});
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
     expect(refused?.detail).toMatchSnapshot();
     expect(await folder.read('world.calls')).toBe('');

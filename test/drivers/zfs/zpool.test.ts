@@ -51,6 +51,16 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
     await folder.remove();
   });
 
+  it('is ready where its disks are', async () => {
+    const [node1] = hosts as [ZfsHost];
+    const both = `${conf}${conf.replace('disk#1', 'disk#2').replace('tank', 'other')}`;
+    const [there, stacked] = await node1.drive(both, {}, 'ready disk#1', 'ready disk#2');
+    expect(there).toMatchObject({word: 'ready', detail: naming('disks/d1', 'disks/d2')});
+    expect(stacked).toMatchObject({word: 'n/a', detail: naming('disk#1')});
+    const [other] = await node1.drive(conf.replace('tank', 'other'), {}, 'ready disk#1');
+    expect(other?.word).toBe('not-ready');
+  });
+
   it('is imported, carries the epoch, and goes with those who hold it named', async () => {
     const [node1] = hosts as [ZfsHost];
     const story = await node1.drive(conf, {}, 'probe disk#1', 'start disk#1', 'probe disk#1');

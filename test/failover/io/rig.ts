@@ -128,6 +128,7 @@ export function driverOf(parts: {
     start: parts.start ?? done,
     stop: parts.stop ?? done,
     probe: parts.probe ?? unasked,
+    ready: async () => ({word: 'n/a', detail: 'unasked'}),
   };
 }
 

@@ -1,0 +1,23 @@
+/** Finds the disks of a volume group or a logical volume, for their checks of readiness. */
+
+import type {Readiness} from '../../kernel/readiness.ts';
+import {call} from '../call.ts';
+import {notReady, unknown, type Asking} from '../ready/answers.ts';
+import {parsePhysicals, physicalsCommand} from './volume-group.ts';
+
+/** The answer if LVM has given no report. Only its own "not found" is certain. */
+export function unreported(fault: string): Readiness {
+  const isAbsent = /: exit code 5 /.test(fault);
+  return isAbsent ? notReady(fault, 'pvscan --cache') : unknown(fault);
+}
+
+/** Empty if LVM does not name the disks. */
+export async function disksOfGroup(
+  asking: Asking,
+  group: string,
+): Promise<readonly string[] | Readiness> {
+  const {stdout} = await call({...asking, action: 'status', argv: physicalsCommand(group)});
+  const disks = parsePhysicals(stdout, group);
+  // A mirrored volume, or one on the other disks, may still start.
+  return disks.includes('[unknown]') ? unknown(`a disk of ${group} is missing`) : disks;
+}
