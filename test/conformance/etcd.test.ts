@@ -205,6 +205,8 @@ describe.skipIf(!hasEtcd)('etcd and its data', () => {
     const own = client([etcd.url]);
     await good(own, acquire('811', {ttlMs: 600_000}));
     const trial = {kind: 'renew', leaseId: '811', member: null, testsWrite: true} as const;
+    // The first renewal signs the entries again.
+    await good(own, renew('811'));
     const {revision} = await good(own, renew('811'));
     expect(await good(own, trial)).not.toHaveProperty('writeFault');
     expect((await good(own, renew('811'))).revision).toBe(revision);
