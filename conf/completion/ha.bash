@@ -15,7 +15,7 @@ _ha() {
   case $verb in
     NODE) words="$(ha completion nodes 2>/dev/null)" ;;
     SVC) words="$(ha completion services 2>/dev/null)" ;;
-    '') words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
+    '') words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node patch proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
     status|st) flags="--conf --state --run --nodename --help --json --node --compact --check --all" words="$(ha completion services 2>/dev/null)" ;;
     monitor|mon) flags="--conf --state --run --nodename --help --node --all" words="" ;;
     hb|links) flags="--conf --state --run --nodename --help --json --node" words="" ;;
@@ -39,6 +39,7 @@ _ha() {
     freeze-start) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion services 2>/dev/null)" ;;
     drain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion nodes 2>/dev/null)" ;;
     undrain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion nodes 2>/dev/null)" ;;
+    patch) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --reboot --timeout --ready-timeout" words="continue skip abort" ;;
     confirm-dead) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --i-have-checked" words="$(ha completion nodes 2>/dev/null)" ;;
     fence) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --yes" words="$(ha completion nodes 2>/dev/null)" ;;
     daemon) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --keep --yes --log-level" words="stop reload" ;;
@@ -62,7 +63,7 @@ _ha() {
     hook) flags="--conf --state --run --nodename --help --dry-run" words="hast drbd carp devd udev ip install uninstall" ;;
     report) flags="--conf --state --run --nodename --help" words="" ;;
     completion) flags="--help" words="bash zsh fish" ;;
-    help) flags="--conf --state --run --nodename --help" words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
+    help) flags="--conf --state --run --nodename --help" words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node patch proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
     simulate) flags="--conf --state --run --nodename --help --json --kill --power-off --pause --cut --deafen --disk-fail --arbiter-fail --fence-fail --ping-fail --stop-fail --start-fail --during --seeds --from --nodes --dense --save" words="" ;;
     drill) flags="--conf --state --run --nodename --help --json --all --dry-run --yes --force --during --save --cut --deafen --disk-fail --pause --kill --power-off" words="" ;;
     replay) flags="--conf --state --run --nodename --help --json --all --limit --service" words="" ;;

@@ -5,6 +5,7 @@
 
 import type {EngineView} from '../engine/state/view.ts';
 import type {CopyView} from '../kernel/copy-view.ts';
+import type {PatchView} from '../kernel/patch.ts';
 import type {TaskView} from '../kernel/schedule/types.ts';
 
 export interface DaemonView extends EngineView {
@@ -40,6 +41,8 @@ export interface DaemonView extends EngineView {
    * of them.
    */
   readonly faultCount?: number;
+  /** Absent unless `ha patch` is under way or has stopped. */
+  readonly patch?: PatchView;
 }
 
 /** What the status tree shows about a resource besides its state. */

@@ -118,6 +118,10 @@ export class FieldReader {
     return value;
   }
 
+  nestedOrNull<Value>(key: string, read: (fields: FieldReader) => Value): Value | null {
+    return this.#isNull(key) ? null : this.nested(key, read);
+  }
+
   #isNull(key: string): boolean {
     this.#read.add(key);
     return Object.hasOwn(this.#fields, key) && this.#fields[key] === null;

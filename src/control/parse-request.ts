@@ -14,6 +14,7 @@ import type {JobRun} from '../kernel/schedule/types.ts';
 import {FieldReader, show} from './field-reader.ts';
 import {applyOps, isApplyOp, readApply} from './parse-apply.ts';
 import {checkedServicesMax} from './parse-checks.ts';
+import {readPatchRequest} from './parse-patch.ts';
 import {readSync} from './parse-sync.ts';
 import {readCommand} from './parse-command.ts';
 import {aboutCharsMax, noteCharsMax, protocolVersion, runDetailCharsMax} from './types.ts';
@@ -45,6 +46,8 @@ const operations = [
   'drill',
   'alert-notes',
   ...applyOps,
+  'patch',
+  'patch-record',
   'reload',
   'processes',
   'still-asked',
@@ -82,6 +85,7 @@ function readRequest(fields: FieldReader): Request {
   } as const;
   const op = fields.choice('op', operations);
   if (isApplyOp(op)) return {...base, ...readApply(op, fields)};
+  if (op === 'patch' || op === 'patch-record') return {...base, ...readPatchRequest(op, fields)};
   switch (op) {
     case 'view':
       return {...base, op, ...readAbout(fields)};

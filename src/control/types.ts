@@ -8,6 +8,7 @@
  */
 
 import type {ApplyRequest} from './apply-types.ts';
+import type {PatchRequest} from './parse-patch.ts';
 import type {Command} from '../engine/state/types.ts';
 import type {DrillOrder} from '../kernel/drill.ts';
 import type {Hint} from '../kernel/hint.ts';
@@ -256,6 +257,7 @@ export type Request =
    */
   | (RequestBase & {readonly op: 'alert-notes'; readonly notes?: readonly string[]})
   | (RequestBase & ApplyRequest)
+  | (RequestBase & PatchRequest)
   | (RequestBase & {readonly op: 'reload'})
   /**
    * Confirms that the earlier request with the id `request` is still wanted. A daemon sends this

@@ -31,26 +31,23 @@ import {ok, type Result} from '../kernel/result.ts';
 import type {Applier} from './apply/applier.ts';
 import {createApplier} from './apply/create.ts';
 import {Arbiter} from './node/arbiter.ts';
-import type {Boundary} from './process/boundary.ts';
-import {daemonView, type LifeFacts} from './requests/daemon-view.ts';
+import {daemonView} from './requests/daemon-view.ts';
 import {createExecutor} from './loop/create-executor.ts';
 import type {EffectPorts} from './loop/effects.ts';
 import type {Executor} from './loop/executor.ts';
-import type {BothClocks} from './saved-state/facts-format.ts';
 import {Fencer} from './node/fencer.ts';
 import {levelsOf} from './log/findings-text.ts';
 import {EventFeed} from './requests/follow-events.ts';
 import {atOnce, closeInTurn, inTurn} from './process/in-turn.ts';
 import {pidFilePath, removePid, writePid} from './start/instance-lock.ts';
 import {createLocalServices, type LocalServices} from './node/local-services.ts';
-import type {Log} from './log/log.ts';
 import {Loop} from './loop/loop.ts';
 import {Media} from './node/media.ts';
-import type {DaemonOptions} from './process/options.ts';
 import {Orders} from './loop/waiting-clients.ts';
+import {Patching, type PatchingPorts} from './patch/patching.ts';
+import type {DaemonSetup} from './setup.ts';
 import {Peers} from './node/peers.ts';
 import {openControl} from './requests/open-control.ts';
-import type {Prepared} from './start/prepare.ts';
 import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
 import type {Copies} from './sync/copies.ts';
@@ -63,21 +60,8 @@ import {endNode} from './node/self-fence.ts';
 import {SideProcesses} from './node/side-processes.ts';
 import {createShutdown, type Shutdown} from './shutdown.ts';
 import {startEngine} from './start/start-engine.ts';
-import type {ServiceManager} from './start/service-manager.ts';
 import type {StartFailure} from './process/start-failure.ts';
 import {ViewFile} from './saved-state/view-file.ts';
-
-export interface DaemonSetup {
-  readonly options: DaemonOptions;
-  readonly prepared: Prepared;
-  readonly log: Log;
-  readonly manager: ServiceManager;
-  readonly life: LifeFacts;
-  readonly clocks: () => BothClocks;
-  readonly boundary: Pick<Boundary, 'faultCount'>;
-  /** Called when the daemon has shut down and the process can exit. */
-  readonly onEnd: (code: number) => void;
-}
 
 export class Daemon {
   readonly #setup: DaemonSetup;
@@ -101,6 +85,7 @@ export class Daemon {
   readonly #turns = new ReaderTurns();
   readonly #events: EventFeed;
   readonly #requests: Requests;
+  readonly #patch: Patching;
   #config: ClusterConfig;
   #keys: readonly ClusterKey[];
   #engine: Engine | null = null;
@@ -158,7 +143,9 @@ export class Daemon {
     this.#copies = this.#createCopies();
     this.#applier = this.#createApplier();
     this.#events = new EventFeed(prepared.journal, this.#services.news, this.#turns);
-    this.#requests = this.#createRequests();
+    const ports = this.#requestPorts();
+    this.#requests = new Requests(ports);
+    this.#patch = new Patching(ports, {...options, bootId: prepared.bootId, note: this.#note});
     this.#files = this.#createFiles();
     this.#shutdown = createShutdown({
       log,
@@ -205,6 +192,7 @@ export class Daemon {
       'carrying the history of renamed services': carry,
     });
     await this.#follow();
+    this.#patch.start();
     return ok(undefined);
   }
 
@@ -392,9 +380,9 @@ export class Daemon {
     });
   }
 
-  #createRequests(): Requests {
+  #requestPorts(): PatchingPorts {
     const {life, clocks} = this.#setup;
-    return new Requests({
+    return {
       ...this.#sharedPorts(),
       orders: this.#orders,
       events: this.#events,
@@ -408,13 +396,14 @@ export class Daemon {
       tasks: this.#tasks,
       copies: this.#copies,
       applier: this.#applier,
+      patch: () => this.#patch,
       rehearse: (order) => rehearse(this.#live(), order),
       drill: (order, actor) => {
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
         if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
         return this.#media.drill(order, actor, note);
       },
-    });
+    };
   }
 
   #startEngine(): void {
@@ -454,6 +443,7 @@ export class Daemon {
       mediaPids: this.#media.pids(),
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],
+      patch: this.#patch.view(),
       faultCount: this.#setup.boundary.faultCount,
       ...this.#copies.shown(about),
     });
@@ -475,6 +465,7 @@ export class Daemon {
     await this.#services.endActions();
     this.#loop.stop();
     await closeInTurn([
+      this.#patch,
       this.#sideProcesses,
       this.#files,
       this.#applier,

@@ -19,7 +19,16 @@ export const itemsPerKindMax = 3;
 const order = {critical: 0, warning: 1, note: 2} as const;
 
 export function abnormal(view: DaemonView): readonly Item[] {
-  return gather(conditions(view)).sort((a, b) => order[a.severity] - order[b.severity]);
+  const items = [...patchItems(view), ...gather(conditions(view))];
+  return items.sort((a, b) => order[a.severity] - order[b.severity]);
+}
+
+/** A patch that has stopped is an alarm instead. */
+function patchItems({patch}: DaemonView): readonly Item[] {
+  if (patch === undefined || patch.isStopped) return [];
+  const {text: title, ageMs} = patch;
+  const commands = ['ha patch'];
+  return [{kind: 'PATCH', severity: 'note', subject: '', title, ageMs, sentences: [], commands}];
 }
 
 /** Returns a separate item for each condition, in no special order. */

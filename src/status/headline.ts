@@ -284,6 +284,7 @@ function isDegraded(view: DaemonView): boolean {
  * status` uses this shortcut to run faster: it need not load the modules that describe faults.
  */
 export function isQuiet(view: DaemonView): boolean {
+  if (view.patch !== undefined) return false;
   if (headline(view, null).level !== 'OK' || guardlessNodes(view).length > 0) return false;
   const nodesQuiet = view.nodes.every((node) => !node.configSkew && !node.keeping);
   const linksQuiet = view.media.every((medium) => medium.peers.every(({state}) => state === 'up'));

@@ -145,6 +145,11 @@ const views: Readonly<Record<string, DaemonView>> = {
   }),
 };
 
+const plan = [
+  {node: 'node2', services: []},
+  {node: 'node1', services: ['web']},
+];
+
 const serviceConf = `[DEFAULT]
 nodes = node1 node2
 
@@ -180,7 +185,7 @@ async function output(line: string): Promise<string> {
     const text = request.op === 'command' ? answerOf(request.command, at) : told;
     const exit = request.op === 'view' ? 3 : 0;
     const silent = exit === 3 ? `${at} is not reachable` : text;
-    exchange.reply({kind: 'end', exit, text: silent, data: null});
+    exchange.reply({kind: 'end', exit, text: silent, data: request.op === 'patch' ? plan : null});
   });
   const words = line.match(/"[^"]*"|\S+/g)!.map((word) => word.replaceAll('"', ''));
   const {stdout, stderr} = await place.ha(words.slice(1));

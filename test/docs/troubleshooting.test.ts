@@ -42,6 +42,7 @@ describe('the page of troubleshooting', () => {
       'health-alarms.ts',
       'reach-alarm.ts',
       'node/peers.ts',
+      'requests/daemon-view.ts',
       'change-view.ts',
     );
     const ofServices = [...tables.matchAll(/code: '([A-Z_]+)'/g)];

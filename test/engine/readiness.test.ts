@@ -112,6 +112,22 @@ describe('readiness', () => {
     expect(checkTimes(pair({readyMs: 20_000}), 85_000)).toEqual([20, 20, 20]);
   });
 
+  it('is checked again when a drain ends, because the node may have been worked on', () => {
+    const desks = pair({readyMs: 600_000});
+    const freeze = {by: 'root', why: '', since: '', untilMs: null, until: null};
+    desks[1].give({type: 'command', id: 1, command: {verb: 'drain', freeze}, actor: 'root'});
+    desks[1].ready = missing;
+    run(desks, 1_000);
+    expect(readiness(desks[1])?.word).toBe('ready');
+    desks[1].give({type: 'command', id: 2, command: {verb: 'undrain'}, actor: 'root'});
+    // The probe that was open does not count, so another one follows.
+    for (let probe = 0; probe < 2; probe += 1) {
+      desks[1].probe('down');
+      run(desks, 500);
+    }
+    expect(readiness(desks[1])?.word).toBe('not-ready');
+  });
+
   it('is unknown while a check flaps', () => {
     const desks = pair({readyMs: 1_000});
     for (let round = 0; round < 4; round += 1) {

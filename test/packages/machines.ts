@@ -6,7 +6,7 @@
 import {execFile, spawn, type ChildProcess} from 'node:child_process';
 import {mkdir, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
-import {join} from 'node:path';
+import {dirname, join} from 'node:path';
 import {promisify} from 'node:util';
 import {setTimeout as sleep} from 'node:timers/promises';
 
@@ -83,7 +83,7 @@ export class Machine {
       const state = await this.type('systemctl is-system-running').catch(() => null);
       return /running|degraded/.test(state?.text ?? '');
     });
-    await this.run(showOwnNetwork);
+    await this.run(ownNetworkUnit);
   }
 
   /** Power loss: every process ends at once. */
@@ -103,9 +103,21 @@ export class Machine {
   }
 }
 
-/** Until it is mounted from inside, /sys shows the network of the machine outside. */
-const showOwnNetwork = `mkdir -p /run/sys && mount -t sysfs sysfs /run/sys
-for name in class/net devices/virtual/net; do mount --bind /run/sys/$name /sys/$name; done`;
+/** Until it is mounted from inside, at each boot, /sys shows the network of the machine outside. */
+const ownNetworkUnit = `cat >/etc/systemd/system/own-network.service <<'END'
+[Unit]
+Before=ha.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=mkdir -p /run/sys
+ExecStart=mount -t sysfs sysfs /run/sys
+ExecStart=mount --bind /run/sys/class/net /sys/class/net
+ExecStart=mount --bind /run/sys/devices/virtual/net /sys/devices/virtual/net
+[Install]
+WantedBy=multi-user.target
+END
+systemctl enable --now own-network`;
 
 async function childOf(pid: string): Promise<string> {
   const {stdout} = await call('pgrep', ['-P', pid]);
@@ -117,6 +129,8 @@ export interface Pair {
   readonly node2: Machine;
   /** The network namespace of the switch between them. */
   readonly net: string;
+  /** A folder that both see as /shared, like a shared disk. */
+  readonly shared: string;
   remove(): Promise<void>;
 }
 
@@ -124,6 +138,8 @@ export interface Pair {
 export async function startPair({base, packages}: {base: string; packages: string}): Promise<Pair> {
   const folder = await mkdtemp(join(tmpdir(), 'ha-packages-'));
   const net = `ha-${process.pid}`;
+  const shared = join(folder, 'shared');
+  await mkdir(shared);
   await call('sh', ['-c', networkScript(net)]);
   const start = async (name: string): Promise<Machine> => {
     const own = join(folder, name);
@@ -142,6 +158,7 @@ export async function startPair({base, packages}: {base: string; packages: strin
     node1,
     node2,
     net,
+    shared,
     async remove() {
       await Promise.all([node1.cutPower(), node2.cutPower()]);
       for (const name of ['node1', 'node2']) await call('ip', ['netns', 'del', `${net}-${name}`]);
@@ -198,11 +215,16 @@ for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
   mkdir $tree/machine-$$ && echo $$ >$tree/machine-$$/cgroup.procs
 done
 trap 'kill $!' TERM
+# A reboot ends nspawn with this code, and nothing outside the machine.
+code=133
+while [ $code = 133 ]; do
 systemd-nspawn --quiet --machine=ha-$$ --directory=${own}/root --boot --register=no --keep-unit \\
   --network-namespace-path=/run/netns/${net} --link-journal=no --hostname=${name} \\
   --capability=CAP_NET_ADMIN,CAP_NET_RAW --bind-ro=${packages}:/packages \\
-  systemd.show_status=0 </dev/null &
+  --bind=${dirname(own)}/shared:/shared systemd.show_status=0 </dev/null &
 wait $!
+code=$?
+done
 for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
   [ -e $tree/machine-$$ ] || continue
   echo $$ >$tree/cgroup.procs

@@ -177,6 +177,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'node',
     'loop',
     'requests',
+    'patch',
   ],
   cli: [
     'terminal',

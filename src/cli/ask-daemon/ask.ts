@@ -61,7 +61,7 @@ export async function ask(
   const {silenceMs = silenceOf(question), ...rest} = options;
   // Requests that change something carry the operator's name for the journal. Read requests need no
   // name.
-  const orders = ['command', 'reload', 'run-task', 'sync', 'trial', 'drill', 'apply'];
+  const orders = ['command', 'reload', 'run-task', 'sync', 'trial', 'drill', 'apply', 'patch'];
   const actor = orders.includes(question.op) ? await world.actor() : 'reader';
   const request: Request = {v: protocolVersion, id: 1, actor, ...question};
   return call({socketPath: controlSocketPath(paths.run), request, silenceMs, ...rest});

@@ -36,6 +36,8 @@ export interface CommandSpec extends NamedCommand {
   /** How many of the operands are required. The remaining ones are optional. */
   readonly needed: number;
   readonly options: readonly OptionName[];
+  /** Set if `--run` takes a command, which this text explains, instead of a directory. */
+  readonly runHelp?: string;
   readonly load: (program: Program) => Promise<Verb>;
 }
 

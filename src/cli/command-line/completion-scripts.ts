@@ -5,6 +5,7 @@
  */
 
 import {hintSources} from '../../kernel/hint.ts';
+import {patchActions} from '../../kernel/patch.ts';
 import {singleQuoted as quoted} from '../../kernel/shell-word.ts';
 import {syncVerbs} from '../../kernel/sync-verbs.ts';
 import type {CommandSpec, Operand} from './command-spec.ts';
@@ -16,6 +17,7 @@ const actions: Readonly<Record<string, readonly string[]>> = {
   daemon: ['stop', 'reload'],
   node: ['add', 'replace', 'remove'],
   key: ['change'],
+  patch: patchActions,
   array: ['check'],
   carp: ['watch'],
   web: ['token', 'certificate', 'openapi'],

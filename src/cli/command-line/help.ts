@@ -35,13 +35,15 @@ export function overviewHelp(commands: readonly CommandSpec[]): string {
 export function commandHelp(command: CommandSpec): string {
   const examples = command.examples.map(([line, text]) => row(line, text, exampleWidth(command)));
   const own = command.options.filter((name) => !isGlobal(name));
-  const shared = command.options.filter(isGlobal);
+  const {runHelp} = command;
+  const shared = command.options.filter((name) => isGlobal(name) && (name !== 'run' || !runHelp));
+  const run = runHelp === undefined ? '' : row('--run COMMAND', runHelp, 22);
   const aliases = command.aliases === undefined ? '' : `Also: ${command.aliases.join(', ')}\n`;
   return [
     `${sentence(command)}\n\n`,
     examples.join(''),
     `\nUsage: ha ${usage(command)}${own.length > 0 ? ' [options]' : ''}\n${aliases}`,
-    own.length > 0 ? `\n${own.map(optionRow).join('')}` : '',
+    own.length > 0 ? `\n${run}${own.map(optionRow).join('')}` : '',
     shared.length > 0 ? `\n${shared.map(optionRow).join('')}` : '',
     '\nExit codes: docs/exit-codes.md\n',
   ].join('');

@@ -178,6 +178,13 @@ export const options = {
   },
   'end': {takes: 'nothing', help: 'end the recovery test, and delete its clone'},
   'role': {takes: 'value', value: 'ROLE', help: "the token's role: look, operate or admin"},
+  'reboot': {takes: 'nothing', help: 'reboot each node after the command'},
+  'timeout': {takes: 'value', value: 'TIME', help: 'limit of the command on one node; default: 1h'},
+  'ready-timeout': {
+    takes: 'value',
+    value: 'TIME',
+    help: 'limit of each other step, such as the reboot; default: 30m',
+  },
   'once': {takes: 'nothing', help: 'exit after the demonstration'},
 } as const satisfies Readonly<Record<string, OptionSpec>>;
 

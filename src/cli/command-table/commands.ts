@@ -342,6 +342,23 @@ export const commands: readonly CommandSpec[] = [
     load: nodes('undrain'),
   },
   {
+    name: 'patch',
+    group: 'Maintain',
+    summary: 'run a command and reboot, one node after the other',
+    operands: ['ACTION'],
+    needed: 0,
+    options: [...order, 'reboot', 'timeout', 'ready-timeout'],
+    runHelp: 'a line for /bin/sh, run as root on each drained node',
+    examples: [
+      ['ha patch --run "apt-get -y upgrade" --reboot', 'upgrade and reboot all nodes'],
+      ['ha patch', 'show how far it is'],
+      ['ha patch continue', 'after a stop: try the step again, and go on'],
+      ['ha patch skip', 'after a failed command: go on without it on that node'],
+      ['ha patch abort', 'patch no further node'],
+    ],
+    load: async () => (await import('../verbs/patch.ts')).patch,
+  },
+  {
     name: 'confirm-dead',
     group: 'Maintain',
     summary: 'confirm that a silent node is off',

@@ -32,6 +32,8 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'files-state',
   'files-history',
   'files-contents',
+  // A late record is older than the one here, and changes nothing.
+  'patch-record',
 ]);
 
 /**

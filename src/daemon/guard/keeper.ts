@@ -10,6 +10,7 @@ import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/ty
 import {apart, settled} from '../../drivers/host/faults.ts';
 import {prepareRemoval} from '../../drivers/host/remove-address.ts';
 import {resetFault} from '../../drivers/host/reset.ts';
+import {programUrl} from '../../drivers/host/start-servant.ts';
 import {againMs, GripBook} from '../../engine/grip-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
@@ -20,7 +21,7 @@ import {backupMs} from '../../kernel/ending.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import {err} from '../../kernel/result.ts';
 import {askGrip} from './ask-grip.ts';
-import {GuardLine, programUrl} from './line.ts';
+import {GuardLine} from './line.ts';
 import {packWatch, type WatchOrder} from './watch-order.ts';
 import {dropNotes, takeNotes} from './notes.ts';
 import {packStop, type StopOrder, type StopperSetup} from './stop-order.ts';

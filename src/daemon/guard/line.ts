@@ -3,7 +3,7 @@
 import {readdir, rm} from 'node:fs/promises';
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
-import {startServant} from '../../drivers/host/start-servant.ts';
+import {programUrl, startServant} from '../../drivers/host/start-servant.ts';
 import {lineOf, readLines, socketPrefix} from '../../guard/io/wire.ts';
 import type {FromGuard, GuardSetup, ToGuard} from '../../guard/io/wire.ts';
 import type {FoundHold, GuardNews} from '../../guard/types.ts';
@@ -30,11 +30,6 @@ const flags = [
   '--no-sparkplug',
   '--expose-gc',
 ];
-
-/** The tests run the source. */
-export function programUrl(built: URL): URL {
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
-}
 
 export class GuardLine {
   readonly pid: number;

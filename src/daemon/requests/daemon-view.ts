@@ -10,6 +10,7 @@ import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';
 import {lateCopies} from '../sync/late-copies.ts';
 import type {CopyView} from '../../kernel/copy-view.ts';
+import type {PatchView} from '../../kernel/patch.ts';
 import type {TaskView} from '../../kernel/schedule/types.ts';
 
 /** Data that does not change while the daemon runs. */
@@ -50,6 +51,7 @@ export function daemonView(
     readonly channelAlarms?: readonly AlarmView[];
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
     readonly hostIds?: KnownHostIds;
+    readonly patch?: PatchView | null;
   },
 ): DaemonView {
   const {life, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
@@ -73,8 +75,16 @@ export function daemonView(
       ...hostIdAlarms(config, view.node, hostIds),
       ...lateCopies(copies),
       ...alarmsOfOthers,
+      ...patchAlarms(shell.patch ?? null),
     ],
+    ...(shell.patch && {patch: shell.patch}),
     differences,
     faultCount,
   };
+}
+
+function patchAlarms(patch: PatchView | null): readonly AlarmView[] {
+  if (patch?.isStopped !== true) return [];
+  const {text, ageMs} = patch;
+  return [{code: 'PATCH_STOPPED', severity: 'warning', text, remedies: ['ha patch'], ageMs}];
 }

@@ -1,6 +1,7 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {Exchange, Reply, RequestHandler} from '../../control/io/session.ts';
 import type {PeerClient} from '../../control/io/peer-client.ts';
+import type {PatchRequest} from '../../control/parse-patch.ts';
 import type {Request} from '../../control/types.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
@@ -50,6 +51,7 @@ export interface RequestPorts {
   readonly tasks: Tasks;
   readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;
+  patch(): {answer(request: PatchRequest, origin: Origin): Promise<Omit<End, 'kind'>>};
   rehearse(order: RehearsedOrder): Rehearsal;
   reload(actor: string): Promise<{readonly exit: number; readonly text: string}>;
   drill(order: DrillOrder, actor: string): {readonly exit: number; readonly text: string};

@@ -5,6 +5,7 @@
  */
 
 import type {ApplyRequest} from '../../control/apply-types.ts';
+import type {PatchRequest} from '../../control/parse-patch.ts';
 import {isApplyOp} from '../../control/parse-apply.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {answering} from '../../control/io/session.ts';
@@ -45,6 +46,7 @@ const peerOnly: readonly Request['op'][] = [
   'files-history',
   'files-contents',
   'files-step',
+  'patch-record',
 ];
 
 /** Requests that change nothing, and whose work grows with the cluster. */
@@ -57,6 +59,7 @@ const slowReads: readonly Request['op'][] = [
   'config-entries',
 ];
 
+type PlainRequest = Exclude<Request, ApplyRequest | PatchRequest>;
 type TaskRequest = Extract<Request, {readonly op: 'run-task'}>;
 type SyncRequest = Extract<Request, {readonly op: 'sync'}>;
 type PlanRequest = Extract<Request, {readonly op: 'plan'}>;
@@ -126,6 +129,10 @@ export class Requests {
       const answer = this.#ports.applier.answer(request, origin);
       return answer.then((end) => exchange.reply({kind: 'end', ...end}));
     }
+    if (request.op === 'patch' || request.op === 'patch-record') {
+      const answer = this.#ports.patch().answer(request, origin);
+      return answer.then((end) => exchange.reply({kind: 'end', ...end}));
+    }
     const lane = laneOf(request);
     if (lane === null) return this.#handle(request, exchange, origin);
     const inTurn = (): Promise<unknown> =>
@@ -134,7 +141,7 @@ export class Requests {
     return about == null ? inTurn() : this.checks.fetchAll(about as ServiceName).then(inTurn);
   }
 
-  #handle(request: Exclude<Request, ApplyRequest>, exchange: Exchange, origin: Origin): Answering {
+  #handle(request: PlainRequest, exchange: Exchange, origin: Origin): Answering {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {

@@ -84,7 +84,7 @@ function isGone(options: EndGroupOptions): boolean {
  * True if all remaining processes of the group are zombies. Zombies count as exited, because in
  * many containers process 1 never reaps them. False if the system has no /proc to check this.
  */
-async function isOnlyZombies(pgid: number): Promise<boolean> {
+export async function isOnlyZombies(pgid: number): Promise<boolean> {
   const members = await groupMembers(pgid);
   return members !== null && members.every((member) => member.state === 'Z');
 }

@@ -41,6 +41,11 @@ export interface Servant {
 /** How many characters of the process's error output are kept. */
 const complaintCharsMax = 4_000;
 
+/** The tests run the source. */
+export function programUrl(built: URL): URL {
+  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
+}
+
 export function startServant(options: ServantOptions): Servant {
   const {script, flags, argument, onText, onEnd} = options;
   let over = false;

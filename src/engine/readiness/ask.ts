@@ -57,6 +57,11 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
   }
+  // The node may have been worked on during a freeze or a drain. A running check began before.
+  if (ready.lifts !== service.look.lifts && ready.asked === null) {
+    ready.lifts = service.look.lifts;
+    ready.dueMs = 0;
+  }
   const isWanted = [...engine.peers.values()].some(
     (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
   );

@@ -15,6 +15,8 @@ export interface ReadyRuntime {
   faultCount: number;
   /** What the answers were given for. A change makes the next check due. */
   about: {readonly planCount: number; readonly runner: NodeName | null; readonly config: object};
+  /** The count of lifted freezes and drains for which a check was made due. */
+  lifts: number;
   /** When the last complete check began. */
   beganMs: number;
   /** Since when another node asks for a new check. Null if none does. */
@@ -63,6 +65,7 @@ export function createReady(): ReadyRuntime {
     dueMs: 0,
     faultCount: 0,
     about: {planCount: 0, runner: null, config: {}},
+    lifts: 0,
     beganMs: -Infinity,
     wantedMs: null,
     asks: false,

@@ -56,6 +56,8 @@ const refused = [
   'stop allupservices',
   'freeze --all --yes',
   'unfreeze --all',
+  'patch --run true',
+  'patch abort',
   'drain node1',
   'undrain node1',
   'dr failover web --to node3 --yes',

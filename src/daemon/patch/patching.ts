@@ -1,0 +1,198 @@
+/** Connects `ha patch` to the disk, the other nodes, the engine and the machine, and paces it. */
+
+import {randomBytes} from 'node:crypto';
+import {readFileSync} from 'node:fs';
+import {parseEcho, parsePatch, type PatchRequest} from '../../control/parse-patch.ts';
+import {protocolVersion} from '../../control/types.ts';
+import {replaceDurably} from '../../drivers/host/durable-file.ts';
+import {settled} from '../../drivers/host/faults.ts';
+import {LastingCommand} from '../../drivers/host/lasting-command.ts';
+import {run} from '../../drivers/host/run.ts';
+import {view, type Command, type Engine} from '../../engine/index.ts';
+import type {Job} from '../../engine/orders/patch-steps.ts';
+import {isAlive} from '../../engine/state/peer.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {recordLine, type Patch, type PatchView} from '../../kernel/patch.ts';
+import type {ConfFilesPorts} from '../config-files/conf-files.ts';
+import {CommandRequests} from '../requests/command-requests.ts';
+import {OtherNodes} from '../requests/other-nodes.ts';
+import {nobody, type Origin, type RequestPorts} from '../requests/request-ports.ts';
+import {Patcher, type PatchEnd, type PatcherPorts} from './patcher.ts';
+
+interface PatchingSetup {
+  readonly state: string;
+  readonly bootId: string;
+  readonly note: ConfFilesPorts['note'];
+}
+
+export type PatchingPorts = RequestPorts & {engine(): Engine; changed(): void};
+
+/** The pause between two turns while a patch is under way, and otherwise. */
+const pausesMs = {open: 500, idle: 1_000};
+const answerMsMax = {record: 3_000, order: 10_000};
+/** It stops the daemon in order, on FreeBSD too. There reboot(8) would skip rc.shutdown. */
+const rebootCommand = ['shutdown', '-r', 'now'];
+const rebootCallMs = 60_000;
+const actor = 'ha patch';
+
+export class Patching {
+  readonly #ports: PatchingPorts;
+  readonly #others: OtherNodes;
+  readonly #command: LastingCommand;
+  readonly #patcher: Patcher;
+  /** True while the last run may have output that is not in the log. */
+  #mayHaveOutput = true;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+  #lastFault = '';
+
+  constructor(ports: PatchingPorts, {state, bootId, note}: PatchingSetup) {
+    const {node, log} = ports;
+    const path = `${state}/patch.json`;
+    this.#ports = ports;
+    this.#others = new OtherNodes(ports);
+    this.#command = new LastingCommand({folder: `${state}/patch`, bootId});
+    const own: PatcherPorts = {
+      node,
+      life: randomBytes(8).toString('hex'),
+      bootId,
+      isRoot: process.getuid?.() === 0,
+      clocks: () => ports.clocks(),
+      scene: () => view(ports.engine(), ports.clocks().nowMs),
+      peers: () =>
+        [...ports.engine().peers.values()].map((peer) => ({
+          name: peer.name,
+          life: isAlive(peer) && peer.hasRecord ? peer.incarnation : null,
+        })),
+      checkedMs: (name) => ports.engine().byName.get(name)?.ready.beganMs ?? -Infinity,
+      save: (patch) => replaceDurably(path, `${JSON.stringify(patch)}\n`),
+      offer: async (to, patch, waiting) => {
+        const end = await this.#ask(to, {op: 'patch-record', patch, waiting}, actor);
+        if (end.exit !== exitCodes.done) return end.text;
+        return parseEcho(end.data) ?? 'its answer is not understood';
+      },
+      forward: (to, action, by) => this.#ask(to, {op: 'patch', action}, by),
+      work: (patch) => settled('a step of the patch', () => this.#work(patch), failed),
+      command: {begin: (key, order) => this.#begin(key, order), look: () => this.#look()},
+      tell: (detail, {id, step, stop}) => {
+        log[stop === null ? 'info' : 'warn']({reason: 'operator-order'}, detail);
+        note({reason: 'operator-order', detail}, {patch: id, step});
+        ports.changed();
+      },
+    };
+    const saved = readSaved(path);
+    if (saved === 'damaged') log.warn(`${path} is not readable: the other nodes are asked for it`);
+    this.#patcher = new Patcher(own, saved === 'damaged' ? null : saved);
+  }
+
+  view(): PatchView | null {
+    return this.#patcher.view();
+  }
+
+  answer(request: PatchRequest, origin: Origin): Promise<PatchEnd> {
+    return this.#patcher.answer(request, origin);
+  }
+
+  /** Call it when the engine exists. */
+  readonly start = (pauseMs = 0): void => {
+    if (this.#isClosed) return;
+    this.#timer = setTimeout(() => void this.#turn().then(this.start), pauseMs);
+  };
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** Resolves to the next pause. A fault that lasts, such as a full disk, is logged once. */
+  async #turn(): Promise<number> {
+    try {
+      const isDue = await this.#patcher.turn();
+      if (this.#mayHaveOutput) await this.#logOutput();
+      this.#lastFault = '';
+      if (isDue) return 0;
+      return this.view() === null ? pausesMs.idle : pausesMs.open;
+    } catch (error) {
+      const fault = `ha patch can not go on: ${String(error)}`;
+      if (fault !== this.#lastFault) this.#ports.log.warn(fault);
+      this.#lastFault = fault;
+      return pausesMs.idle;
+    }
+  }
+
+  async #logOutput(): Promise<void> {
+    const isOver = (await this.#command.look()).state !== 'running';
+    for (const line of await this.#command.takeLines({isOver})) {
+      this.#ports.log.info(`patch: | ${recordLine(line)}`);
+    }
+    this.#mayHaveOutput = !isOver;
+  }
+
+  async #begin(key: string, {command, commandMs}: Patch['order']): Promise<void> {
+    const {node, log} = this.#ports;
+    log.info({reason: 'operator-order'}, `patch: $ ${command}`);
+    this.#mayHaveOutput = true;
+    const environment = {HOME: '/root', HA_NODE: node, DEBIAN_FRONTEND: 'noninteractive'};
+    await this.#command.begin(key, {command, limitMs: commandMs, environment});
+  }
+
+  async #look(): ReturnType<PatcherPorts['command']['look']> {
+    const last = await this.#command.look();
+    if (last.state === 'none') return {key: null, job: last};
+    const {key} = last;
+    if (last.state === 'running') return {key, job: {state: 'running'}};
+    if (last.state === 'ended' && last.isDone) return {key, job: {state: 'done'}};
+    const how = last.state === 'ended' ? last.how : 'was interrupted, and its outcome is unknown';
+    return {key, job: failed(`the command ${how}`, await this.#command.lastLines())};
+  }
+
+  async #work({step}: Patch): Promise<Job> {
+    if (step === 'reboot') return reboot();
+    const on = this.#ports.node;
+    const freeze = {by: actor, why: actor, since: '', untilMs: null, until: null};
+    const command: Command = step === 'drain' ? {verb: step, freeze, on} : {verb: 'undrain', on};
+    const commands = new CommandRequests(this.#ports, this.#others);
+    const {exit, text} = await commands.order({command, wait: true}, nobody, actor);
+    if (exit === exitCodes.done) return {state: 'done'};
+    return failed(`ha ${command.verb} has ended with exit code ${exit}`, text.split('\n'));
+  }
+
+  async #ask(node: NodeName, request: PatchRequest, by: string): Promise<PatchEnd> {
+    const limitMs = answerMsMax[request.op === 'patch' ? 'order' : 'record'];
+    const late = Promise.withResolvers<PatchEnd>();
+    const gone: (() => void)[] = [];
+    const timer = setTimeout(() => {
+      for (const listener of gone) listener();
+      const text = `no answer from ${node} within ${limitMs / 1_000} s`;
+      late.resolve({exit: exitCodes.unreachable, text, data: null});
+    }, limitMs);
+    const whole = {v: protocolVersion, id: 0, node, actor: by, ...request} as const;
+    const asked = this.#others.endOf(node, whole, {...nobody, onGone: (one) => gone.push(one)});
+    try {
+      return await Promise.race([asked, late.promise]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+function failed(text: string, lines: readonly string[] = []): Job {
+  return {state: 'failed', text, lines};
+}
+
+/** The shutdown itself may end the call with a signal. Only a new boot id proves the reboot. */
+async function reboot(): Promise<Job> {
+  const {kind, code, fault, stderr} = await run({argv: rebootCommand, deadlineMs: rebootCallMs});
+  if (kind !== 'spawn-failed' && (kind !== 'exited' || code === 0)) return {state: 'done'};
+  return failed(`${rebootCommand.join(' ')} has failed`, `${fault}${stderr}`.trim().split('\n'));
+}
+
+/** Called once, before the first heartbeat, so it may block. */
+function readSaved(path: string): Patch | null | 'damaged' {
+  try {
+    return parsePatch(JSON.parse(readFileSync(path, 'utf8'))) ?? 'damaged';
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT' ? null : 'damaged';
+  }
+}

@@ -1,0 +1,148 @@
+/** What `ha patch` reads from the status: the order of the nodes, and what holds a step back. */
+
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {PatchStop} from '../../kernel/patch.ts';
+import type {EngineView, InstanceView, NodeView, ServiceView} from '../state/view.ts';
+
+export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
+export type Surprise = Omit<PatchStop, 'lines'>;
+
+const downStates = new Set(['STOPPED', 'START_FAILED', 'FROZEN_STOP']);
+
+function runnerOf({instances}: ServiceView): NodeName | undefined {
+  return instances.find(({state}) => state === 'STARTED' || state === 'FROZEN_START')?.node;
+}
+
+/** The nodes that could take the service from `from`. A drain never moves it to the other site. */
+function heirsOf({instances, drpnodes = []}: ServiceView, from: NodeName): InstanceView[] {
+  const isAway = (node: NodeName): boolean => drpnodes.includes(node);
+  return instances.filter(({node}) => node !== from && isAway(node) === isAway(from));
+}
+
+export function servicesOn({services}: PatchScene, node: NodeName): readonly ServiceView[] {
+  return services.filter((service) => runnerOf(service) === node);
+}
+
+/** Nodes with fewer services come first. Among equals, the operator's own node is the last. */
+export function patchOrder(scene: PatchScene): readonly NodeName[] {
+  const weight = ({name, local}: NodeView): number =>
+    2 * servicesOn(scene, name).length + Number(local);
+  return scene.nodes.toSorted((one, other) => weight(one) - weight(other)).map(({name}) => name);
+}
+
+export function isHeard({state, local, keeping, leaving}: NodeView): boolean {
+  return (local || state === 'alive' || state === 'degraded') && !keeping && !leaving;
+}
+
+export function isOlder(node: NodeView): boolean {
+  return node.takesNoOrders === true && isHeard(node);
+}
+
+export function absence({name, state, keeping, leaving}: NodeView): string {
+  if (keeping || leaving || state === 'left') return `the daemon of ${name} was stopped`;
+  return state === 'joining' ? `${name} was not heard yet` : `${name} is ${state}`;
+}
+
+/** What no waiting ends. */
+export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Surprise | null {
+  const {nodes, clusterFrozen} = scene;
+  if (nodes.length !== members.length || nodes.some(({name}) => !members.includes(name))) {
+    return {reason: 'node', text: 'a node was added to the cluster, or removed from it'};
+  }
+  const older = nodes.find(isOlder);
+  if (older !== undefined) {
+    return {reason: 'node', text: `${older.name} runs release 0.2, which can not be patched`};
+  }
+  if (clusterFrozen !== null) return {reason: 'frozen', text: 'the cluster is frozen'};
+  const frozen = nodes.find((node) => node.frozen);
+  if (frozen !== undefined) return {reason: 'frozen', text: `${frozen.name} is frozen`};
+  for (const {name, instances} of scene.services) {
+    const held = instances.find(({state}) => state === 'FROZEN_START');
+    if (held !== undefined) return {reason: 'frozen', text: `${name} is frozen on ${held.node}`};
+  }
+  return null;
+}
+
+/** Why a patch would not come to its end, as far as that is known before it begins. */
+export function patchRefusal(scene: PatchScene): Surprise | null {
+  const absent = scene.nodes.find((node) => !isHeard(node));
+  if (absent !== undefined) return {reason: 'node', text: absence(absent)};
+  const drained = scene.nodes.find((node) => node.drained);
+  if (drained !== undefined) {
+    const {name} = drained;
+    return {reason: 'drain', text: `${name} is drained. Type first: ha undrain ${name}`};
+  }
+  for (const service of scene.services) {
+    const runner = runnerOf(service);
+    if (runner === undefined || heirsOf(service, runner).length > 0) continue;
+    const {name} = service;
+    const text = `no other node can take ${name} from ${runner}. Type first: ha stop ${name}`;
+    return {reason: 'drain', text};
+  }
+  return surpriseIn(scene, patchOrder(scene));
+}
+
+/** Why the service is neither running nor resting on purpose. Null if it is. */
+function unrest(service: ServiceView): string | null {
+  const {name, instances, orchestrate} = service;
+  const busy = instances.find(
+    ({state}) => state !== 'STARTED' && state !== 'FROZEN_START' && !downStates.has(state),
+  );
+  if (busy !== undefined) return `${name} is ${busy.state} on ${busy.node}`;
+  const isResting = orchestrate !== 'ha' || instances.every(({state}) => state === 'FROZEN_STOP');
+  return isResting || runnerOf(service) !== undefined ? null : `${name} runs nowhere`;
+}
+
+function unready({name}: ServiceView, {node, state, readiness}: InstanceView): string | null {
+  if (state === 'STOPPED' && readiness?.word === 'ready') return null;
+  const why = readiness?.why?.detail ?? (state === 'STOPPED' ? 'it has not said so' : state);
+  return `${node} is not ready for ${name}: ${why}`;
+}
+
+function firstOf<One>(list: readonly One[], find: (one: One) => string | null): string | null {
+  for (const one of list) {
+    const found = find(one);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
+function drainedNode({nodes}: PatchScene): string | null {
+  return firstOf(nodes, ({name, drained}) => (drained ? `${name} is drained` : null));
+}
+
+/** Why this node can not be drained yet. */
+export function whyNotLeave(scene: PatchScene): string | null {
+  return (
+    drainedNode(scene) ??
+    firstOf(scene.services, unrest) ??
+    firstOf(servicesOn(scene, scene.node), (service) =>
+      firstOf(heirsOf(service, scene.node), (heir) => unready(service, heir)),
+    )
+  );
+}
+
+/** Why this node can not be worked on: it is not drained, or a service may still run here. */
+export function whyNotEmpty({node, nodes, services}: PatchScene): string | null {
+  if (!nodes.some(({local, drained}) => local && drained)) return `${node} is no longer drained`;
+  return firstOf(services, ({name, instances}) => {
+    const state = instances.find((one) => one.node === node)?.state ?? 'STOPPED';
+    return downStates.has(state) ? null : `${name} is ${state} on ${node}`;
+  });
+}
+
+/** Why this node does not count as back. `isChecked`: was the service checked after the work? */
+export function whyNotBack(
+  scene: PatchScene,
+  isChecked: (service: ServiceName) => boolean,
+): string | null {
+  const {node, services} = scene;
+  const lack = (service: ServiceView): string | null => {
+    const runner = runnerOf(service);
+    const own = runner && heirsOf(service, runner).find((one) => one.node === node);
+    if (own === undefined) return null;
+    const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
+    return unready(service, own) ?? stale;
+  };
+  return drainedNode(scene) ?? firstOf(services, unrest) ?? firstOf(services, lack);
+}

@@ -1,0 +1,197 @@
+/**
+ * Decides what a node does next for `ha patch`. The daemon saves a `write` BEFORE it asks again.
+ *
+ * Nothing is advanced or started unless every node has just answered that it has the same record,
+ * and that no command runs there. The command is started only by the daemon process that wrote the
+ * step. So whoever finds the step after a restart can wait for its outcome, but never repeats it.
+ */
+
+import {formatDuration} from '../../kernel/duration.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {holderOf, recordLine, stateOf, stopLinesMax} from '../../kernel/patch.ts';
+import type {Patch, PatchStop} from '../../kernel/patch.ts';
+import {absence, isHeard, isOlder, surpriseIn} from './patch-obstacles.ts';
+import {whyNotBack, whyNotEmpty, whyNotLeave} from './patch-obstacles.ts';
+import type {PatchScene, Surprise} from './patch-obstacles.ts';
+
+/** A run of the command, a drain, an undrain, or the call of the reboot. */
+export type Job =
+  | {readonly state: 'none' | 'running' | 'done'}
+  | {readonly state: 'failed'; readonly text: string; readonly lines: readonly string[]};
+
+export interface PatchSight {
+  readonly scene: PatchScene;
+  /** Names this daemon process. */
+  readonly life: string;
+  readonly bootId: string;
+  /** How long this daemon has known this version of the record. */
+  readonly ageMs: number;
+  /** Why not all nodes have just agreed. Null if they have. */
+  readonly discord: string | null;
+  /** The job of this step. That of `run` outlives the daemon. */
+  readonly job: Job;
+  readonly isChecked: (service: ServiceName) => boolean;
+}
+
+export type PatchMove =
+  | {readonly type: 'wait'; readonly why: string}
+  | {readonly type: 'write'; readonly patch: Patch}
+  /** Begins the job of the step. */
+  | {readonly type: 'begin'};
+
+/** A node that has just returned is not heard by all at the same moment. */
+const absentMsMin = 10_000;
+/** The command is ended by its own process. This is the time to do that and to tell it. */
+const endingMs = 60_000;
+
+export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
+  if (stateOf(patch) !== 'running') return wait('');
+  // A daemon that is ending sees nothing that counts. The next one, or another node, decides.
+  if (sight.scene.nodes.some((node) => node.local && !isHeard(node))) return wait('');
+  if (holderOf(patch) !== sight.scene.node) return watch(patch, sight);
+  const move = ownMove(patch, sight);
+  const limitMs =
+    patch.step === 'run' && sight.job.state !== 'none' ? runMs(patch) : readyMs(patch);
+  if (move.type !== 'wait' || sight.ageMs <= limitMs) return move;
+  const text = `${move.why || 'the step has not ended'} (after ${formatDuration(limitMs)})`;
+  return stop(patch, {reason: 'late', text});
+}
+
+const readyMs = ({order}: Patch): number => order.readyMs;
+const runMs = ({order}: Patch): number => order.commandMs + endingMs + order.readyMs;
+
+/** The node whose turn it is can not tell that it is gone. So the others do. */
+function watch(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
+  const name = holderOf(patch);
+  const holder = scene.nodes.find((node) => node.name === name);
+  const mark = (found: Surprise): PatchMove => ({
+    type: 'write',
+    patch: {...patch, stop: stopOf(found)},
+  });
+  if (holder === undefined || isOlder(holder)) {
+    return mark(surpriseIn(scene, patch.nodes)!);
+  }
+  const limit = formatDuration(readyMs(patch));
+  if (!isHeard(holder)) {
+    const goneMs = patch.step === 'run' ? Math.min(ageMs, holder.stateAgeMs) : ageMs;
+    if (goneMs > readyMs(patch)) {
+      return mark({reason: 'late', text: `${name} has not come back within ${limit}`});
+    }
+    const isExpected = ['run', 'reboot'].includes(patch.step) || holder.state === 'joining';
+    if (!isExpected && ageMs > absentMsMin) return mark({reason: 'node', text: absence(holder)});
+  }
+  const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
+  if (ageMs <= ownMs + endingMs) return wait('');
+  return mark({reason: 'late', text: `${name} does not tell how far it is`});
+}
+
+function ownMove(patch: Patch, sight: PatchSight): PatchMove {
+  const {scene, job, ageMs} = sight;
+  const {step} = patch;
+  if (job.state === 'failed') {
+    const reason = step === 'run' ? 'command' : step === 'reboot' ? 'reboot' : 'drain';
+    return stop(patch, {reason, text: job.text}, job.lines);
+  }
+  const isRebooted = step === 'reboot' && sight.bootId !== patch.bootId;
+  const isUnbegun = (step === 'run' || step === 'reboot') && job.state === 'none' && !isRebooted;
+  if (isUnbegun && sight.life !== patch.life) return stop(patch, interrupted[step]);
+  if (job.state === 'running') return wait('');
+  if (step === 'reboot' && job.state === 'done') return wait('the node has not gone down');
+  const surprise = surpriseIn(scene, patch.nodes);
+  if (surprise !== null) return stop(patch, surprise);
+  const absent = scene.nodes.find((node) => !isHeard(node));
+  if (absent !== undefined) {
+    // After its own restart this node may be the one that does not hear yet.
+    const isOwnFault = isRebooted || (step === 'run' && job.state === 'done');
+    const isGone = !isOwnFault && absent.state !== 'joining' && ageMs > absentMsMin;
+    return isGone ? stop(patch, {reason: 'node', text: absence(absent)}) : wait(absence(absent));
+  }
+  if (sight.discord !== null) return wait(sight.discord);
+  return isRebooted ? advance(patch, {step: 'undrain'}) : agreedMove(patch, sight);
+}
+
+const interrupted = {
+  run: {
+    reason: 'command',
+    text: 'the daemon was restarted, and it is unknown whether the command has run',
+  },
+  reboot: {reason: 'reboot', text: 'the daemon was restarted, but the node has not rebooted'},
+} as const;
+
+/** The job of the step has not begun, or is done. */
+function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
+  const {scene, job, life} = sight;
+  const isDone = job.state === 'done';
+  const unless = (why: string | null, change: Partial<Patch>): PatchMove =>
+    why === null ? advance(patch, change) : wait(why);
+  switch (patch.step) {
+    case 'wait':
+      return unless(whyNotLeave(scene), {step: 'drain'});
+    case 'drain':
+      if (!isDone) return {type: 'begin'};
+      return ifEmpty(patch, sight, advance(patch, {step: 'run', life, attempt: patch.attempt + 1}));
+    case 'run':
+      if (isDone) return advance(patch, afterCommand(patch, sight));
+      return ifEmpty(patch, sight, {type: 'begin'});
+    case 'reboot':
+      return ifEmpty(patch, sight, {type: 'begin'});
+    case 'undrain':
+      return isDone ? advance(patch, {step: 'ready'}) : {type: 'begin'};
+    case 'ready':
+      return unless(whyNotBack(scene, sight.isChecked), {step: 'wait', turn: patch.turn + 1});
+  }
+}
+
+/** A daemon that the command has restarted does not know at first what runs here. */
+function ifEmpty(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove {
+  const why = whyNotEmpty(scene);
+  if (why === null) return move;
+  const isUnsure = scene.services.some(({instances}) =>
+    instances.some(({node, state}) => node === scene.node && state === 'UNKNOWN'),
+  );
+  return isUnsure ? wait(why) : stop(patch, {reason: 'drain', text: why});
+}
+
+type Own = Pick<PatchSight, 'life' | 'bootId'>;
+
+function afterCommand({order}: Patch, {life, bootId}: Own): Partial<Patch> {
+  return order.reboot ? {step: 'reboot', life, bootId} : {step: 'undrain'};
+}
+
+/**
+ * The record after `ha patch continue` or `skip`, on the node whose turn it is, or why not. The
+ * command runs again only if the operator was told that it has failed or may have run.
+ */
+export function resume(
+  patch: Patch,
+  action: 'continue' | 'skip',
+  own: Own & Pick<PatchSight, 'job'>,
+): Patch | string {
+  if (stateOf(patch) !== 'stopped') return 'the patch has not stopped';
+  const {step, attempt} = patch;
+  const next = {...patch, version: patch.version + 1, stop: null};
+  if (action === 'skip') {
+    if (step !== 'run') return 'only the command can be skipped, and the patch is not at it';
+    if (own.job.state === 'running') return `the command still runs on ${holderOf(patch)}`;
+    return {...next, ...afterCommand(patch, own)};
+  }
+  if (step === 'reboot') return {...next, life: own.life};
+  const isAgain = step === 'run' && patch.stop!.reason === 'command';
+  return isAgain ? {...next, life: own.life, attempt: attempt + 1} : next;
+}
+
+function wait(why: string): PatchMove {
+  return {type: 'wait', why};
+}
+
+function advance(patch: Patch, change: Partial<Patch>): PatchMove {
+  return {type: 'write', patch: {...patch, ...change, version: patch.version + 1}};
+}
+
+function stop(patch: Patch, found: Surprise, lines: readonly string[] = []): PatchMove {
+  return advance(patch, {stop: stopOf(found, lines)});
+}
+
+function stopOf({reason, text}: Surprise, lines: readonly string[] = []): PatchStop {
+  return {reason, text: recordLine(text), lines: lines.slice(-stopLinesMax).map(recordLine)};
+}
