@@ -37,21 +37,3 @@ export function siteNodes({nodes, drpnodes}: Sites, node: NodeName): readonly No
   const isThere = drpnodes.includes(node);
   return nodes.filter((one) => drpnodes.includes(one) === isThere);
 }
-
-/**
- * Returns the nodes that the node `from` replicates to. `targets` is the value of the key `target`:
- * the word `nodes` selects the main site, and the word `drpnodes` the disaster site.
- *
- * If `from` is itself at the disaster site, `drpnodes` selects the main site too. This way, data
- * that is written at the disaster site flows back to the main site.
- */
-export function copyReceivers(
-  service: Sites,
-  {targets, from}: {readonly targets: readonly string[]; readonly from: NodeName},
-): readonly NodeName[] {
-  const isBack = isDisasterNode(service, from);
-  const toMain = targets.includes('nodes') || (isBack && targets.includes('drpnodes'));
-  const toOthers = targets.includes('drpnodes');
-  const all = [...(toMain ? mainNodes(service) : []), ...(toOthers ? service.drpnodes : [])];
-  return all.filter((node) => node !== from);
-}

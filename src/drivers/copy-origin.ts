@@ -1,7 +1,7 @@
 /** What the drivers of all kinds of copies share when they are asked whether they are ready. */
 
 import type {CopyBase} from '../config/resources/copy.ts';
-import {copyReceivers} from '../config/sites.ts';
+import {copyReceivers} from '../kernel/copy-receivers.ts';
 import type {DriverContext} from '../failover/types.ts';
 import {copyReadiness, type LastRun} from '../kernel/copy-readiness.ts';
 import type {NodeName} from '../kernel/ids.ts';

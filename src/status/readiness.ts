@@ -6,7 +6,13 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
 import {plural} from '../kernel/plural.ts';
-import {readyWords, weakestOf, type AgedCheck, type ReadyWord} from '../kernel/readiness.ts';
+import {
+  holdsMove,
+  readyWords,
+  weakestOf,
+  type AgedCheck,
+  type ReadyWord,
+} from '../kernel/readiness.ts';
 import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
 import {clipMiddle} from './text.ts';
 
@@ -56,18 +62,12 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
     // A proof that is worse than the word is replaced by another one.
     const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
     const checks = (instance.readiness?.checks ?? [])
-      .filter(
-        (one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : !isOfTakeover(one)),
-      )
+      .filter((one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : holdsMove(one)))
       .sort(byWord);
     // The word may be newer than the texts.
     const told = checks[0]?.word === word ? checks : [];
     return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
   });
-}
-
-function isOfTakeover({isProof, isMendedByMove}: AgedCheck): boolean {
-  return isProof === true || isMendedByMove === true;
 }
 
 function byWord(one: {readonly word: string}, other: {readonly word: string}): number {

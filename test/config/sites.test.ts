@@ -1,7 +1,8 @@
 /** Which nodes belong to which site of a service, and which get its copies. */
 
 import {describe, expect, it} from 'vitest';
-import {copyReceivers, mainNodes, siteNodes} from '../../src/config/sites.ts';
+import {mainNodes, siteNodes} from '../../src/config/sites.ts';
+import {copyReceivers} from '../../src/kernel/copy-receivers.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import {accept, twoLinks, webService} from './support.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {copyReceivers} from '../../config/sites.ts';
+import {copyReceivers} from '../../kernel/copy-receivers.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import type {Paths} from '../terminal/paths.ts';

@@ -1,7 +1,7 @@
 /** Decides which nodes get the data of a sync resource. */
 
 import type {DataCopyResource} from '../../config/resources/table.ts';
-import {copyReceivers} from '../../config/sites.ts';
+import {copyReceivers} from '../../kernel/copy-receivers.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {SyncVerb} from '../../kernel/sync-verbs.ts';

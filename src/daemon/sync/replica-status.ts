@@ -8,7 +8,8 @@
  */
 
 import type {DataCopyResource} from '../../config/resources/table.ts';
-import {copyReceivers, mainNodes} from '../../config/sites.ts';
+import {mainNodes} from '../../config/sites.ts';
+import {copyReceivers} from '../../kernel/copy-receivers.ts';
 import type {DatasetTime} from '../../drivers/sync/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import type {CopyLag, CopyRefusal, CopyView} from '../../kernel/copy-view.ts';

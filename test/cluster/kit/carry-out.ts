@@ -22,7 +22,8 @@ export interface DriveOrder extends Grounds {
   /** The file without its [DEFAULT]. */
   readonly conf: string;
   /**
-   * `probe RID`, `ready RID`, `start RID`, `stop RID`; `note RID` and `copy RID NODES` as the daemon does it;
+   * `probe RID`, `ready RID`, `start RID`, `stop RID`;
+   * `note RID` and `copy RID NODES` as the daemon does it;
    * `lose RID` is a copy whose daemon dies before it cleans up; `cancel RID` is a copy with a
    * stop at SIGUSR2; `plan RID` is its dry run;
    * `grip RID` tells the guard's grip, and `seize RID` applies it;

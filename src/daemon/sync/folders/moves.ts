@@ -5,7 +5,7 @@
  * on that node.
  */
 
-import {copyReceivers} from '../../../config/sites.ts';
+import {copyReceivers} from '../../../kernel/copy-receivers.ts';
 import {neverWholeText} from '../../../drivers/copy-origin.ts';
 import {refused, type Untimed} from '../../../drivers/outcome.ts';
 import type {DriverContext} from '../../../failover/types.ts';
