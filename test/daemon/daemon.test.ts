@@ -182,7 +182,10 @@ Date.now = () => real() + (existsSync(${JSON.stringify(shift)}) ?
     for (const years of [10, -20]) {
       writeFileSync(shift, String(years * year));
       await node1.command({verb: 'probe', service: web});
-      expect((await node1.view()).at.slice(0, 4)).toBe(String(new Date().getFullYear() + years));
+      const beforeMs = Date.now();
+      const atMs = Date.parse((await node1.view()).at) - years * year;
+      expect(atMs).toBeGreaterThanOrEqual(beforeMs);
+      expect(atMs).toBeLessThanOrEqual(Date.now());
     }
     expect(await node1.stateOf('web')).toBe('STARTED');
     const {incarnation} = await node1.view();
