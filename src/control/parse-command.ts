@@ -49,7 +49,12 @@ export function readCommand(fields: FieldReader): Command {
       return {verb, service: service(fields)};
     case 'switch': {
       const to = fields.nameOrNull('to');
-      return {verb, service: service(fields), to: to === null ? null : nodeName(to)};
+      return {
+        verb,
+        service: service(fields),
+        to: to === null ? null : nodeName(to),
+        ...force(fields),
+      };
     }
     case 'freeze':
       return {verb, scope: scope(fields), freeze: freeze(fields), ...on(fields)};
@@ -78,7 +83,12 @@ export function readCommand(fields: FieldReader): Command {
     case 'fence':
       return {verb, node: nodeName(fields.name('node'))};
     case 'shutdown':
-      return {verb, keep: fields.flag('keep'), keepMs: fields.count('keepMs', 0, keepMsMax)};
+      return {
+        verb,
+        keep: fields.flag('keep'),
+        keepMs: fields.count('keepMs', 0, keepMsMax),
+        ...(fields.has('ifReady') && {ifReady: fields.flag('ifReady')}),
+      };
     default:
       return unreachable(verb);
   }

@@ -81,6 +81,7 @@ export function buildEngine(options: EngineOptions): Engine {
     orders: new Map(),
     moves: [],
     drains: [],
+    preparing: [],
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
     standing: createStanding(options.facts.node.orders),

@@ -63,6 +63,7 @@ const roundsMax = 3_000;
 
 export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   const copy = copyEngine(engine);
+  copy.preparing = null;
   const seen = new Map(copy.services.map((service) => [service.config.name, lastSeen(service)]));
   // First finish the probes that were running before the dry run. Their effects must not be
   // reported as effects of the command.
@@ -99,7 +100,7 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
 
 function heirOf(engine: Engine, name: ServiceName): NodeName | {readonly refusal: string} {
   const service = engine.byName.get(name)!;
-  const target = chooseTarget(engine, service, null);
+  const target = chooseTarget(engine, service, null, 'not-ready');
   return typeof target === 'number' ? service.config.nodes[target]! : {refusal: target.text};
 }
 

@@ -49,6 +49,7 @@ import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import {noteSlotsRead} from '../ownership/slot-trust.ts';
 import {onPacketBeside, onPropose, tendChange} from './change/change.ts';
+import {tendPlannedMoves} from './commands/planned-moves.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
@@ -169,6 +170,7 @@ function act(engine: Engine): void {
     markDueServices(engine, reading.rights, {all: beat});
   }
   yieldAdopted(engine);
+  if (!isReviewing(engine)) tendPlannedMoves(engine);
   if (engine.dirty.length > 0) lookAtDirty(engine, reading);
   if (!isReviewing(engine)) tendOrders(engine);
   continueMoves(engine);

@@ -20,7 +20,7 @@ export interface Readiness {
   /** Set by a resource whose data is copied between the nodes. */
   readonly copy?: CopyOrigin;
   /**
-   * Set if only a takeover is hindered: a planned move makes a last transfer, which mends this.
+   * Set if only a takeover is hindered: a planned move mends this, by a last transfer or a start.
    * Like a check of a proof, it does not count for `ReadyClaim.word`, which planned moves read,
    * but sets `ReadyClaim.isUnproved`.
    */

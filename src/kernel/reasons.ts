@@ -180,6 +180,8 @@ export const reasons = {
   'undo-failed': 'a resource failed to start, and the start could not be undone',
   'stop-failed': 'a resource could not be stopped, or its probe still reports it as up',
   'outcome-unknown': 'an action ended without a clear result',
+  'move-waits': 'a planned move waits until the other node is ready',
+  'move-refused': 'a planned move was refused, and has stopped nothing',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's probes have not given a clear result yet",
   'left-running': 'a start or stop begun by the previous daemon might still be running',

@@ -197,6 +197,7 @@ describe('two nodes that hear each other', () => {
     pair.two.probe('up');
     pair.run(500);
     pair.two.command({verb: 'switch', service: web, to: null});
+    pair.run(300);
     pair.two.finish('failed', false);
     pair.run(20_000);
     expect(pair.states()).toBe('STOPPED STOP_FAILED');
@@ -209,6 +210,7 @@ describe('two nodes that hear each other', () => {
     pair.two.probe('up');
     pair.run(500);
     pair.two.command({verb: 'switch', service: web, to: null});
+    pair.run(300);
     pair.two.finish('failed', false);
     pair.run(20_000);
     pair.one.runUntil(120_000);

@@ -2,9 +2,11 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {view} from '../../src/engine/index.ts';
+import {rehearse, view, type Command} from '../../src/engine/index.ts';
+import {exitCodes} from '../../src/kernel/exit-codes.ts';
 import type {NodeName} from '../../src/kernel/ids.ts';
-import {clusterConfig, Desk, node2, run, web} from './rig.ts';
+import {naming} from '../naming.ts';
+import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
 const missing = {word: 'not-ready', detail: '/dev/sdb is missing'} as const;
 
@@ -114,7 +116,6 @@ describe('readiness', () => {
 
   it('is checked again when a drain ends, because the node may have been worked on', () => {
     const desks = pair({readyMs: 600_000});
-    const freeze = {by: 'root', why: '', since: '', untilMs: null, until: null};
     desks[1].give({type: 'command', id: 1, command: {verb: 'drain', freeze}, actor: 'root'});
     desks[1].ready = missing;
     run(desks, 1_000);
@@ -147,15 +148,147 @@ describe('readiness', () => {
     desks[1].give({type: 'ready-result', service: web, checks: []});
     expect(readiness(desks[1])?.why).toMatchObject({about: 'script', word: 'unknown'});
   });
+});
 
-  it('is checked at once when the active node asks, and then called fresh', () => {
-    const [one, two] = pair();
-    const {ready} = one.engine.services[0]!;
+function replies(desk: Desk) {
+  return desk.effects.flatMap((one) => (one.type === 'reply' ? [one.answer] : []));
+}
+
+const move = {verb: 'switch', service: web, to: null} as const;
+const moves: readonly Command[] = [
+  move,
+  {verb: 'drain', freeze},
+  {verb: 'shutdown', keep: false, keepMs: 0, ifReady: true},
+];
+
+describe.each(moves)('$verb', (command) => {
+  it('is refused with the reason if a new check fails, although the last one passed', () => {
+    const desks = pair();
+    const [one, two] = desks;
     two.ready = missing;
-    ready.asks = true;
-    one.command({verb: 'probe', service: web});
-    one.probe('up');
-    run([one, two], 500);
-    expect(ready.heard.get(node2)?.claim).toMatchObject({word: 'not-ready', isFresh: true});
+    one.command(command);
+    run(desks, 300);
+    const checks = [{...missing, about: 'script', ageMs: 0}];
+    one.give({type: 'peer-checks', node: node2, service: web, checks});
+    run(desks, 1_500);
+    expect(replies(one)).toMatchObject([{text: naming('node2', '/dev/sdb')}]);
+    expect(replies(one)[0]?.exit).not.toBe(exitCodes.done);
+    expect(one.state()).toBe('STARTED');
+    expect(one.engine.services[0]!.ready.told.asks).toBe(false);
+  });
+
+  it('waits for a copy that catches up, and shows its progress', () => {
+    const desks = pair();
+    const [one, two] = desks;
+    two.ready = {word: 'behind', detail: ''};
+    one.command(command);
+    for (const detail of ['3 GB', '2 GB', '1 GB']) {
+      run(desks, 300);
+      const checks = [{about: 'script', word: 'behind', detail, ageMs: 0}] as const;
+      one.give({type: 'peer-checks', node: node2, service: web, checks});
+      run(desks, 40_000);
+    }
+    const shown = one.effects.flatMap((told) => (told.type === 'progress' ? [told.text] : []));
+    expect(shown.slice(-2)).toEqual([naming('2 GB'), naming('1 GB')]);
+    expect([one.state(), replies(one)]).toEqual(['STARTED', []]);
+    two.ready = {word: 'ready', detail: ''};
+    run(desks, 2_500);
+    expect(one.state()).toBe('STOPPING');
+  });
+
+  it('gives up on a copy that makes no progress', () => {
+    const desks = pair();
+    desks[1].ready = {word: 'behind', detail: ''};
+    desks[0].command(command);
+    run(desks, 63_000);
+    expect(replies(desks[0])).toMatchObject([{text: naming('behind')}]);
+    expect(desks[0].state()).toBe('STARTED');
+  });
+});
+
+describe('a switch', () => {
+  it('stops nothing while the check of the other node hangs', () => {
+    const desks = pair();
+    desks[1].ready = null;
+    desks[0].command(move);
+    run(desks, 63_000);
+    expect(replies(desks[0])).toMatchObject([{exit: exitCodes.failed, text: naming('--force')}]);
+    expect(desks[0].state()).toBe('STARTED');
+  });
+
+  it('goes ahead at once with --force', () => {
+    const desks = pair({readyMs: 1_000});
+    desks[1].ready = missing;
+    run(desks, 1_500);
+    expect(rehearse(desks[0].engine, {command: move, handed: [], handedBy: null}).plans).toEqual(
+      [],
+    );
+    desks[0].command({...move, force: true});
+    expect(desks[0].state()).toBe('STOPPING');
+  });
+
+  it('that waits is called off by a switch to this node', () => {
+    const desks = pair();
+    desks[1].ready = {word: 'behind', detail: ''};
+    desks[0].command(move);
+    run(desks, 1_000);
+    desks[0].command({...move, to: node1});
+    desks[1].ready = {word: 'ready', detail: ''};
+    run(desks, 5_000);
+    expect(replies(desks[0]).map(({exit}) => exit)).toEqual([exitCodes.busy, exitCodes.done]);
+    expect(desks[0].state()).toBe('STARTED');
+  });
+});
+
+describe('a node where the start has failed', () => {
+  /** node2 has failed, web is back on node1, and node2's pause is over. */
+  function failed(): readonly [Desk, Desk] {
+    const retry = {startRetries: 0, retryDelayMs: 10_000, retryDelayMaxMs: 60_000};
+    const desks = pair({readyMs: 1_000, retry});
+    const [one, two] = desks;
+    const step = (act: () => void): void => {
+      act();
+      for (let round = 0; round < 5; round += 1) {
+        run(desks, 100);
+        for (const desk of desks) {
+          if (desk.engine.services[0]!.probing)
+            desk.probe(desk.state() === 'STARTED' ? 'up' : 'down');
+        }
+      }
+    };
+    step(() => one.command(move));
+    step(() => one.finish('done'));
+    step(() => two.finish('failed'));
+    step(() => one.finish('done'));
+    step(() => run(desks, 11_000));
+    expect(desks.map((desk) => desk.state())).toEqual(['STARTED', 'STOPPED']);
+    return desks;
+  }
+
+  it('stays marked although its checks pass, until an operator clears it', () => {
+    const desks = failed();
+    expect(readiness(desks[0])).toMatchObject({word: 'not-ready', startWord: 'ready'});
+    expect(readiness(desks[1])?.why?.about).toBe('failure');
+    const saved = desks[1].effects.findLast((one) => one.type === 'persist-service');
+    expect(saved).toMatchObject({facts: {marked: true}});
+    desks[1].command({verb: 'clear', service: web, confirmStopped: false});
+    run(desks, 500);
+    expect(readiness(desks[0])?.word).toBe('ready');
+  });
+
+  it('is ready again when a check has seen a fault, and its end', () => {
+    const desks = failed();
+    desks[1].ready = missing;
+    run(desks, 1_500);
+    desks[1].ready = {word: 'ready', detail: ''};
+    run(desks, 1_500);
+    expect(readiness(desks[0])?.word).toBe('ready');
+  });
+
+  it('can be tried again by a switch', () => {
+    const desks = failed();
+    desks[0].command(move);
+    run(desks, 500);
+    expect(desks[0].state()).toBe('STOPPING');
   });
 });

@@ -76,6 +76,7 @@ it('a drain that is refused as one too many does not drain the node', () => {
   other.probe('down');
   run([desk, other], 6_000);
   desk.command({verb: 'drain', freeze});
+  run([desk, other], 300);
   // A drain only stays open while its own services move, so the others are copies of this one.
   const open = desk.engine.drains[0]!;
   desk.engine.drains = Array.from({length: ordersMax}, () => ({...open}));

@@ -170,10 +170,11 @@ export const commands: readonly CommandSpec[] = [
     summary: 'move a service to another node',
     operands: ['SVC'],
     needed: 1,
-    options: [...order, 'to'],
+    options: [...order, 'to', 'force'],
     examples: [
       ['ha switch web', 'move web to the first node that can run it'],
       ['ha switch web --to node2', 'move web to node2'],
+      ['ha switch web --force', 'move web even if the other node is not ready'],
     ],
     load: change('switchOver'),
   },
@@ -392,7 +393,7 @@ export const commands: readonly CommandSpec[] = [
     summary: 'run, stop or reload the daemon',
     operands: ['ACTION'],
     needed: 0,
-    options: [...order, 'keep', 'yes', 'log-level'],
+    options: [...order, 'keep', 'force', 'yes', 'log-level'],
     examples: [
       ['ha daemon', 'run the daemon in the foreground'],
       ['ha daemon stop', 'stop the services of this node, then the daemon'],

@@ -19,6 +19,7 @@ import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Command} from '../../engine/state/types.ts';
+import type {InstanceView} from '../../engine/state/view.ts';
 
 /** The service that the command names, as this node sees it now. */
 interface Target {
@@ -227,7 +228,12 @@ export async function switchOver(invocation: Invocation): Promise<number> {
   return runSteps(invocation, [
     {
       node,
-      command: {verb: 'switch', service: service.name, to: toNode},
+      command: {
+        verb: 'switch',
+        service: service.name,
+        to: toNode,
+        ...(invocation.flags['force'] === true && {force: true}),
+      },
       title: `switch ${service.name} from ${node}${toNode === null ? '' : ` to ${toNode}`}`,
       duty: 'needed',
     },
@@ -272,7 +278,11 @@ export async function clear(invocation: Invocation): Promise<number> {
     const refused = await confirm(invocation, {flag: 'yes', warning});
     if (refused !== null) return refused;
   }
-  const failed = service.instances.filter(isFailed).map((instance) => instance.node);
+  const isMarked = ({readiness}: InstanceView): boolean =>
+    readiness?.checks.some(({about}) => about === 'failure') === true;
+  const failed = service.instances
+    .filter((one) => isFailed(one) || isMarked(one))
+    .map((instance) => instance.node);
   const nodes = asked === null ? (failed.length > 0 ? failed : [view.node]) : [asked];
   return runSteps(
     invocation,

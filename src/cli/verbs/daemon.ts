@@ -73,7 +73,12 @@ async function stop(invocation: Invocation): Promise<number> {
   const exit = await runSteps(invocation, [
     {
       node,
-      command: {verb: 'shutdown', keep: keep !== undefined, keepMs},
+      command: {
+        verb: 'shutdown',
+        keep: keep !== undefined,
+        keepMs,
+        ...(keep === undefined && flags['force'] !== true && {ifReady: true}),
+      },
       title: `stop the daemon of ${where}`,
       duty: 'needed',
       endsDaemon: true,

@@ -226,6 +226,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   return {
     ...later,
     ...spared,
+    ...(value['marked'] === true && {marked: true as const}),
     ...readNames(value),
     epoch,
     owner,

@@ -27,7 +27,7 @@ import type {FreezeInfo} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Answer, Asked, Command, On} from '../state/types.ts';
-import {drainRefusal, drainServices} from './drain.ts';
+import {drainRefusal, beginDrain} from './drain.ts';
 
 type Of<Verb> = Command & {readonly verb: Verb};
 
@@ -113,7 +113,7 @@ function onDrain(engine: Engine, command: Of<'drain' | 'undrain'>, asked: Asked)
   obeyNodeOrders(engine);
 
   if (command.verb === 'undrain') finish(engine, command, asked, `${node} accepts services again`);
-  else if (node === engine.node) drainServices(engine, asked);
+  else if (node === engine.node) beginDrain(engine, asked);
   else awaitNodes(engine, asked, unwatched(engine, node, `${node} is drained`));
 }
 

@@ -5,7 +5,7 @@
 
 import {isDisasterNode} from '../../config/sites.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
+import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
 import {forgetSilentPeers} from '../orders/obey-service.ts';
@@ -13,7 +13,8 @@ import {answer, cause, persistChanged, record, reply} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {orderFence} from '../proof/fencing.ts';
 import {chooseTarget, handOver} from '../service/hand-over.ts';
-import {beginLeave} from './leave.ts';
+import {onShutdown, onSwitch} from './planned-moves.ts';
+import {busy, isNeeded, redirect} from './refusals.ts';
 import {moveAway} from '../service/companions.ts';
 import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
@@ -27,7 +28,7 @@ import {
 import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
-import {companionsOf, neededBy, unmetHere} from '../placement/relations.ts';
+import {companionsOf, unmetHere} from '../placement/relations.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
 import {dateOf, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
@@ -84,7 +85,7 @@ function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
       orderFence(engine, command.node, asked);
       return;
     case 'shutdown':
-      beginLeave(engine, command, asked);
+      onShutdown(engine, command, asked);
       return;
     default:
       onFreezeCommand(engine, command, asked);
@@ -117,8 +118,7 @@ function onServiceCommand(
       else onPart(engine, service, command, asked);
       return;
     case 'switch':
-      if (isNeeded(engine, service, {asked, moves: true})) return;
-      orderSwitch(engine, service, command.to, asked);
+      onSwitch(engine, service, command, asked);
       return;
     case 'clear':
       clear(engine, service, command.confirmStopped, asked);
@@ -253,20 +253,6 @@ function orderRestart(
 }
 
 /**
- * Refuses the command if other services need this one and must be stopped first. Returns true if it
- * was refused.
- */
-function isNeeded(
-  engine: Engine,
-  service: ServiceRuntime,
-  {asked, moves = false}: {readonly asked: Asked; readonly moves?: boolean},
-): boolean {
-  const refused = neededBy(engine, service, {moves});
-  if (refused !== null) reply(engine, asked.id, answer(exitCodes.unsafe, refused));
-  return refused !== null;
-}
-
-/**
  * Handles `ha stop`, which works as in OpenHA: the service stops on this node. What follows depends
  * on the service:
  * - If another node can take over the service, that node starts it.
@@ -293,7 +279,7 @@ function orderStop(
   // prevents this node from starting the service.
   const isHere = activeStates.includes(service.state);
   const isOpen = service.freeze === null && movesByItself && isHere;
-  const target = isOpen ? chooseTarget(engine, service, null) : null;
+  const target = isOpen ? chooseTarget(engine, service, null, 'not-ready') : null;
   withdrawStart(service);
   service.autostarted = true;
   if (typeof target === 'number' && companionsOf(engine, service).length > 0) {
@@ -315,48 +301,6 @@ function stopFreeze(engine: Engine, asked: Asked): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
   const why = 'an operator stopped the service, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
-}
-
-/**
- * Handles `ha switch`. The node that runs the service stops it, checks with a probe that it is
- * down, and then tells the target node to start it.
- */
-function orderSwitch(
-  engine: Engine,
-  service: ServiceRuntime,
-  to: NodeName | null,
-  asked: Asked,
-): void {
-  if (service.state !== 'STARTED') {
-    if (redirect(engine, service, asked)) return;
-    reply(engine, asked.id, busy(engine, service));
-    return;
-  }
-  const target = chooseTarget(engine, service, to);
-  const unmet = typeof target === 'number' ? stopRefusal(service, false) : null;
-  if (typeof target !== 'number' || unmet !== null) {
-    reply(engine, asked.id, unmet ?? (target as Answer));
-    return;
-  }
-  const why = cause(
-    'operator-order',
-    `switch to ${service.config.nodes[target]!} by ${asked.actor}`,
-  );
-  const node = service.config.nodes[target]!;
-  const along = moveAway(engine, service, {to: node, why, order: asked.id});
-  openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
-}
-
-/**
- * If another node runs the service, replies with that node's name, so that the daemon forwards the
- * command there. Returns true in this case.
- */
-function redirect(engine: Engine, service: ServiceRuntime, asked: Asked): boolean {
-  const owner = runnerOf(engine, service);
-  if (owner === null) return false;
-  const text = `${service.config.name} runs on ${owner}`;
-  reply(engine, asked.id, {exit: exitCodes.failed, text, askNode: owner});
-  return true;
 }
 
 function clear(
@@ -387,6 +331,8 @@ function clear(
   const why = cause('cleared', `cleared by ${asked.actor}`);
   service.takenOverAtMs = null;
   service.restarts.clear();
+  service.retry.mark = null;
+  service.ready.dueMs = 0;
   if (confirmStopped) {
     forgetSilentPeers(engine, service);
     confirmLooks(engine, service);
@@ -429,26 +375,6 @@ function liftOf({facts, node}: Engine, {config, freeze}: ServiceRuntime): string
   if (facts.clusterFrozen !== null) return 'ha unfreeze --all';
   if (facts.frozen !== null) return `ha unfreeze --node ${node}`;
   return facts.drained === null ? null : `ha undrain ${node}`;
-}
-
-function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
-  const {name} = service.config;
-  // Suggest `ha unfreeze`, except after a failed stop, where it would not help.
-  if (service.plan === null && service.freeze !== null && service.state !== 'STOP_FAILED') {
-    return answer(
-      exitCodes.frozen,
-      `${name} is ${service.state} here. To end the freeze: ha unfreeze ${name}`,
-    );
-  }
-  const under = service.plan === null ? '' : `, and a ${service.plan.kind} is running`;
-  const exit = service.plan === null ? exitCodes.failed : exitCodes.busy;
-  // If a start is in progress, suggest `ha start` to the operator. That command does not start the
-  // service a second time, but waits until the current start is done.
-  const isStarting = service.plan?.kind === 'start' && !service.plan.aborted;
-  const way = isStarting
-    ? `; to wait until it is done: ha start ${name} --node ${engine.node}`
-    : '';
-  return answer(exit, `${name} is ${service.state} here${under}${way}`);
 }
 
 function noSuchService(engine: Engine, name: ServiceName): ReturnType<typeof answer> {

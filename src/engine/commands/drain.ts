@@ -15,6 +15,7 @@ import {isOnItsWay, orderBudgetMs, runnerOf, tooManyOrders} from '../service/ord
 import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine, Drain} from '../state/state.ts';
+import {prepare} from './prepare-move.ts';
 
 /**
  * When all moves have ended but a moved service does not run on any node yet, the drain command
@@ -25,7 +26,13 @@ const restDeads = 2;
 
 /** Returns a refusal if too many drain commands are already in progress, otherwise null. */
 export function drainRefusal(engine: Engine): Answer | null {
-  return engine.drains.length < ordersMax ? null : tooManyOrders();
+  return engine.drains.length + (engine.preparing?.length ?? 0) < ordersMax
+    ? null
+    : tooManyOrders();
+}
+
+export function beginDrain(engine: Engine, asked: Pick<Drain, 'id'> & Pick<Asked, 'actor'>): void {
+  if (!prepare(engine, {...asked, command: {verb: 'drain'}})) drainServices(engine, asked);
 }
 
 /** Moves the services that another node can take. The others continue to run here. */
@@ -33,6 +40,11 @@ export function drainServices(
   engine: Engine,
   asked: Pick<Drain, 'id'> & Pick<Asked, 'actor'>,
 ): void {
+  if (engine.facts.drained === null) {
+    const text = `${engine.node} was undrained before its services moved`;
+    if (asked.id !== null) reply(engine, asked.id, answer(exitCodes.failed, text));
+    return;
+  }
   const why = cause('node-drained', `drained by ${asked.actor}`);
   const staying: string[] = [];
   const moving: ServiceRuntime[] = [];
@@ -44,7 +56,7 @@ export function drainServices(
       staying.push(`${config.name} stays: it is ${state} here`);
     }
     if (state !== 'STARTED') continue;
-    const target = chooseTarget(engine, service, null);
+    const target = chooseTarget(engine, service, null, 'ready');
     if (typeof target === 'number') {
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));

@@ -15,7 +15,7 @@ import {dateOf, markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Command} from '../state/types.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
 import {resumeLifts} from './command-freeze.ts';
-import {drainServices} from './drain.ts';
+import {beginDrain} from './drain.ts';
 import {isAlive} from '../state/peer.ts';
 
 /** Called once per turn, but after a stall only when all services have been checked. */
@@ -80,7 +80,7 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
     const {service: name, kind, node} = (now ?? before)!;
     if (kind === 'confirm-dead' && now === null) onConfirmationLifted(engine, before!);
     const isDrain = kind === 'drain' && node === engine.node && now !== null;
-    if (isDrain && !wasDrained) drainServices(engine, {id: null, actor: now.info.by});
+    if (isDrain && !wasDrained) beginDrain(engine, {id: null, actor: now.info.by});
     if (name === undefined) markAllDirty(engine);
     const service = name === undefined ? undefined : engine.byName.get(name);
     if (name === undefined || service === undefined) continue;

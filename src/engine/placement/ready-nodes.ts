@@ -1,8 +1,15 @@
 /** What each node has announced about its readiness, for placement and planned moves. */
 
 import type {NodeName} from '../../kernel/ids.ts';
-import type {ReadyClaim} from '../../kernel/readiness.ts';
+import {
+  holdsMove,
+  readyWords,
+  weakestOf,
+  type ReadyClaim,
+  type ReadyWord,
+} from '../../kernel/readiness.ts';
 import {lastOwner} from '../../ownership/title.ts';
+import {heardChecks} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 
@@ -32,4 +39,47 @@ export function withReady(
   };
   if (service.epoch === 0 || !able.some((node) => wordOn(node) === 'ready')) return able;
   return able.filter((node) => node === owner || ['ready', 'unknown'].includes(wordOn(node)));
+}
+
+/** What keeps a peer from taking a service. `detail` is null until the peer has told its checks. */
+export interface Unready {
+  readonly word: ReadyWord;
+  readonly detail: string | null;
+}
+
+/**
+ * Null if the peer is ready, or does not check. While this node asks for a new check, an older
+ * "ready" does not count.
+ */
+export function unreadyOn(
+  {nowMs}: Engine,
+  {ready}: ServiceRuntime,
+  node: NodeName,
+): Unready | null {
+  const heard = ready.heard.get(node);
+  if (heard === undefined) return null;
+  const {word, isFresh} = heard.claim;
+  if (word === 'ready') {
+    return ready.asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
+  }
+  const why = weakestOf(heardChecks(heard, nowMs).filter(holdsMove));
+  return {word, detail: why === null ? null : `${why.about}: ${why.detail}`};
+}
+
+/** Returns why the peer is worse than `worst`, as a sentence. Null if it is not. */
+export function unreadyText(
+  engine: Engine,
+  service: ServiceRuntime,
+  {node, worst}: {readonly node: NodeName; readonly worst: ReadyWord},
+): string | null {
+  const found = unreadyOn(engine, service, node);
+  if (found === null || readyWords.indexOf(found.word) <= readyWords.indexOf(worst)) return null;
+  const {name} = service.config;
+  const what = {
+    'ready': 'is ready',
+    'unknown': 'may not be ready',
+    'behind': 'is behind',
+    'not-ready': 'is not ready',
+  }[found.word];
+  return `${node} ${what} (${found.detail ?? `to see why: ha status ${name} --node ${node}`})`;
 }

@@ -8,6 +8,7 @@ import {weakestOf, type Check} from '../../kernel/readiness.ts';
 import {runnerOf} from '../service/orders.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../state/claims.ts';
+import {persistChanged} from '../state/emit.ts';
 import {isAlive} from '../state/peer.ts';
 import {answered, type Question} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -52,7 +53,10 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
   const {ready, planCount, config} = service;
   const {about} = ready;
   const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
-  if (about.planCount !== planCount) ready.answers.clear();
+  if (about.planCount !== planCount) {
+    ready.answers.clear();
+    ready.beganMs = -Infinity;
+  }
   if (about.planCount !== planCount || about.runner !== runner || about.config !== config) {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
@@ -88,8 +92,20 @@ export function onReadyResult(
     ready.answers.set(rid, answered(ready.answers.get(rid) ?? null, check, engine.nowMs));
   }
   ready.beganMs = asked.sinceMs;
+  followMark(engine, service, input.checks);
   ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;
   ready.dueMs = Math.min(ready.dueMs, engine.nowMs + pauseMs(service, asked));
+}
+
+/** A check that passes says nothing about a failure, unless it has seen a fault since. */
+function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Check[]): void {
+  const {retry} = service;
+  if (retry.mark === null || checks.length === 0) return;
+  const word = weakestOf(checks)?.word;
+  if (word === 'not-ready') retry.mark = {...retry.mark, isSeen: true};
+  if (word !== undefined || !retry.mark.isSeen) return;
+  retry.mark = null;
+  persistChanged(engine, service);
 }
 
 function unanswered(about: string): Check {

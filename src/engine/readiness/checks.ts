@@ -17,6 +17,7 @@ export function startChecks(engine: Engine, service: ServiceRuntime): readonly A
     ...standbyChecks(engine, service),
     ...resourceChecks(engine, service),
     ...copyChecks(service),
+    ...failureChecks(engine, service),
   ];
 }
 
@@ -83,4 +84,20 @@ function copyChecks({ahead}: ServiceRuntime): readonly AgedCheck[] {
   if (ahead === null) return [];
   const detail = `its copy lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
+}
+
+/** Only a start can show that the cause is gone, so this holds back no planned move. */
+function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const {mark} = service.retry;
+  if (mark === null || service.state === 'START_FAILED') return [];
+  return [
+    {
+      about: 'failure',
+      word: 'not-ready',
+      detail: `it has failed there (${mark.detail}), and nothing shows that the cause is gone`,
+      remedy: `ha clear ${service.config.name} --node ${node}`,
+      ageMs: nowMs - mark.sinceMs,
+      isMendedByMove: true,
+    },
+  ];
 }

@@ -15,10 +15,12 @@ export function isActiveHere({state}: ServiceRuntime): boolean {
   return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
 }
 
-/** True if only a planned move would bring the copy of this node up to date. */
+/** True if only a planned move would mend a late copy, or show that a failure is over. */
 export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
   const isMended = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
-  const mayBe = [...service.ready.answers.values()].some(({check}) => isMended(check));
+  const mayBe =
+    service.retry.mark !== null ||
+    [...service.ready.answers.values()].some(({check}) => isMended(check));
   return mayBe && startChecks(engine, service).some(isMended);
 }
 

@@ -1,12 +1,9 @@
 /**
  * Keeps resources with `standby = yes` up on the nodes that do not run the service. OpenSVC calls
  * them `standby` or `always_on`. They may be up on several nodes at once, so starting them needs no
- * proof. A resource that is down is started, with at least two attempts. After that, it is tried
- * again only when:
- * - an operator acts,
- * - `failure_memory` has passed, or
- * - another node has started the service. For example, a database replica may need a running
- *   primary.
+ * proof. A resource that is down is started, with at least two attempts. After that, the pauses
+ * grow as they do after a failed start of the service. They begin anew when an operator acts, or
+ * when another node has started the service: a database replica may need a running primary.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -25,6 +22,7 @@ import {forbidden} from '../../ownership/own-conditions.ts';
 import {Petition} from '../../ownership/petition.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
+import {pauseAfter} from '../service/retry-pace.ts';
 
 /** Once a standby resource has stayed up for this many ms, its count of start attempts is reset. */
 const wellMs = 60_000;
@@ -44,12 +42,21 @@ export function keepStandby(engine: Engine, service: ServiceRuntime): void {
     if (!standby.includes(one.rid) || held.has(one.rid)) continue;
     if (one.state === 'up') forgetOld(engine, service, one.rid);
     if (!isDead(one)) continue;
-    const {left, dueMs} = restartsOf(engine, service, one.rid);
-    if (left === 0) continue;
+    const dueMs = nextTryMs(engine, service, one.rid);
     if (dueMs <= engine.nowMs) due.push(one.rid);
     else service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, dueMs);
   }
   if (due.length > 0) startStandby(engine, service, due);
+}
+
+function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): number {
+  const {left, dueMs} = restartsOf(engine, service, rid);
+  const known = service.restarts.get(rid);
+  if (left > 0 || known === undefined) return dueMs;
+  return Math.max(
+    dueMs,
+    known.atMs + pauseAfter(Math.max(0, known.count - 2), service.config.retry),
+  );
 }
 
 /**
@@ -148,7 +155,7 @@ export function standbyEnded(
   const isOver = side.rids.every((rid) => restartsOf(engine, service, rid).left === 0);
   const rids = side.rids.join(',');
   const hint =
-    `; there are no more automatic retries. To retry: ha start ${service.config.name} --rid ` +
+    `; it is retried with growing pauses. To retry now: ha start ${service.config.name} --rid ` +
     `${rids} --node ${engine.node}`;
   const detail = `${outcome.detail}${isOver && side.kind === 'start' ? hint : ''}`;
   notice(engine, isOver ? 'alarm' : 'warning', service, cause('standby-failed', detail));

@@ -45,8 +45,10 @@ export function noteRetry(
   if (to === 'START_FAILED') noteFailedStart(engine, service, from);
   else if (from === 'START_FAILED' && !byItself.includes(cause.reason)) {
     // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
-    retry.failures = retry.obstacle = null;
-  } else if (to === 'STARTED') retry.obstacle = null;
+    retry.failures = retry.obstacle = retry.mark = null;
+  }
+  if (to === 'STARTED') retry.obstacle = retry.mark = null;
+  if (cause.reason === 'failure-forgotten') retry.mark = null;
   if (to !== 'STARTING') retry.ended = null;
   else retry.offCount = countOff(engine, service);
   if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
@@ -79,6 +81,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if an operator requested the start. The operator sees the failure and decides what to do.
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
+    if (!retry.isLost) retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen: false};
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
     // In two cases there is no automatic retry, and an operator must act:
@@ -104,8 +107,10 @@ export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pac
   if (!waitsForPerson && !retry.isLost) retry.failures = {...failures, nextMs: nowMs};
 }
 
-export function createRetry({tries}: ServiceFacts, nowMs: number): RetryRuntime {
-  const common = {obstacle: null, ended: null, isLost: false, offCount: 0};
+export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {
+  const detail = 'before this daemon started';
+  const mark = marked === true ? {detail, sinceMs: nowMs, isSeen: false} : null;
+  const common = {mark, obstacle: null, ended: null, isLost: false, offCount: 0};
   if (tries === undefined) return {failures: null, ...common};
   const {count, pauses, latched} = tries;
   return {failures: {count, pauses, nextMs: latched === true ? null : nowMs}, ...common};

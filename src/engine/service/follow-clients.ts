@@ -106,7 +106,7 @@ function betterNode(engine: Engine, service: ServiceRuntime): number | string {
       word === 'reachable'
         ? parentElsewhere(service.config.placement, node)
         : reachText(node, word);
-    const target = unmet ?? chooseTarget(engine, service, node);
+    const target = unmet ?? chooseTarget(engine, service, node, 'unknown');
     if (typeof target === 'number') return target;
     reasons.push(typeof target === 'string' ? target : target.text);
   }

@@ -27,6 +27,8 @@ import {clientsFirst} from '../placement/with-clients.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
+import type {ReadyWord} from '../../kernel/readiness.ts';
+import {unreadyText} from '../placement/ready-nodes.ts';
 
 /**
  * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
@@ -62,12 +64,14 @@ export function endHandOver(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Chooses the next node for a planned move, and returns its index in `nodes`. If no node can take
- * the service, returns a refusal that gives the reason for each node.
+ * the service, returns a refusal that gives the reason for each node. `worst` is the worst
+ * readiness that will do.
  */
 export function chooseTarget(
   engine: Engine,
   service: ServiceRuntime,
   to: NodeName | null,
+  worst: ReadyWord,
 ): number | ReturnType<typeof answer> {
   const {nodes, name} = service.config;
   if (service.config.removed === true) {
@@ -90,20 +94,46 @@ export function chooseTarget(
   }
   const group = [service, ...companionsOf(engine, service)];
   const reasons: string[] = [];
-  const site = siteNodes(service.config, engine.node);
-  for (const node of clientsFirst(engine, service, placedNodes(engine, service))) {
-    const peer = engine.peers.get(node);
-    if (peer === undefined || (to === null ? !site.includes(node) : node !== to)) continue;
+  let forced = '';
+  for (const peer of targetsOf(engine, service, to)) {
+    const unready = firstUnready(engine, group, {node: peer.name, worst});
     const obstacle = firstObstacle(engine, group, peer);
-    if (obstacle === null) return nodes.indexOf(node);
-    reasons.push(obstacle);
+    if (obstacle === null && unready === null) return nodes.indexOf(peer.name);
+    if (obstacle === null)
+      forced ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
+    reasons.push(obstacle ?? unready!);
   }
+  const site = siteNodes(service.config, engine.node);
   const why = reasons.length === 0 ? aloneText(service, site) : reasons.join('; ');
   const led = service.config.placement.hardAffinity.find((other) =>
     isUpState(stateOn(engine, other, engine.node)),
   );
   const way = led === undefined ? '' : `; to move it together with ${led}: ha switch ${led}`;
-  return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}`);
+  return answer(exitCodes.failed, `no node can take ${name}: ${why}${way}${forced}`);
+}
+
+/** The nodes that a move could go to, the best one first. The other site needs to be named. */
+export function targetsOf(
+  engine: Engine,
+  service: ServiceRuntime,
+  to: NodeName | null,
+): readonly PeerRuntime[] {
+  const site = siteNodes(service.config, engine.node);
+  return clientsFirst(engine, service, placedNodes(engine, service))
+    .filter((node) => (to === null ? site.includes(node) : node === to))
+    .flatMap((node) => engine.peers.get(node) ?? []);
+}
+
+function firstUnready(
+  engine: Engine,
+  group: readonly ServiceRuntime[],
+  asked: {readonly node: NodeName; readonly worst: ReadyWord},
+): string | null {
+  for (const service of group) {
+    const why = unreadyText(engine, service, asked);
+    if (why !== null) return service === group[0] ? why : `for ${service.config.name}, ${why}`;
+  }
+  return null;
 }
 
 /**

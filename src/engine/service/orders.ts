@@ -45,9 +45,10 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
 ]);
 
 /** True if the command would exceed `ordersMax`. Ask this before the command changes anything. */
-export function isOneTooMany({orders, standing}: Engine, command: Command): boolean {
-  const waits = waitingVerbs.has(command.verb) || 'on' in command;
-  return waits && orders.size + standing.awaited.length + standing.early.length >= ordersMax;
+export function isOneTooMany({orders, standing, preparing}: Engine, command: Command): boolean {
+  const waits = waitingVerbs.has(command.verb) || 'on' in command || 'ifReady' in command;
+  const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
+  return waits && orders.size + others >= ordersMax;
 }
 
 export function openOrder(
@@ -205,7 +206,8 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
     if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
-      return withCompanions(engine, order, peer.name);
+      // The status that follows the command already says whether the way back is open.
+      return service.ready.asked === null ? withCompanions(engine, order, peer.name) : null;
     }
     // The other node took the service over, but then failed to stop it. The service may still run
     // there, so this node will not start it again automatically. Report the switch as failed.

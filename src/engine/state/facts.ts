@@ -21,6 +21,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...holder,
     ...unlooked,
     ...triesOf(service),
+    ...(service.retry.mark !== null && {marked: true as const}),
     ...(service.isSpared && {spared: true as const}),
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),
     ...(isLeftRunning(service) && {removed: asText(service.config)}),

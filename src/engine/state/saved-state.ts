@@ -68,6 +68,8 @@ export interface ServiceFacts {
   readonly unlooked?: true;
   /** How many starts in a row have failed here. Absent if none. */
   readonly tries?: TriesFacts;
+  /** True if the service has failed here, and nothing has shown since that the cause is gone. */
+  readonly marked?: true;
   /** True if the service runs under a freeze of the node that the other nodes know of. */
   readonly spared?: true;
   /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */

@@ -402,6 +402,11 @@ export interface RetryRuntime {
   failures: Failures | null;
   /** What prevented the last start. Null if nothing is known. */
   obstacle: Obstacle | null;
+  /**
+   * Set when the service fails here, until something shows that the cause is gone: a start, an
+   * operator, or a check that has seen a fault since (`isSeen`) and passes again.
+   */
+  mark: {readonly detail: string; readonly sinceMs: number; readonly isSeen: boolean} | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
   ended: EndedStart | null;
   /** True if the service was stopped because another node has taken its disks. */

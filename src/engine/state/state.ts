@@ -14,7 +14,7 @@ import type {ArbiterRuntime, WatchdogRuntime, RightsLeft, PingRuntime} from './o
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
-import type {Effect, Input} from './types.ts';
+import type {Command, Effect, Input} from './types.ts';
 import type {Alarm} from './alarm.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
@@ -159,6 +159,8 @@ export interface Engine {
   readonly moves: GroupMove[];
   /** The `ha drain` commands whose clients are still waiting for a response. */
   drains: readonly Drain[];
+  /** Planned moves that wait for the other nodes to be ready. Null in a dry run, which does not. */
+  preparing: readonly Preparation[] | null;
   /** Only ownership/title.ts changes this. */
   readonly facts: NodeFacts;
   readonly standing: Standing;
@@ -297,4 +299,18 @@ export interface Drain {
    * yet.
    */
   restMs: number;
+}
+
+/** A planned move before it has stopped anything (commands/prepare-move.ts). */
+export interface Preparation {
+  /** Null if nobody waits for the answer here. */
+  readonly id: number | null;
+  readonly actor: string;
+  readonly command: (Command & {readonly verb: 'switch' | 'shutdown'}) | {readonly verb: 'drain'};
+  readonly sinceMs: number;
+  /** What it waits for, and since when that is unchanged. */
+  waiting: string;
+  changedMs: number;
+  /** What the operator was told last. */
+  shown: string;
 }

@@ -42,9 +42,14 @@ export type Command =
     }
   /**
    * A planned move, carried out by the node that runs the service. If `to` is null, the service
-   * moves to the best other node.
+   * moves to the best other node. `force` moves it even if that node is not ready.
    */
-  | {readonly verb: 'switch'; readonly service: ServiceName; readonly to: NodeName | null}
+  | {
+      readonly verb: 'switch';
+      readonly service: ServiceName;
+      readonly to: NodeName | null;
+      readonly force?: boolean;
+    }
   | {readonly verb: 'takeover'; readonly service: ServiceName}
   | {readonly verb: 'freeze'; readonly scope: Scope; readonly freeze: FreezeInfo; readonly on?: On}
   | {readonly verb: 'unfreeze'; readonly scope: Scope; readonly on?: On}
@@ -80,9 +85,14 @@ export type Command =
   /**
    * Shuts the daemon down. Without `keep`, as on SIGTERM, it stops all services and informs the
    * other nodes. With `keep`, it leaves the services running and announces maintenance for
-   * `keepMs`.
+   * `keepMs`. With `ifReady` it is refused if a living node is not ready for one of the services.
    */
-  | {readonly verb: 'shutdown'; readonly keep: boolean; readonly keepMs: number};
+  | {
+      readonly verb: 'shutdown';
+      readonly keep: boolean;
+      readonly keepMs: number;
+      readonly ifReady?: boolean;
+    };
 
 /**
  * The node that an order is for, or `*` for all. The command is then answered when the living nodes

@@ -121,12 +121,14 @@ describe('a copy of the data', () => {
 
   it('keeps the service from being moved while it lacks something', () => {
     const {one, two} = running(true);
-    one.command({verb: 'switch', service: web, to: null});
+    one.command({verb: 'switch', service: web, to: null, force: true});
     const [refused] = one.take().filter((line) => line.startsWith('reply'));
     expect(refused).toEqual(naming(/^reply 107: /, 'ha status web', 'ha stop web; '));
+    one.command({verb: 'switch', service: web, to: null});
+    talk(one, two, 3_000);
+    expect(one.state()).toBe('STARTED');
     look(one, 'up');
     talk(one, two, 1_000);
-    one.command({verb: 'switch', service: web, to: null});
     expect(one.take()).toContain('run-plan stop');
     one.finish('done');
     look(one, 'down');
@@ -142,7 +144,7 @@ describe('a copy that was cut off since the last look', () => {
   };
   const order = (one: Desk): string | undefined => {
     one.take();
-    one.command({verb: 'switch', service: web, to: null});
+    one.command({verb: 'switch', service: web, to: null, force: true});
     return one.take().find((line) => /^(?:reply|run-plan)/.test(line));
   };
 

@@ -27,7 +27,30 @@ describe('what is standby', () => {
     expect(plans()).toEqual([]);
   });
 
-  it('is tried twice at least, and then left to a person', () => {
+  it('is tried again and again with growing pauses, and is not ready meanwhile', () => {
+    const {desk, see} = rest(both);
+    const service = desk.engine.services[0]!;
+    service.config = {...service.config, nodes: [desk.engine.node, node2]};
+    service.listed = service.config.nodes;
+    const times: number[] = [];
+    while (times.length < 5 && desk.nowMs < 600_000) {
+      if (service.probing) see('');
+      if (service.side === null) desk.runUntil(desk.nowMs + 1_000);
+      else {
+        times.push(desk.nowMs);
+        desk.finish('failed');
+      }
+    }
+    const pauses = times.slice(1).map((atMs, index) => (atMs - times[index]!) / 1_000);
+    expect(pauses).toEqual([0, 10, 20, 40]);
+    see('');
+    expect(service.ready.told.word).toBe('not-ready');
+    desk.command({verb: 'probe', service: web});
+    see('s');
+    expect(service.ready.told.word).toBe('ready');
+  });
+
+  it('is tried twice at once, and again at once after ha clear', () => {
     const {desk, see, plans} = rest(both);
     for (const _ of [1, 2, 3]) {
       see('');

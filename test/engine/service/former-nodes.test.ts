@@ -48,6 +48,7 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     for (const desk of desks) expect(states(desk)).toBe('node2 STOPPED, node1 STARTED');
     expect(two.waiting()).toBe('peer-runs-it');
     one.command({verb: 'switch', service: web, to: null});
+    run(desks, 300);
     one.finish('done');
     run(desks, 1_000);
     two.finish('done');
@@ -97,6 +98,7 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     for (const desk of desks) desk.give({type: 'reload', config: without1});
     run(desks, 2_000);
     desks[0]!.command({verb: 'switch', service: web, to: node3});
+    run(desks, 300);
     desks[0]!.finish('done');
     run(desks, 2_000);
     expect(desks.map((desk) => desk.state())).toEqual(['none', 'STOPPED', 'STARTING']);

@@ -74,6 +74,7 @@ describe('a node of the main site', () => {
     main.finish('done');
     run([main, other], 1_000);
     main.command({verb: 'switch', service: web, to: node2});
+    run([main, other], 300);
     main.finish('done');
     main.probe('down');
     run([main, other], 2_000);
@@ -126,6 +127,7 @@ describe('a planned move', () => {
     expect(one.state()).toBe('STARTED');
     one.command({verb: 'confirm-dead', node: node2});
     one.command({verb: 'switch', service: web, to: node3});
+    run([one, three], 300);
     expect(one.take()).toContain('run-plan stop');
   });
 
@@ -147,6 +149,7 @@ it('comes back to the disaster site if the main site can not start it', () => {
   other.probe('up');
   run([main, other], 3_000);
   other.command({verb: 'switch', service: web, to: node1});
+  run([main, other], 300);
   main.command({verb: 'freeze', scope: {kind: 'node'}, freeze});
   other.finish('done');
   other.probe('down');

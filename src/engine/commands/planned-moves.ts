@@ -1,0 +1,110 @@
+/** `ha switch` and a shutdown by order, before and after their wait for the other nodes. */
+
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import {lacksCopy} from '../../ownership/copies.ts';
+import {neededBy} from '../placement/relations.ts';
+import {moveAway} from '../service/companions.ts';
+import {chooseTarget} from '../service/hand-over.ts';
+import {openOrder} from '../service/orders.ts';
+import {stopRefusal} from '../service/stop-conditions.ts';
+import {answer, cause, notice, reply} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import type {Asked, Command} from '../state/types.ts';
+import {drainServices} from './drain.ts';
+import {beginLeave} from './leave.ts';
+import {askOthers, endedPreparations, prepare, shutdownRefusal} from './prepare-move.ts';
+import {busy, isNeeded, redirect} from './refusals.ts';
+
+type Switch = Command & {readonly verb: 'switch'};
+type Shutdown = Command & {readonly verb: 'shutdown'};
+
+export function onSwitch(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Switch,
+  asked: Asked,
+): void {
+  withdrawSwitches(engine, command);
+  const waits = command.force !== true && isOpen(engine, service, command);
+  if (!waits || !prepare(engine, {...asked, command})) switchNow(engine, service, command, asked);
+}
+
+/** False if the switch is refused however ready the other nodes are. */
+function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
+  if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
+  return lacksCopy(service) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number';
+}
+
+/** The newest switch of a service counts. So one to this node calls off another that waits. */
+function withdrawSwitches(engine: Engine, {service}: Switch): void {
+  const replaced = engine.preparing?.find(
+    ({command}) => command.verb === 'switch' && command.service === service,
+  );
+  if (replaced === undefined) return;
+  engine.preparing = engine.preparing!.filter((one) => one !== replaced);
+  reply(
+    engine,
+    replaced.id!,
+    answer(exitCodes.busy, `a later switch of ${service} replaces this one`),
+  );
+  askOthers(engine);
+}
+
+/**
+ * The node that runs the service stops it, checks with a probe that it is down, and then tells the
+ * target node to start it.
+ */
+function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, asked: Asked): void {
+  if (isNeeded(engine, service, {asked, moves: true})) return;
+  if (service.state !== 'STARTED') {
+    if (!redirect(engine, service, asked)) reply(engine, asked.id, busy(engine, service));
+    return;
+  }
+  const target = chooseTarget(engine, service, command.to, command.force ? 'not-ready' : 'ready');
+  const refusal = typeof target === 'number' ? stopRefusal(service, false) : target;
+  if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
+  const node = service.config.nodes[target]!;
+  const why = cause('operator-order', `switch to ${node} by ${asked.actor}`);
+  const along = moveAway(engine, service, {to: node, why, order: asked.id});
+  openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
+}
+
+export function onShutdown(engine: Engine, command: Shutdown, asked: Asked): void {
+  const waits = command.ifReady === true && !command.keep;
+  if (!waits) beginLeave(engine, command, asked);
+  else if (!prepare(engine, {...asked, command})) shutDownNow(engine, command, asked);
+}
+
+function shutDownNow(engine: Engine, command: Shutdown, asked: Asked): void {
+  const refusal = shutdownRefusal(engine, {...asked, command});
+  if (refusal === null) beginLeave(engine, command, asked);
+  else reply(engine, asked.id, refusal);
+}
+
+/** Carries out the moves that have waited enough. Called in each turn. */
+export function tendPlannedMoves(engine: Engine): void {
+  if (engine.preparing === null || engine.preparing.length === 0) return;
+  for (const {id, actor, command} of endedPreparations(engine)) {
+    const before = engine.out.length;
+    if (command.verb === 'drain') drainServices(engine, {id, actor});
+    else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
+    else switchAgain(engine, command, {id: id!, actor});
+    logRefusal(engine, before);
+  }
+  askOthers(engine);
+}
+
+function switchAgain(engine: Engine, command: Switch, asked: Asked): void {
+  const service = engine.byName.get(command.service);
+  if (service !== undefined) return switchNow(engine, service, command, asked);
+  reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${command.service} now`));
+}
+
+/** Whoever has ordered the move may not be waiting any more. */
+function logRefusal(engine: Engine, from: number): void {
+  for (const effect of engine.out.slice(from)) {
+    if (effect.type !== 'reply' || effect.answer.exit === exitCodes.done) continue;
+    notice(engine, 'warning', null, cause('move-refused', effect.answer.text));
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * A planned move looks before it stops anything. This node asks the others for a new check, and
+ * waits for their answers, and for a copy that is catching up. Then the command is carried out, and
+ * is refused there if no node is ready.
+ */
+
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import {lacksCopy} from '../../ownership/copies.ts';
+import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
+import {companionsOf} from '../placement/relations.ts';
+import {targetsOf} from '../service/hand-over.ts';
+import {answer, cause, notice} from '../state/emit.ts';
+import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, markDirty, type Engine, type Preparation} from '../state/state.ts';
+import type {Answer} from '../state/types.ts';
+
+/** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */
+const stillMsMax = 60_000;
+const waitMsMax = 1_800_000;
+/** How long a refusal waits for its reason, which comes over another connection. */
+const reasonMsMax = 1_500;
+
+type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
+
+/** Returns true if the move has to wait. `endedPreparations` then returns it later. */
+export function prepare(engine: Engine, move: Move): boolean {
+  const {nowMs, preparing} = engine;
+  if (preparing === null) return false;
+  const isAsked = (service: ServiceRuntime): boolean =>
+    candidates(engine, service, move).some(({name}) => service.ready.heard.has(name));
+  if (!servicesOf(engine, move).some(isAsked)) return false;
+  engine.preparing = [
+    ...preparing,
+    {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
+  ];
+  askOthers(engine);
+  return true;
+}
+
+/** Removes and returns the moves that have waited enough. Carry them out, then `askOthers`. */
+export function endedPreparations(engine: Engine): readonly Preparation[] {
+  const all = engine.preparing ?? [];
+  const ended = all.filter((one) => !goesOnWaiting(engine, one));
+  if (ended.length > 0) engine.preparing = all.filter((one) => !ended.includes(one));
+  return ended;
+}
+
+/** Lets the heartbeats ask for a new check of just those services that wait to be moved. */
+export function askOthers(engine: Engine): void {
+  const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesOf(engine, one)));
+  for (const service of engine.services) {
+    if (service.ready.asks === asked.has(service)) continue;
+    service.ready.asks = asked.has(service);
+    markDirty(engine, service);
+  }
+}
+
+function servicesOf(engine: Engine, {command}: Move): readonly ServiceRuntime[] {
+  const runs = ({state}: ServiceRuntime): boolean => state === 'STARTED';
+  if (engine.leaving !== 'no') return [];
+  if (command.verb === 'drain') {
+    return engine.facts.drained === null ? [] : engine.services.filter(runs);
+  }
+  if (command.verb === 'shutdown') {
+    return engine.services.filter((one) => runs(one) && one.config.orchestrate === 'ha');
+  }
+  const first = engine.byName.get(command.service);
+  return first === undefined || !runs(first) ? [] : [first, ...companionsOf(engine, first)];
+}
+
+/** The living nodes that are open for the service. */
+function candidates(
+  engine: Engine,
+  service: ServiceRuntime,
+  {command}: Move,
+): readonly PeerRuntime[] {
+  return targetsOf(engine, service, command.verb === 'switch' ? command.to : null).filter(
+    (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'FROZEN_STOP',
+  );
+}
+
+function goesOnWaiting(engine: Engine, move: Preparation): boolean {
+  const {nowMs} = engine;
+  let found: Wait | null = null;
+  for (const service of servicesOf(engine, move)) found ??= waitOf(engine, service, move);
+  if (found === null) return false;
+  if (found.text !== move.waiting) {
+    move.waiting = found.text;
+    move.changedMs = nowMs;
+  }
+  if (found.isShown && found.text !== move.shown) {
+    if (move.shown === '') notice(engine, 'info', null, cause('move-waits', found.text));
+    if (move.id !== null) engine.out.push({type: 'progress', id: move.id, text: found.text});
+    move.shown = found.text;
+  }
+  return nowMs - move.changedMs < found.stillMsMax && nowMs - move.sinceMs < waitMsMax;
+}
+
+interface Wait {
+  readonly text: string;
+  readonly stillMsMax: number;
+  readonly isShown: boolean;
+}
+
+/** Null if the first node that may become ready is ready now, or if none will be. */
+function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
+  const {name} = service.config;
+  let later: Wait | null = null;
+  for (const peer of candidates(engine, service, move)) {
+    const claim = service.ready.heard.get(peer.name)?.claim;
+    if (claim === undefined) return null;
+    const isStopped = claimOf(service, peer)?.state === 'STOPPED';
+    const found = unreadyOn(engine, service, peer.name);
+    if (isStopped && !claim.isFresh) {
+      const text = `${name} waits until ${peer.name} has checked whether it is ready`;
+      return {text, stillMsMax, isShown: engine.nowMs - move.sinceMs >= reasonMsMax};
+    }
+    if (found === null && !lacksCopy(service)) return null;
+    if (found === null || found.word === 'behind') {
+      const detail = found?.detail ?? 'its copy is catching up';
+      later = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};
+    } else if (found.detail === null && isStopped) {
+      later ??= {text: `${name} waits for the reason`, stillMsMax: reasonMsMax, isShown: false};
+    }
+  }
+  return later;
+}
+
+/** Refuses a shutdown that would leave a service to nodes that are known not to be ready. */
+export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
+  for (const service of servicesOf(engine, move)) {
+    const reasons = candidates(engine, service, move).map(({name: node}) =>
+      unreadyText(engine, service, {node, worst: 'unknown'}),
+    );
+    if (reasons.length === 0 || reasons.includes(null)) continue;
+    const text =
+      `the daemon was not stopped, because no node can take ${service.config.name}: ` +
+      `${reasons.join('; ')}. To stop it anyway: ha daemon stop --force`;
+    return answer(exitCodes.unsafe, text);
+  }
+  return null;
+}

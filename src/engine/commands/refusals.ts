@@ -1,0 +1,55 @@
+/** Answers that several commands give when they can not be carried out here. */
+
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import {neededBy} from '../placement/relations.ts';
+import {runnerOf} from '../service/orders.ts';
+import {answer, reply} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import type {Asked} from '../state/types.ts';
+
+/**
+ * Refuses the command if other services need this one and must be stopped first. Returns true if it
+ * was refused.
+ */
+export function isNeeded(
+  engine: Engine,
+  service: ServiceRuntime,
+  {asked, moves = false}: {readonly asked: Asked; readonly moves?: boolean},
+): boolean {
+  const refused = neededBy(engine, service, {moves});
+  if (refused !== null) reply(engine, asked.id, answer(exitCodes.unsafe, refused));
+  return refused !== null;
+}
+
+/**
+ * If another node runs the service, replies with that node's name, so that the daemon forwards the
+ * command there. Returns true in this case.
+ */
+export function redirect(engine: Engine, service: ServiceRuntime, asked: Asked): boolean {
+  const owner = runnerOf(engine, service);
+  if (owner === null) return false;
+  const text = `${service.config.name} runs on ${owner}`;
+  reply(engine, asked.id, {exit: exitCodes.failed, text, askNode: owner});
+  return true;
+}
+
+export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
+  const {name} = service.config;
+  // Suggest `ha unfreeze`, except after a failed stop, where it would not help.
+  if (service.plan === null && service.freeze !== null && service.state !== 'STOP_FAILED') {
+    return answer(
+      exitCodes.frozen,
+      `${name} is ${service.state} here. To end the freeze: ha unfreeze ${name}`,
+    );
+  }
+  const under = service.plan === null ? '' : `, and a ${service.plan.kind} is running`;
+  const exit = service.plan === null ? exitCodes.failed : exitCodes.busy;
+  // If a start is in progress, suggest `ha start` to the operator. That command does not start the
+  // service a second time, but waits until the current start is done.
+  const isStarting = service.plan?.kind === 'start' && !service.plan.aborted;
+  const way = isStarting
+    ? `; to wait until it is done: ha start ${name} --node ${engine.node}`
+    : '';
+  return answer(exit, `${name} is ${service.state} here${under}${way}`);
+}
