@@ -21,7 +21,7 @@ const copy = (): string => {
 /** `ask` prints whether PostgreSQL only reads (t), and how many rows it has. */
 const setUp = (): string => `set -e
 hostname node1
-for folder in /var/lib/postgresql /etc/postgresql /run; do
+for folder in /var/lib/postgresql /var/log/postgresql /etc/postgresql /run; do
   mount -t tmpfs -o mode=755 none $folder
   chown postgres: $folder
 done
@@ -32,7 +32,8 @@ ${copy()}${end}
 chmod 755 /run/copy
 export PATH=/run:$PATH HA_EPOCH=1
 pg_createcluster 15 main >/dev/null
-echo "listen_addresses = ''" >/etc/postgresql/15/main/conf.d/own.conf
+printf "listen_addresses = ''\\nwal_retrieve_retry_interval = 100ms\\n" \\
+  >/etc/postgresql/15/main/conf.d/own.conf
 query() { (cd /; runuser -u postgres -- psql -XqtAc "$1"); }
 ask() { echo "$1 $(query 'select pg_is_in_recovery(), count(*) from numbers')"; }
 crash() { pg_ctlcluster --skip-systemctl-redirect 15 main stop -m immediate; }
@@ -63,7 +64,12 @@ copy promote >/dev/null || echo "refused $?"
 copy ready >/dev/null || echo "not ready $?"
 HA_FORCE=1 copy promote
 ask forced
-copy writes
+HA_ALONE=1 copy writes
+crash
+copy stop
+copy start
+copy promote
+ask repaired
 `);
   expect(text.trim().split('\n')).toEqual([
     'started t|9',
@@ -74,5 +80,6 @@ copy writes
     'not ready 1',
     'forced f|9',
     'copy: others=behind',
+    'repaired f|9',
   ]);
 });
