@@ -85,6 +85,9 @@ describe('ha fence', () => {
     async (pair) => {
       await pair.start();
       await pair.untilState('node1', 'STARTED');
+      expect(await untilAlarm(pair, 'node2', 'FENCE_UNSURE')).toEqual(naming('fence_ipmilan'));
+      const checked = JSON.parse(await pair.must('node2', 'check', '--json')) as unknown;
+      expect(checked).toMatchObject({failing: [naming('[fence#node1]')]});
       const refused = await pair.ha('node2', 'fence', 'node1', '--yes');
       expect(refused.code).toBe(1);
       expect(refused.stderr).toEqual(naming('node1'));

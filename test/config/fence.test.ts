@@ -156,6 +156,14 @@ describe('an agent whose "off" does not say that a node has no power', () => {
   });
 });
 
+it('test_interval is no parameter of the agent, and the nodes need not agree on it', () => {
+  const read = (line: string) =>
+    accept({'cluster.conf': fenced(`[fence#node2]\nagent = fence_x\n${line}\n`)});
+  const {fences, digest} = read('test_interval = 1h');
+  expect(fences).toMatchObject([{testIntervalMs: 3_600_000, method: {parameters: new Map()}}]);
+  expect(digest).toBe(read('').digest);
+});
+
 describe('the time-out of an agent', () => {
   const one = (lines: string): string => fenced(`[fence#node2]\n${lines}\n`);
   const timeoutOf = (lines: string): number =>
