@@ -42,9 +42,9 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'a device that says off of a living node ends a wait',
-    file: 'engine/proof/power-check.ts',
-    find: "look.trusted = state === 'on'",
-    replace: "look.trusted = state !== 'unknown'",
+    file: 'engine/proof/fence-test.ts',
+    find: "if (report.state !== 'on') return;",
+    replace: "if (report.state === 'unknown') return;",
     by: {scenario: 'fence-wrong-outlet'},
   },
   {

@@ -7,7 +7,7 @@
 import type {ArbiterFiles} from '../../config/types.ts';
 import type {ArbiterFault} from '../arbiter.ts';
 import {judgeAnswer, type Judged} from '../etcd-answer.ts';
-import {textIn} from '../etcd-wire.ts';
+import {textIn, trialWriteBody} from '../etcd-wire.ts';
 import {HttpClient} from './etcd-request.ts';
 
 export type Asked =
@@ -18,6 +18,11 @@ export interface Request {
   /** The path of the request, such as `/v3/kv/range`. */
   readonly path: string;
   readonly body: object;
+}
+
+/** The request that tests whether etcd takes a write below `prefix`. It changes nothing. */
+export function trialWrite(prefix: string): Request {
+  return {path: '/v3/kv/txn', body: trialWriteBody(Buffer.from(`${prefix}/`).toString('base64'))};
 }
 
 interface Target {

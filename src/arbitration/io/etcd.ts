@@ -13,12 +13,11 @@ import {
   readAnswer,
   readKeepAlive,
   sealAnewBody,
-  trialWriteBody,
   txnBody,
   type Seal,
   type WireContext,
 } from '../etcd-wire.ts';
-import {EtcdSession, type Asked} from './etcd-session.ts';
+import {EtcdSession, trialWrite, type Asked} from './etcd-session.ts';
 
 export interface EtcdOptions {
   readonly config: Pick<ArbiterConfig, 'endpoints' | 'prefix' | 'timeoutMs'>;
@@ -134,8 +133,8 @@ export class EtcdArbiter {
   }
 
   async #testWrite(untilMs: number): Promise<WriteFault | null> {
-    const {root, toBase64} = this.#context;
-    const asked = await this.#post('/v3/kv/txn', trialWriteBody(toBase64(`${root}/`)), untilMs);
+    const {path, body} = trialWrite(this.#context.root);
+    const asked = await this.#post(path, body, untilMs);
     return asked.ok ? null : {isRefused: isRefusal(asked), detail: asked.detail};
   }
 

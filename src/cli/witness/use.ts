@@ -8,8 +8,12 @@ import {rm} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {isIPv6} from 'node:net';
 import {resolve} from 'node:path';
-import {EtcdSession, type Asked, type Request} from '../../arbitration/io/etcd-session.ts';
-import {trialWriteBody} from '../../arbitration/etcd-wire.ts';
+import {
+  EtcdSession,
+  trialWrite,
+  type Asked,
+  type Request,
+} from '../../arbitration/io/etcd-session.ts';
 import {clusterFile} from '../../config/cluster-file.ts';
 import {findKey, setKey} from '../../config/edit-ini.ts';
 import {rewriteIni} from '../../config/rewrite-ini.ts';
@@ -209,7 +213,7 @@ async function answerOf(
     return {isOk: false, text: `${url}: not checked, because this machine is not a cluster node`};
   }
   const startMs = nowMs();
-  const asked = await ask(url, files, {path: '/v3/kv/txn', body: trialWriteBody(keyOf(root))});
+  const asked = await ask(url, files, trialWrite(root));
   const text = asked.ok ? `${url}: answers after ${Math.ceil(nowMs() - startMs)} ms` : asked.detail;
   return {isOk: asked.ok, text};
 }

@@ -138,11 +138,12 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
-  const remedies = ['ha witness check', 'ha check'];
+  const alarmOf = (text: string) =>
+    warning('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
   if (!isNews && (fault === null || fault.kind === 'unreachable')) {
     if (arbiter.write.fault === null) return null;
     const text = `${id} takes no writes, so it permits no takeover: ${arbiter.write.fault.detail}`;
-    return warning('ARBITER_FAILED', text, remedies);
+    return alarmOf(text);
   }
   const dead =
     'another node has marked this node as dead in the arbiter, so this node can not get a ' +
@@ -151,7 +152,7 @@ function arbiterAlarm(engine: Engine): Alarm | null {
     fault === null
       ? `${id}: ${dead}`
       : `${id} can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
-  const alarm = warning('ARBITER_FAILED', text, remedies);
+  const alarm = alarmOf(text);
   const isMendable = fault === null || fault.kind === 'unreachable';
   return isMendable ? alarm : {...alarm, severity: 'critical'};
 }

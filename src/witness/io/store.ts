@@ -6,8 +6,8 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {isFull} from '../../arbitration/etcd-answer.ts';
-import {field, numberIn, textIn, trialWriteBody} from '../../arbitration/etcd-wire.ts';
-import {EtcdSession, type Asked} from '../../arbitration/io/etcd-session.ts';
+import {field, numberIn, textIn} from '../../arbitration/etcd-wire.ts';
+import {EtcdSession, trialWrite, type Asked} from '../../arbitration/io/etcd-session.ts';
 import {manager, prefixOf, type Member, type WitnessRecord} from '../record.ts';
 
 /** The address of etcd, reachable only from this machine. Must match conf/witness. */
@@ -99,7 +99,8 @@ export class WitnessStore {
 
   /** True if etcd refuses writes, because its database has reached the quota. */
   async isFull(): Promise<boolean> {
-    const asked = await this.#ask('/v3/kv/txn', trialWriteBody(base64('/')));
+    const {path, body} = trialWrite('');
+    const asked = await this.#ask(path, body);
     return !asked.ok && isFull(asked.detail);
   }
 
