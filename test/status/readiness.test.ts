@@ -91,6 +91,12 @@ describe('the first line and the problems', () => {
     expect(abnormal({...there, node: node2})[0]?.commands[0]).toBe(missing.remedy);
   });
 
+  test('a failed proof that another one replaces does not hide the reason', () => {
+    const {readiness} = checked([behind]);
+    const there = other('STOPPED', {readiness: {...readiness!, checks: [behind, noFence]}});
+    expect(headline(only(db([there])), null).text).toContain(behind.detail);
+  });
+
   test('one fault of many services is one problem', () => {
     const services = ['a', 'b', 'c', 'd', 'e'].map((name) =>
       service(name, {nodes: [node1, node2], instances: [own('STARTED'), checked([missing])]}),
