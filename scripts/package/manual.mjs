@@ -40,7 +40,11 @@ async function exitCodes() {
 
 function commandPage(command, known) {
   const {usage, optionUsage, options} = known;
-  const list = command.options.map((name) => term(optionUsage(name), options[name].help));
+  const list = command.options.map((name) =>
+    name === 'run' && command.runHelp !== undefined
+      ? term('--run COMMAND', command.runHelp)
+      : term(optionUsage(name), options[name].help),
+  );
   const examples = command.examples.map(([line, text]) => term(line, text));
   const body = `.SH SYNOPSIS
 \\fBha\\fR ${escaped(usage(command))} [options]

@@ -25,6 +25,16 @@ describe('a request', () => {
     ['an answer to whether it is still wanted', {...base, op: 'still-asked', request: 7}],
     ['reload', {...base, op: 'reload'}],
     ['alert-notes', {...base, op: 'alert-notes', notes: ['problem 5 id-1 alert#1 DOWN web']}],
+    [
+      'patch',
+      {
+        ...base,
+        op: 'patch',
+        action: 'start',
+        order: {command: 'true', reboot: true, commandMs: 1, readyMs: 1},
+      },
+    ],
+    ['patch-record', {...base, op: 'patch-record', patch: null, waiting: ''}],
     ['drill', {...base, op: 'drill', fault: 'cut', medium: 'hb#1', forMs: 30_000}],
     ['hint', {...base, op: 'hint', hint: {source: 'hast', words: ['split-brain', 'disk1']}}],
     ['fence-copy', {...base, op: 'fence-copy', disk: 'r0', peers: ['node2']}],
@@ -122,7 +132,7 @@ describe('a request', () => {
         'config-files, config-entries, log-part, ready-checks, ssh-keys, fence-copy, ' +
         'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
-        'files-history, files-contents, files-step, reload, processes, ' +
+        'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
         'still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],

@@ -111,11 +111,15 @@ function drainedNode({nodes}: PatchScene): string | null {
   return firstOf(nodes, ({name, drained}) => (drained ? `${name} is drained` : null));
 }
 
+export function whyNotSettled({services}: PatchScene): string | null {
+  return firstOf(services, unrest);
+}
+
 /** Why this node can not be drained yet. */
 export function whyNotLeave(scene: PatchScene): string | null {
   return (
     drainedNode(scene) ??
-    firstOf(scene.services, unrest) ??
+    whyNotSettled(scene) ??
     firstOf(servicesOn(scene, scene.node), (service) =>
       firstOf(heirsOf(service, scene.node), (heir) => unready(service, heir)),
     )
@@ -144,5 +148,5 @@ export function whyNotBack(
     const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
     return unready(service, own) ?? stale;
   };
-  return drainedNode(scene) ?? firstOf(services, unrest) ?? firstOf(services, lack);
+  return drainedNode(scene) ?? whyNotSettled(scene) ?? firstOf(services, lack);
 }

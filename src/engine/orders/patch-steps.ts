@@ -11,7 +11,7 @@ import type {ServiceName} from '../../kernel/ids.ts';
 import {holderOf, recordLine, stateOf, stopLinesMax} from '../../kernel/patch.ts';
 import type {Patch, PatchStop} from '../../kernel/patch.ts';
 import {absence, isHeard, isOlder, surpriseIn} from './patch-obstacles.ts';
-import {whyNotBack, whyNotEmpty, whyNotLeave} from './patch-obstacles.ts';
+import {whyNotBack, whyNotEmpty, whyNotLeave, whyNotSettled} from './patch-obstacles.ts';
 import type {PatchScene, Surprise} from './patch-obstacles.ts';
 
 /** A run of the command, a drain, an undrain, or the call of the reboot. */
@@ -122,6 +122,7 @@ const interrupted = {
 function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
   const {scene, job, life} = sight;
   const isDone = job.state === 'done';
+  const toRun = {step: 'run', life, attempt: patch.attempt + 1} as const;
   const unless = (why: string | null, change: Partial<Patch>): PatchMove =>
     why === null ? advance(patch, change) : wait(why);
   switch (patch.step) {
@@ -129,7 +130,8 @@ function agreedMove(patch: Patch, sight: PatchSight): PatchMove {
       return unless(whyNotLeave(scene), {step: 'drain'});
     case 'drain':
       if (!isDone) return {type: 'begin'};
-      return ifEmpty(patch, sight, advance(patch, {step: 'run', life, attempt: patch.attempt + 1}));
+      // A drain that was repeated after a restart does not wait for what the first one has moved.
+      return ifEmpty(patch, sight, unless(whyNotSettled(scene), toRun));
     case 'run':
       if (isDone) return advance(patch, afterCommand(patch, sight));
       return ifEmpty(patch, sight, {type: 'begin'});

@@ -85,6 +85,12 @@ describe('the node whose turn it is', () => {
     ['was refused the drain', 'drain', failed, 'stop: drain'],
     ['is drained', 'drain', {...drained, ...done}, 'to run'],
     ['keeps a service', 'drain', {...drained, ...done, ...db('STARTED', 'ready')}, 'stop: drain'],
+    [
+      'is drained before the start',
+      'drain',
+      {...drained, ...done, ...db('ready', 'STARTING')},
+      'wait',
+    ],
     ['is to run the command', 'run', drained, 'begin'],
     ['is to run it, but is not agreed with', 'run', {...drained, discord: 'no'}, 'wait'],
     ['is to run it, but was undrained', 'run', {}, 'stop: drain'],
