@@ -21,15 +21,15 @@ export function sharedRead<Value>(look: () => Promise<Value>): () => Promise<Val
   };
 }
 
-const recentMs = 1_000;
 const recentMax = 8_192;
 
 /**
  * For checks that repeat, and on which no action depends: all callers that ask for the same thing
- * within a second share one read.
+ * within `recentMs` share one read.
  */
 export function recentReads<Value>(
   look: (what: string) => Promise<Value>,
+  recentMs = 1_000,
 ): (what?: string) => Promise<Value> {
   const reads = new Map<string, {readonly atMs: number; readonly value: Promise<Value>}>();
   return (what = '') => {

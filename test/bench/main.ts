@@ -5,7 +5,7 @@
  *
  *   npm run bench -- [--json FILE] [--idle SECONDS]
  *                    [--only engine,codec,journal,cli,daemon,starts,probes,parallel,cluster,many,
- *                            proof,guard,arrays,luns,replication,hast,carp,reload,growth,web]
+ *                            proof,guard,arrays,luns,replication,hast,carp,reload,growth,web,ready]
  *                    [--commands "status,explain SVC"]
  *
  * `growth` and `reload` take long and run only if they are named. `--commands` selects lines of
@@ -30,6 +30,7 @@ import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {probesBench} from './probes-bench.ts';
+import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
 import {reloadBench} from './reload-bench.ts';
 import {replicationBench} from './replication-bench.ts';
@@ -63,6 +64,7 @@ const benches: Readonly<Record<string, Bench>> = {
   daemon: () => withDaemons((daemons) => daemonBench(daemons, idleMs)),
   starts: startsBench,
   probes: probesBench,
+  ready: readyBench,
   parallel: parallelBench,
   cluster: clusterBench,
   many: manyBench,

@@ -1,5 +1,6 @@
 /** Says whether a file system could be mounted here. It neither reads the disk nor asks a server. */
 
+import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {programsOf, type FsResource} from '../../config/resources/fs.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
@@ -8,12 +9,13 @@ import {judgePath} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
-import {identify, type Identity} from './device-identity.ts';
+import {identify, numbersOf, type Identity} from './device-identity.ts';
 import {hasDevice, identityOf} from './inspect-mount.ts';
-import {judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
+import {isOnDisk, judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
 import {onHost} from './place.ts';
 import {readMounts} from './read-mounts.ts';
 import {lookDataset} from './zfs-dataset.ts';
+import {inTime} from '../host/in-time.ts';
 
 const recentMounts = recentReads(readMounts);
 
@@ -23,12 +25,34 @@ export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
   return withTools(asking, programsOf(fsType), async () => {
     const mounts = await recentMounts();
     if (typeof mounts === 'string') return unknown(mounts);
-    const identity = await identityOf(resource, mounts, onHost);
-    if (identity === 'hung') return unknown(`${device} is not responding to stat`);
+    const disk = await plainDisk(resource);
+    const identity = disk ?? (await identityOf(resource, mounts, onHost));
+    if (identity === 'hung') return unknown(`${device} or ${mountPoint} is not responding to stat`);
     const beside = subvolumesBeside(resource, context.service.resources);
     const verdict = judgeMount(resource, mounts, identity, beside);
     if (verdict.kind === 'mounted') return ready(`${device} is mounted on ${mountPoint}`);
-    return allOf(sourceReady(asking, identity), pointReady(asking, verdict));
+    const isFree = disk !== null && verdict.kind === 'absent';
+    const point = isFree ? ready(`${mountPoint} is free`) : pointReady(asking, verdict);
+    return allOf(sourceReady(asking, identity), point);
+  });
+}
+
+/**
+ * Recognizes the usual case with two calls: a block device, and a mount point that is a folder
+ * without links in its path. Null in all other cases. btrfs is known by its names, not its numbers.
+ */
+async function plainDisk(resource: FsResource): Promise<Identity | 'hung' | null> {
+  const {device, mountPoint, fsType, statMs: deadlineMs} = resource;
+  if (!isOnDisk(resource) || fsType === 'btrfs') return null;
+  const what = {name: `plain ${device} ${mountPoint}`, deadlineMs, late: 'hung'} as const;
+  return inTime(what, async () => {
+    // Both are waited for, so that one that hangs keeps its place among the inspections.
+    const [found, point] = await Promise.all([
+      stat(device).catch(() => null),
+      realpath(`${mountPoint}/`).catch(() => null),
+    ]);
+    if (found?.isBlockDevice() !== true || point !== mountPoint) return null;
+    return {kind: 'block', path: device, numbers: [numbersOf(found.rdev)], loops: []} as const;
   });
 }
 
@@ -43,7 +67,7 @@ async function sourceReady(asking: Asking<FsResource>, found: Identity | null): 
   if (fsType === 'tmpfs') return ready('it needs no device');
   if (!hasDevice(asking.resource)) return unmeasured(`the server of ${device} is not asked`);
   const isBind = fsType === 'bind';
-  const judged = await judgePath(device, found ?? 'missing', isBind ? 'folder' : 'device or file');
+  const judged = judgePath(device, found ?? 'missing', isBind ? 'folder' : 'device or file');
   const need = {path: device, ...(!isBind && {isDevice: true as const})};
   return onOwnStorage(asking, device) ?? unlessProvided(asking, judged, need);
 }

@@ -36,7 +36,7 @@ import {glimpse, ipv6State, listCommand, readInterfaces, type Ipv6Line} from './
 import {Names} from './resolve.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {notReady, ready, unmeasured} from '../ready/answers.ts';
-import {interfaceReady} from './ready.ts';
+import {interfaceReady, plainlyReady} from './ready.ts';
 
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
@@ -198,27 +198,32 @@ class IpDriver {
   }
 
   /** Nothing is sent to the network while another node may have the addresses. */
-  ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
-    return interfaceReady({host: this.#host, resource, context}, async (interfaces) => {
-      const address = await (context.isElsewhere
-        ? (resource.address ?? this.#names.recall(resource.name, context))
-        : this.#addressOf(resource, context));
-      if (typeof address === 'string') return notReady(address);
-      const held = findAddress(interfaces, address);
-      if (held !== null) return ready(`${address.text} is up on ${held.at.name}`);
-      const seat = seatOf(resource, {interfaces, address, held});
-      if (seat === noPrefix && resource.rid !== firstIp(context)?.rid) {
-        return unmeasured('its netmask may follow from an earlier address of the service');
-      }
-      if (typeof seat === 'string') return notReady(seat);
-      const conflict = context.isElsewhere
-        ? null
-        : await this.#conflictOfAll(context, {isLook: true});
-      if (conflict !== null) return notReady(conflict.detail);
-      return ready(
-        `${resource.device} is up${seat.on.hasCarrier === true ? ' and has carrier' : ''}`,
-      );
-    });
+  async ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
+    const asking = {host: this.#host, resource, context};
+    const plain = context.isElsewhere ? await plainlyReady(asking) : null;
+    return (
+      plain ??
+      interfaceReady(asking, async (interfaces) => {
+        const address = await (context.isElsewhere
+          ? (resource.address ?? this.#names.recall(resource.name, context))
+          : this.#addressOf(resource, context));
+        if (typeof address === 'string') return notReady(address);
+        const held = findAddress(interfaces, address);
+        if (held !== null) return ready(`${address.text} is up on ${held.at.name}`);
+        const seat = seatOf(resource, {interfaces, address, held});
+        if (seat === noPrefix && resource.rid !== firstIp(context)?.rid) {
+          return unmeasured('its netmask may follow from an earlier address of the service');
+        }
+        if (typeof seat === 'string') return notReady(seat);
+        const conflict = context.isElsewhere
+          ? null
+          : await this.#conflictOfAll(context, {isLook: true});
+        if (conflict !== null) return notReady(conflict.detail);
+        return ready(
+          `${resource.device} is up${seat.on.hasCarrier === true ? ' and has carrier' : ''}`,
+        );
+      })
+    );
   }
 
   async grip(resource: IpResource, context: DriverContext): Promise<Grip> {

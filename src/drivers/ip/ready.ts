@@ -1,7 +1,10 @@
 /** Checks an interface for the drivers of addresses, with one list of interfaces for all services. */
 
+import {networkInterfaces} from 'node:os';
+import type {IpResource} from '../../config/resources/ip.ts';
+import {parseAddress, sameNetwork} from '../../kernel/ip-address.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
-import {unknown, type Asking} from '../ready/answers.ts';
+import {ready, unknown, type Asking} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
@@ -19,4 +22,26 @@ export function interfaceReady(
     if (typeof interfaces === 'string') return unknown(interfaces);
     return unlessProvided(asking, await judge(interfaces));
   });
+}
+
+const recentlyRunning = recentReads(async () => networkInterfaces());
+
+/**
+ * Recognizes the usual case without a program: Node.js lists only interfaces that are up and have
+ * carrier. Null in all other cases.
+ */
+export async function plainlyReady(asking: Asking<IpResource>): Promise<Readiness | null> {
+  const {device, address, prefix} = asking.resource;
+  const own = (await recentlyRunning())[device];
+  if (own === undefined || address === null) return null;
+  const isAround = ({cidr}: (typeof own)[number]): boolean => {
+    const [text = '', bits] = cidr?.split('/') ?? [];
+    const other = parseAddress(text);
+    const isNetwork = other !== null && Number(bits) < address.bytes.length * 8;
+    return isNetwork && sameNetwork(other, address, Number(bits));
+  };
+  if (prefix === null && !own.some(isAround)) return null;
+  return withTools(asking, listCommand.slice(0, 1), async () =>
+    ready(`${device} is up and has carrier`),
+  );
 }

@@ -38,8 +38,7 @@ export class FoundDisks {
 
 async function areThere(disks: readonly string[]): Promise<boolean> {
   for (const disk of disks) {
-    if (isFault(await judgePath(disk, await identify(disk, statMs), 'device or file')))
-      return false;
+    if (isFault(judgePath(disk, await identify(disk, statMs), 'device or file'))) return false;
   }
   return true;
 }

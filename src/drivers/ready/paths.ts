@@ -1,9 +1,8 @@
 /** Checks that a device, a file or a folder is there. It asks stat(2) and /sys, and opens no disk. */
 
-import {basename} from 'node:path';
+import {readFileSync} from 'node:fs';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {identify, type Identity, type IdentityRead} from '../fs/device-identity.ts';
-import {textOf} from '../host/text-of.ts';
 import {notReady, ready, statMs, unknown, type Asking} from './answers.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
 
@@ -19,23 +18,33 @@ type Sort = keyof typeof sorts;
 export async function pathReady(asking: Asking, path: string, sort: Sort): Promise<Readiness> {
   const covered = onOwnStorage(asking, path);
   if (covered !== null) return covered;
-  const found = await judgePath(path, await identify(path, statMs), sort);
+  const found = judgePath(path, await identify(path, statMs), sort);
   return unlessProvided(asking, found, {path, ...(sort.startsWith('device') && {isDevice: true})});
 }
 
-export async function judgePath(path: string, found: IdentityRead, sort: Sort): Promise<Readiness> {
+export function judgePath(path: string, found: IdentityRead, sort: Sort): Readiness {
   if (found === 'hung') return unknown(`${path} is not responding to stat`);
   if (found === 'missing') return notReady(`${path}: no such ${sort}`);
   if (!sorts[sort].some((kind) => kind === found.kind)) return notReady(`${path} is not a ${sort}`);
-  const fault = found.kind === 'block' ? await diskFault(found) : null;
+  const fault = found.kind === 'block' ? diskFault(found) : null;
   return fault === null ? ready(`${path} is there`) : notReady(`${path} ${fault}`);
 }
 
 /** The name of a disk stays for a while, or for good, after the kernel has lost the disk. */
-async function diskFault({path, numbers}: Identity): Promise<string | null> {
-  const folder = `/sys/dev/block/${numbers[0]}`;
-  if ((await textOf(`${folder}/size`)) === '0') return 'has the size 0';
-  const isScsi = /^sd[a-z]+$/.test(basename(path));
-  const state = isScsi ? await textOf(`${folder}/device/state`) : null;
+function diskFault({numbers: [numbers = '']}: Identity): string | null {
+  if (kernelValue(`${numbers}/size`) === '0') return 'has the size 0';
+  const state = scsiDisk.test(numbers) ? kernelValue(`${numbers}/device/state`) : null;
   return state?.endsWith('offline') === true ? `is ${state}` : null;
+}
+
+/** The major numbers of the driver sd. */
+const scsiDisk = /^(?:8|6[5-9]|7[01]|12[89]|13[0-5]):/;
+
+/** The kernel has these values in memory. To hand the read to a thread costs ten times as much. */
+function kernelValue(name: string): string | null {
+  try {
+    return readFileSync(`/sys/dev/block/${name}`, 'utf8').trim();
+  } catch {
+    return null; // This is not Linux, or the device is a partition.
+  }
 }

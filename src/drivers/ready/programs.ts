@@ -22,7 +22,7 @@ interface Passed {
 }
 
 /** A check that has passed is repeated when one of its files changes, or after this time. */
-const passedMs = 300_000;
+const passedMs = 900_000;
 const passedMax = 8_192;
 const passed = new Map<string, Passed>();
 
@@ -36,11 +36,13 @@ function stampOf(path: string): Promise<string> {
 }
 
 const recentStamp = recentReads(stampOf);
+/** All services need the same few programs of the system, and these hardly ever change. */
+const toolStamp = recentReads(stampOf, 10_000);
 
-async function hasPassed(key: string): Promise<boolean> {
+async function hasPassed(key: string, stamp = recentStamp): Promise<boolean> {
   const known = passed.get(key);
   const isYoung = known !== undefined && performance.now() - known.atMs < passedMs;
-  if (isYoung && (await Promise.all(known.files.map(recentStamp))).join() === known.stamp)
+  if (isYoung && (await Promise.all(known.files.map((one) => stamp(one)))).join() === known.stamp)
     return true;
   passed.delete(key);
   return false;
@@ -56,7 +58,7 @@ export async function programReady(asking: Asking, name: string): Promise<Readin
   const path = asking.host.programs?.[name] ?? name;
   const covered = onOwnStorage(asking, path);
   if (covered !== null) return covered;
-  if (!(await hasPassed(path))) {
+  if (!(await hasPassed(path, path.includes('/') ? recentStamp : toolStamp))) {
     const checked = await orLate({deadlineMs: statMs, late: null}, checkProgram(path));
     if (checked?.ok !== true) {
       const found = checked
