@@ -37,7 +37,7 @@ describe('the action ready', () => {
     [1, 'not-ready'],
     [2, 'behind'],
   ])('exit code %i means %s, and the last line says why', async (code, word) => {
-    const text = `echo first; printf '%s\\033 %s\\n\\n' $1 $HA_ACTION; echo noise >&2; exit ${code}`;
+    const text = `echo one; printf '%s\\033 %s\\n\\n' $1 $HA_ACTION; echo noise >&2; exit ${code}`;
     expect(await ask(await asking(text))).toEqual({word, detail: 'ready? ready'});
   });
 

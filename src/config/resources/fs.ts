@@ -88,7 +88,7 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });
 
-export function programsOf(fsType: FsType): readonly string[] {
+function programsOf(fsType: FsType): readonly string[] {
   const own: Partial<Readonly<Record<FsType, readonly string[]>>> = {
     ext2: ['e2fsck'],
     ext3: ['e2fsck'],

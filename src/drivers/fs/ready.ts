@@ -1,14 +1,15 @@
-/** Says whether a file system could be mounted here. It neither reads the disk nor asks a server. */
+/** Says whether a file system could be mounted here. It reads no disk and asks no server. */
 
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {programsOf, type FsResource} from '../../config/resources/fs.ts';
+import type {FsResource} from '../../config/resources/fs.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {allOf, ready, refusal, unknown, unmeasured, type Asking} from '../ready/answers.ts';
 import {judgePath} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
+import {checkCommand} from './commands.ts';
 import {identify, numbersOf, type Identity} from './device-identity.ts';
 import {hasDevice, identityOf} from './inspect-mount.ts';
 import {isOnDisk, judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
@@ -21,8 +22,8 @@ const recentMounts = recentReads(readMounts);
 
 export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
   const {resource, context} = asking;
-  const {device, mountPoint, fsType} = resource;
-  return withTools(asking, programsOf(fsType), async () => {
+  const {device, mountPoint} = resource;
+  return withTools(asking, toolsOf(resource), async () => {
     const mounts = await recentMounts();
     if (typeof mounts === 'string') return unknown(mounts);
     const disk = await plainDisk(resource);
@@ -35,6 +36,12 @@ export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
     const point = isFree ? ready(`${mountPoint} is free`) : pointReady(asking, verdict);
     return allOf(sourceReady(asking, identity), point);
   });
+}
+
+function toolsOf({fsType, device}: FsResource): readonly string[] {
+  if (fsType === 'zfs') return ['zfs'];
+  const helper = fsType.startsWith('nfs') ? `mount.${fsType}` : checkCommand(fsType, device)?.[0];
+  return ['mount', 'umount', ...(helper === undefined ? [] : [helper])];
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Checks an interface for the drivers of addresses, with one list of interfaces for all services. */
+/** Checks an interface for the drivers of addresses, with one list for all services. */
 
 import {networkInterfaces} from 'node:os';
 import type {IpResource} from '../../config/resources/ip.ts';

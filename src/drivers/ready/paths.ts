@@ -1,4 +1,4 @@
-/** Checks that a device, a file or a folder is there. It asks stat(2) and /sys, and opens no disk. */
+/** Checks that a device, a file or a folder is there. It only asks stat(2) and /sys. */
 
 import {readFileSync} from 'node:fs';
 import type {Readiness} from '../../kernel/readiness.ts';

@@ -95,7 +95,7 @@ export function commandReady(
   );
 }
 
-/** Starts a harmless program with the user and the limits, once for all services that share them. */
+/** Starts a harmless program with the user and the limits, once for all that share them. */
 async function userReady(asking: Asking, runAs: RunAs): Promise<Readiness | null> {
   const {user, group, limits} = runAs;
   if (user === null && group === null && limits.size === 0) return null;
