@@ -1,6 +1,7 @@
 /**
  * What it costs a node to check a thousand services that run elsewhere, each with an address, a
- * file system and a script of its own. The checks are spread evenly, so that few share a read.
+ * file system and a script of its own. After the start of a daemon the checks are due at once.
+ * Evenly spread checks cost most, because few share a read, and each wakes the process.
  */
 
 import {execFileSync} from 'node:child_process';
@@ -36,18 +37,33 @@ export async function readyBench(): Promise<readonly Row[]> {
     });
   try {
     const services = await servicesIn(folder, loop ?? image);
-    await Promise.all(services.slice(sampled).map(check));
-    const fullMs = await spread(services.slice(0, sampled));
-    const plainMs = await spread(services.slice(0, sampled));
-    const cpuMs = ((fullMs + plainMs * (fullEvery - 1)) / fullEvery) * (count / sampled);
-    const what = 'readiness: one check of all, every 60 s';
-    const value = (100 * cpuMs) / intervalMs;
-    return [row({what, at: `${count} services`, value, unit: '% of a core', atMost: 2})];
+    const together = (some: readonly ServiceConfig[]): Promise<number> =>
+      cpuMsOf(async () => void (await Promise.all(some.map(check))));
+    const [few, rest] = [services.slice(0, sampled), services.slice(sampled)];
+    return [
+      await shareRow('all at once', rest, together),
+      await shareRow('evenly spread', few, spread),
+    ];
   } finally {
     await runner.close();
     if (loop !== null) losetup('--detach', loop);
     await folder.remove();
   }
+}
+
+async function shareRow(
+  how: string,
+  services: readonly ServiceConfig[],
+  checkAll: (services: readonly ServiceConfig[]) => Promise<number>,
+): Promise<Row> {
+  const fullMs = await checkAll(services);
+  // What was read for one round must be too old for the next.
+  await sleep(1_000);
+  const plainMs = await checkAll(services);
+  const cpuMs = ((fullMs + plainMs * (fullEvery - 1)) / fullEvery) * (count / services.length);
+  const what = `readiness: one check of all every 60 s, ${how}`;
+  const value = (100 * cpuMs) / intervalMs;
+  return row({what, at: `${count} services`, value, unit: '% of a core', atMost: 2});
 }
 
 function losetup(...words: readonly string[]): string {
