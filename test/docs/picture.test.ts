@@ -17,11 +17,13 @@ boot node1
 boot node2
 run 60s
 crash node1
-run 8200ms
+run 5s
 `;
 
 test('the picture of a takeover shows what ha prints', async () => {
   const stage = new Stage(story);
+  const isSilent = (): boolean => stage.view('node2')!.nodes[0]!.state === 'silent';
+  for (let ms = 0; ms < 10_000 && !isSilent(); ms += 100) stage.run(100);
   const desk = await Console.open(stage, 'node2');
   const screen = async (): Promise<string> => {
     const {stdout} = await desk.ha(['status'], {terminal: true});
@@ -33,7 +35,7 @@ test('the picture of a takeover shows what ha prints', async () => {
   stage.run(5_000);
   const [moved = '', services = ''] = (await screen()).split('\n\n');
   const text = [
-    'node1 lost its power 8 seconds ago:',
+    'node1 lost its power some seconds ago:',
     '',
     'root@node2:~# ha status',
     waiting,
@@ -48,6 +50,7 @@ test('the picture of a takeover shows what ha prints', async () => {
   const picture = terminalPicture(text, 'ha status on node2 before and after a takeover');
   if (process.env['UPDATE'] === '1') writeFileSync(file, picture);
   else expect(readFileSync(file, 'utf8')).toBe(picture);
+  expect(waiting).toContain('DOWN');
   expect(services).toMatch(/^.*web.*UNKNOWN.*STARTED/m);
 });
 
