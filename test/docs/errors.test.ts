@@ -8,9 +8,11 @@ import {page, pages} from './pages.ts';
 const environment = new Set([
   'HA_ACTION',
   'HA_ACTION_ID',
+  'HA_ALONE',
   'HA_CONF',
   'HA_EPOCH',
   'HA_FENCE_NODE',
+  'HA_FORCE',
   'HA_LOG',
   'HA_NODE',
   'HA_PROGRAM',
