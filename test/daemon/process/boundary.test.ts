@@ -60,6 +60,7 @@ slot_blocks = 8
 [fence#node2]
 command = /bin/false
 status = /bin/true
+test_interval = 1s
 [arbitrator#1]
 type = etcd
 endpoints = http://127.0.0.1:${port}
@@ -101,6 +102,24 @@ class = address
 type = flag
 `;
 
+/** Never started, so that node1 keeps checking whether its copy is ready. */
+function idleConf(): string {
+  return `[DEFAULT]
+nodes = node1 node2
+orchestrate = no
+class = none
+ready_interval = 1s
+[fs#1]
+type = flag
+[sync#1]
+type = rsync
+target = nodes
+options = -e /bin/false
+src = ${site.path}/idle/
+dst = ${site.path}/idle
+`;
+}
+
 beforeEach(async () => {
   site = await Site.create(patient);
   etcd = createServer((_request, response) => response.writeHead(503).end());
@@ -108,6 +127,7 @@ beforeEach(async () => {
   site.writeServices(['web', 'db']);
   site.writeConf('app.conf', appConf());
   site.writeConf('flag.conf', flagConf);
+  site.writeConf('idle.conf', idleConf());
   site.writeCluster(surroundings());
   const env = plantable(site);
   [node1, node2] = [await site.daemon('node1', {env}).up(), await site.daemon('node2').up()];
@@ -227,7 +247,7 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     expect(partial.exit).toBe(1);
     const lines = partial.text.split('\n');
     expect(lines.slice(0, 5)).toMatchSnapshot();
-    expect(lines[5]).toEqual(naming('reloaded', '4 services', 'digest'));
+    expect(lines[5]).toEqual(naming('reloaded', '5 services', 'digest'));
     await eventually(async () => {
       const reasons = (await node1.records()).map(({cause}) => cause.reason);
       expect(reasons).toContain('config-partial');
