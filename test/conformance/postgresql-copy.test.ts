@@ -70,6 +70,10 @@ copy stop
 copy start
 copy promote
 ask repaired
+sed -i 's/stop -t 30/stop -t 1/' /run/copy
+kill -STOP $(query "select pid from pg_stat_activity where backend_type = 'checkpointer'")
+copy demote
+ask hung
 `);
   expect(text.trim().split('\n')).toEqual([
     'started t|9',
@@ -81,5 +85,6 @@ ask repaired
     'forced f|9',
     'copy: others=behind',
     'repaired f|9',
+    'hung t|9',
   ]);
 });
