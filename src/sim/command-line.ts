@@ -30,7 +30,12 @@ export function parseCommand(text: string): Command | null {
       return {verb, service};
     case 'switch': {
       const to = rest.indexOf('--to');
-      return {verb, service, to: to < 0 ? null : nodeName(rest[to + 1] ?? '')};
+      return {
+        verb,
+        service,
+        to: to < 0 ? null : nodeName(rest[to + 1] ?? ''),
+        ...(rest.includes('--force') && {force: true}),
+      };
     }
     case 'freeze':
       return {verb, scope: scopeOf(rest), freeze};

@@ -262,7 +262,7 @@ const order: FaultKind = (draw) => {
   const command = chance.pick([
     `switch ${name}`,
     `switch ${name} --to ${to}`,
-    `switch ${name}`,
+    `switch ${name} --force`,
     `stop ${name}`,
     `start ${name}`,
     `restart ${name}`,

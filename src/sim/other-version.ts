@@ -56,7 +56,7 @@ export function asRead(
   if (version !== 'older') return bytes;
   const decoded = decodeFrame(bytes, engine.auth);
   if (!decoded.ok) return bytes;
-  const claims = decoded.value.claims.map((claim) => {
+  const claims = decoded.value.claims.map(({ready: _ready, ...claim}) => {
     const number = engine.byHash.get(claim.service)?.look.question ?? 0;
     return {...claim, looks: number === 0 ? [] : [{node: engine.hash, number}]};
   });

@@ -14,7 +14,7 @@ import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {Hands} from './hands.ts';
-import {playRound, settle} from './round.ts';
+import {cutIfPromised, playRound, settle} from './round.ts';
 import {stages, variants, type ChaosStage} from './stages.ts';
 import {Totals} from './totals.ts';
 import {writtenResources, Writes} from './writes/writes.ts';
@@ -99,6 +99,11 @@ async function play(
       const found = [...faults(), ...hands.writes.faults()];
       if (found.length > 0) return found.join('\n');
     }
+    const isCut = await cutIfPromised(hands, owner);
+    how.say(isCut ? `the promised takeover from ${owner} took place` : 'no takeover was promised');
+    await settle(hands);
+    const lost = [...faults(), ...hands.writes.faults()];
+    if (lost.length > 0) return lost.join('\n');
     how.say(`${hands.writes.acknowledged} writes were acknowledged, and all are there once`);
     return null;
   } catch (error) {

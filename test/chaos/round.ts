@@ -72,6 +72,28 @@ export async function settle(hands: Hands): Promise<string> {
   return owner;
 }
 
+/** Longer than the interval of the checks of the service, ms. */
+const checksMs = 15_000;
+
+/**
+ * If the active node says "takeover possible" for a full round of checks, its power is cut, and
+ * another node must run the service without any help. Returns false if nothing was promised.
+ */
+export async function cutIfPromised(hands: Hands, owner: string): Promise<boolean> {
+  const {pair, names} = hands;
+  for (const endMs = performance.now() + checksMs; performance.now() < endMs;) {
+    await delay(1_000);
+    const {summary} = await pair.status(owner);
+    if (!summary.includes('takeover possible')) return false;
+  }
+  await hands.powerOff(owner);
+  const others = names.filter((name) => name !== owner);
+  const isTaken = async (): Promise<boolean> =>
+    (await Promise.all(others.map((name) => pair.runsOn(name)))).includes(true);
+  await waitFor(`the takeover that ${owner} has promised`, isTaken, settleMs);
+  return true;
+}
+
 async function lookAfter(hands: Hands, name: string): Promise<void> {
   // A shot may have been on its way when the links came back.
   await hands.revive(name);

@@ -31,7 +31,7 @@ export const slow: readonly string[] = [
   'demo/*',
   'web/{page/*,tls}',
 
-  'sim/{etcd,fence,quorum,swarm}',
+  'sim/{etcd,fence,quorum,swarm,power-cut}',
   'forecast/simulated',
   'config/opensvc/generated',
 ];

@@ -1,6 +1,7 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
 import type {AgedCheck, Check} from '../../kernel/readiness.ts';
+import {unfitFor} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import type {Answered} from '../state/readiness.ts';
@@ -18,6 +19,7 @@ export function startChecks(engine: Engine, service: ServiceRuntime): readonly A
     ...resourceChecks(engine, service),
     ...copyChecks(service),
     ...failureChecks(engine, service),
+    ...placementChecks(engine, service),
   ];
 }
 
@@ -100,4 +102,12 @@ function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       isMendedByMove: true,
     },
   ];
+}
+
+/** What `hard_affinity` asks for is taken over too, so it is not missed here. */
+function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly AgedCheck[] {
+  const {hardAffinity, hardAntiAffinity} = config.placement;
+  if (hardAntiAffinity.length === 0) return [];
+  const detail = unfitFor(engine, config, engine.node, hardAffinity);
+  return detail === null ? [] : [{about: 'placement', word: 'not-ready', detail, ageMs: 0}];
 }

@@ -43,19 +43,28 @@ const keyOf = ({isConnected, hasLease, hasFence}: Means): string =>
 /** Services with the same class and the same nodes share one forecast. */
 const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
 
+interface Circumstances {
+  readonly means: Means;
+  /** True if the service may outlive its lease on the active node. */
+  readonly unguarded: boolean;
+  /** True if the active node vouches for no watchdog, whatever its configuration says. */
+  readonly unwatched?: boolean;
+}
+
 /** The takeover of a service with these means. Null if there is none. */
 export function takeoverWith(
   {config}: Engine,
   {serviceClass, nodes}: ServiceConfig,
-  {means, unguarded}: {readonly means: Means; readonly unguarded: boolean},
+  {means, unguarded, unwatched = false}: Circumstances,
 ): Takeover | null {
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
   const known = forecasts.get(config) ?? new Map<string, Takeover>();
-  const key = `${serviceClass} ${unguarded} ${keyOf(means)} ${nodes.join(' ')}`;
+  const key = `${serviceClass} ${unguarded} ${unwatched} ${keyOf(means)} ${nodes.join(' ')}`;
   if (!known.has(key)) {
     const unfenced = new Set(means.hasFence ? [] : nodes);
     // Without a guard and without a watchdog, no lease counts.
-    const lease = means.hasLease ? {unguarded} : {unguarded: true, weak: new Set(nodes)};
+    const weak = new Set(unwatched || !means.hasLease ? nodes : []);
+    const lease = {unguarded: unguarded || !means.hasLease, weak};
     known.set(key, takeoverOf(config, serviceClass, {nodes, unfenced, ...lease}));
     forecasts.set(config, known);
   }
@@ -88,7 +97,11 @@ export function lacksProof(
 ): boolean {
   const peer = promisedFrom(engine, service);
   if (peer === null) return false;
-  const now = {means: meansOf(peer), unguarded: isUnguarded(peer, service)};
+  const now = {
+    means: meansOf(peer),
+    unguarded: isUnguarded(peer, service),
+    unwatched: peer.watchdogMs === 0,
+  };
   return takeoverWith(engine, service.config, now) === null;
 }
 
@@ -108,6 +121,7 @@ function strongChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
     ...(member.length > 0 && arbiter.every(passes) ? member : arbiter),
     ...fenceChecks(engine, peer),
     ...guardChecks(engine, service, peer),
+    ...watchdogChecks(engine, service, peer),
   ];
 }
 
@@ -122,12 +136,25 @@ function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
     : [{...found, word: 'ready', detail: `the guard of ${peer.name} holds ${name}`}];
 }
 
+/** Only listed if the lease would be a proof for this service with a watchdog, and none without. */
+function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
+  const byLease = {means: {...allMeans, hasFence: false}, unguarded: isUnguarded(peer, service)};
+  const isProof = (unwatched: boolean): boolean =>
+    takeoverWith(engine, service.config, {...byLease, unwatched}) !== null;
+  if (!isProof(false) || isProof(true)) return [];
+  const found = {about: 'watchdog', ageMs: heardAgeMs(engine, peer) ?? 0};
+  if (peer.watchdogMs > 0)
+    return [{...found, word: 'ready', detail: `the watchdog of ${peer.name} is armed`}];
+  const detail = `${peer.name} has no watchdog that is sure to reset it`;
+  return [{...found, word: 'not-ready', detail, remedy: `ha status --node ${peer.name}`}];
+}
+
 /** Called at each beat. If a proof has come or gone, the services that it concerns tell it. */
 export function tendProofs(engine: Engine): void {
   let isChanged = false;
   for (const peer of engine.peers.values()) {
     const means = meansAgainst(engine, peer);
-    const key = `${keyOf(means)} ${peer.guard} ${peer.guarded.size}`;
+    const key = `${keyOf(means)} ${peer.guard} ${peer.guarded.size} ${peer.watchdogMs}`;
     isChanged ||= key !== peer.lastMeans?.key;
     peer.lastMeans = {means, key};
   }

@@ -96,7 +96,8 @@ function forecastOf(
       ? last !== null && engine.guard.unguarded.has(config.name)
       : isUnguarded(owner, service);
   const means = common((owner === undefined ? peers : [owner]).map((peer) => known.get(peer)!));
-  const own = takeoverWith(engine, config, {means, unguarded});
+  const unwatched = owner !== undefined && claimsToRun(service, owner) && owner.watchdogMs === 0;
+  const own = takeoverWith(engine, config, {means, unguarded, unwatched});
   const told = toldUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
   if (isActiveHere(service) && told.length > 0 && told.every(Boolean)) return null;
@@ -109,7 +110,11 @@ function forecastOf(
     takeover: own,
     damping: dampingOf('fencing', owner.name, spentMs(engine, owner)),
   };
-  const lease = takeoverWith(engine, config, {means: {...means, hasFence: false}, unguarded});
+  const lease = takeoverWith(engine, config, {
+    means: {...means, hasFence: false},
+    unguarded,
+    unwatched,
+  });
   if (lease === null) return byFence;
   const {takenOverAtMs} = service;
   const leftMs = (takenOverAtMs ?? -Infinity) + engine.config.timing.dampingMs - engine.nowMs;

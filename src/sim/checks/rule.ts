@@ -33,6 +33,7 @@ export type RuleId =
   | 'L11'
   | 'L12'
   | 'L13'
+  | 'L14'
   | 'X1'
   | 'X2';
 
