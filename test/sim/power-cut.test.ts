@@ -10,7 +10,9 @@ const seeds = Number(process.env['POWER_CUTS'] ?? 30);
 
 it('a takeover that the status has promised happens', {timeout: 20_000 * seeds}, () => {
   const trials = Array.from({length: seeds}, (_, index) => index + 1)
-    .flatMap((seed) => [drawSchedule, drawWorkday].map((draw) => draw(seed, {nodes: null, density: 1})))
+    .flatMap((seed) =>
+      [drawSchedule, drawWorkday].map((draw) => draw(seed, {nodes: null, density: 1})),
+    )
     .map(tryPowerCut);
   const broken = trials.flatMap(({violation, schedule}) =>
     violation === null ? [] : [`# ${violation.text}\n${formatSchedule(schedule)}`],
