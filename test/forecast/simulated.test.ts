@@ -77,7 +77,11 @@ function play(shape: ClusterShape, fault: string, seed: number): Played {
       },
     ],
   });
-  for (const node of world.nodes) world.apply({verb: 'boot', node});
+  for (const node of world.nodes) {
+    world.apply({verb: 'boot', node});
+    // Nodes that boot together read the disk just after the others write, which is the best case.
+    if (shape.nodes > 2) world.runUntil(world.clock.nowMs() + chance.between(0, 2_000));
+  }
   seen.faultMs = settledMs + chance.between(0, 10_000);
   world.runUntil(seen.faultMs);
   expect(world.machine(nodeName(node1)).isActive(world.config.services[0]!.name)).toBe(true);
@@ -183,7 +187,8 @@ describe('the forecast of a fault holds in simulated clusters', () => {
     for (const forecast of faults) {
       if (forecast.outcome === 'absent') continue;
       const starts: number[] = [];
-      for (let seed = 1; seed <= seedsMax; seed += 1) {
+      // Each further node adds a phase of its own.
+      for (let seed = 1; seed <= seedsMax * (shape.nodes - 1); seed += 1) {
         const played = play(shape, forecast.fault, seed);
         const text = complaint(forecast, played);
         if (text !== null) wrong.push(`${forecast.fault} ${seed}: ${text}`);
