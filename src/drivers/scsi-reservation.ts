@@ -162,7 +162,7 @@ async function lunsOf({disks, tree}: Work): Promise<readonly Lun[]> {
 async function disksReady(asking: Asking, work: Work, isElsewhere: boolean): Promise<Readiness> {
   const lunReady = (lun: Lun): Promise<Readiness> =>
     withTools(asking, [lun.program], async () => {
-      const there = await pathReady(asking, lun.device, 'device or file');
+      const there = await pathReady(asking, lun.device, 'SCSI device');
       if (isElsewhere || isFault(there)) return there;
       const read = await readLun(lun, work.budget);
       const why = read.ok ? obstacle(read.seen, work.self) : read.says;

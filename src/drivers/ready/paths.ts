@@ -9,6 +9,8 @@ import {onOwnStorage, unlessProvided} from './provided.ts';
 const sorts = {
   'device': ['block', 'character'],
   'device or file': ['block', 'character', 'file'],
+  // Only the program that talks to it can tell whether it answers as a disk.
+  'SCSI device': ['block', 'character', 'file', 'other'],
   'file': ['file'],
   'folder': ['folder'],
 } as const satisfies Record<string, readonly Identity['kind'][]>;
@@ -19,7 +21,7 @@ export async function pathReady(asking: Asking, path: string, sort: Sort): Promi
   const covered = onOwnStorage(asking, path);
   if (covered !== null) return covered;
   const found = judgePath(path, await identify(path, statMs), sort);
-  return unlessProvided(asking, found, {path, ...(sort.startsWith('device') && {isDevice: true})});
+  return unlessProvided(asking, found, {path, ...(sort.includes('device') && {isDevice: true})});
 }
 
 export function judgePath(path: string, found: IdentityRead, sort: Sort): Readiness {
