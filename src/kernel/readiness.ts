@@ -80,22 +80,26 @@ export interface ReadyClaim {
   readonly asks: boolean;
   /** True if another node asks, and the checks behind `word` began after that. */
   readonly isFresh: boolean;
+  /** True if the service has failed on the sender, and nothing shows that the cause is gone. */
+  readonly hasFailed: boolean;
 }
 
-const claims: readonly ReadyClaim[] = Array.from({length: 32}, (_, bits) =>
+const claims: readonly ReadyClaim[] = Array.from({length: 64}, (_, bits) =>
   Object.freeze({
     word: readyWords[bits & 3]!,
     isUnproved: (bits & 4) !== 0,
     asks: (bits & 8) !== 0,
     isFresh: (bits & 16) !== 0,
+    hasFailed: (bits & 32) !== 0,
   }),
 );
 
 /** Bits that this version does not know are ignored. */
 export function readyClaimOf(bits: number): ReadyClaim {
-  return claims[bits & 31]!;
+  return claims[bits & 63]!;
 }
 
-export function readyBitsOf({word, isUnproved, asks, isFresh}: ReadyClaim): number {
-  return readyWords.indexOf(word) | (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0);
+export function readyBitsOf({word, isUnproved, asks, isFresh, hasFailed}: ReadyClaim): number {
+  const flags = (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0) | (hasFailed ? 32 : 0);
+  return readyWords.indexOf(word) | flags;
 }

@@ -1,12 +1,13 @@
 /** What a node measures about a service that it does not run, and what the other one hears. */
 
 import {describe, expect, it} from 'vitest';
+import {plainPlacement, type Placement} from '../../src/config/placement.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {rehearse, view, type Command} from '../../src/engine/index.ts';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import type {NodeName} from '../../src/kernel/ids.ts';
+import {serviceName, type NodeName} from '../../src/kernel/ids.ts';
 import {naming} from '../naming.ts';
-import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
+import {clusterConfig, Desk, freeze, node1, node2, run, serviceConfig, web} from './rig.ts';
 
 const missing = {word: 'not-ready', detail: '/dev/sdb is missing'} as const;
 
@@ -190,7 +191,7 @@ describe.each(moves)('$verb', (command) => {
     }
     const shown = one.effects.flatMap((told) => (told.type === 'progress' ? [told.text] : []));
     expect(shown.slice(-2)).toEqual([naming('2 GB'), naming('1 GB')]);
-    expect([one.state(), replies(one)]).toEqual(['STARTED', []]);
+    expect([one.state(), one.waiting(), replies(one)]).toEqual(['STARTED', 'move-waits', []]);
     two.ready = {word: 'ready', detail: ''};
     run(desks, 2_500);
     expect(one.state()).toBe('STOPPING');
@@ -285,10 +286,57 @@ describe('a node where the start has failed', () => {
     expect(readiness(desks[0])?.word).toBe('ready');
   });
 
+  it.each(moves.slice(1))('gets nothing by a $verb, which leaves no way back', (command) => {
+    const desks = failed();
+    desks[0].take();
+    desks[0].command(command);
+    run(desks, 1_500);
+    expect(replies(desks[0])).toMatchObject([{text: naming('ha clear web')}]);
+    expect(desks[0].state()).toBe('STARTED');
+  });
+
   it('can be tried again by a switch', () => {
     const desks = failed();
     desks[0].command(move);
     run(desks, 500);
     expect(desks[0].state()).toBe('STOPPING');
   });
+});
+
+describe('a service with a relation to another one', () => {
+  const db = serviceName('db');
+
+  function takeoverOf(placement: Partial<Placement>, dbNodes: readonly NodeName[]) {
+    const services = [
+      serviceConfig({placement: {...plainPlacement, ...placement}}),
+      serviceConfig({name: db, nodes: dbNodes}),
+    ];
+    const config = clusterConfig({change: {services}});
+    const desks = [new Desk(config), new Desk(config, {node: node2})] as const;
+    for (const desk of desks) {
+      for (const {name, nodes} of services.filter((one) => one.nodes.includes(desk.engine.node))) {
+        const state = nodes[0] === desk.engine.node ? 'up' : 'down';
+        const probe = {state, partial: false, verifiable: true, resources: []} as const;
+        desk.give({type: 'probe-result', service: name, probe});
+      }
+    }
+    run(desks, 3_000);
+    return [readiness(desks[0])?.word, readiness(desks[1])?.why?.about];
+  }
+
+  it.each([
+    {placement: {hardAntiAffinity: [db]}, nodes: [node2, node1]},
+    {placement: {hardAffinity: [db]}, nodes: [node1]},
+    {placement: {parents: ['db']}, nodes: [node1]},
+    {placement: {parents: ['db@node1']}, nodes: [node1, node2]},
+  ])('is not promised a takeover with $placement and db on $nodes', ({placement, nodes}) => {
+    expect(takeoverOf(placement, nodes)).toEqual(['not-ready', 'placement']);
+  });
+
+  it.each([{hardAffinity: [db]}, {parents: ['db']}])(
+    'is ready if db moves too: %o',
+    (placement) => {
+      expect(takeoverOf(placement, [node1, node2])).toEqual(['ready', undefined]);
+    },
+  );
 });

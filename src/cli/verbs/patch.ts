@@ -171,6 +171,9 @@ function waysOn(one: Patch): readonly string[] {
     `  ha patch continue   ${again}, and go on`,
     ...(isCommand ? [`  ha patch skip       go on; you have finished the work on ${node}`] : []),
     '  ha patch abort      patch no further node',
+    ...(one.step === 'wait' || one.step === 'ready'
+      ? []
+      : [`If a service is down, and ${node} can run it: ha undrain ${node}`]),
   ];
 }
 

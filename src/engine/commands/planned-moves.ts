@@ -36,17 +36,18 @@ function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean 
   return lacksCopy(service) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number';
 }
 
-/** The newest switch of a service counts. So one to this node calls off another that waits. */
+/** The newest switch of a service counts. So one to this node calls off a move that waits. */
 function withdrawSwitches(engine: Engine, {service}: Switch): void {
   const replaced = engine.preparing?.find(
-    ({command}) => command.verb === 'switch' && command.service === service,
+    ({command}) =>
+      command.verb === 'shutdown' || (command.verb === 'switch' && command.service === service),
   );
   if (replaced === undefined) return;
   engine.preparing = engine.preparing!.filter((one) => one !== replaced);
   reply(
     engine,
     replaced.id!,
-    answer(exitCodes.busy, `a later switch of ${service} replaces this one`),
+    answer(exitCodes.busy, `a later switch of ${service} replaces this command`),
   );
   askOthers(engine);
 }

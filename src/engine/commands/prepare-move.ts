@@ -131,7 +131,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
 export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
   for (const service of servicesOf(engine, move)) {
     const reasons = candidates(engine, service, move).map(({name: node}) =>
-      unreadyText(engine, service, {node, worst: 'unknown'}),
+      unreadyText(engine, service, {node, worst: 'unknown', isLeaving: true}),
     );
     if (reasons.length === 0 || reasons.includes(null)) continue;
     const text =

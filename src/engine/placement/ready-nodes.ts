@@ -66,15 +66,22 @@ export function unreadyOn(
   return {word, detail: why === null ? null : `${why.about}: ${why.detail}`};
 }
 
-/** Returns why the peer is worse than `worst`, as a sentence. Null if it is not. */
+/**
+ * Returns why the peer is worse than `worst`, as a sentence. Null if it is not. A node where the
+ * service has failed may try again only if this node would take the service back.
+ */
 export function unreadyText(
   engine: Engine,
   service: ServiceRuntime,
-  {node, worst}: {readonly node: NodeName; readonly worst: ReadyWord},
+  asked: {readonly node: NodeName; readonly worst: ReadyWord; readonly isLeaving?: boolean},
 ): string | null {
+  const {node, worst, isLeaving = engine.facts.drained !== null} = asked;
+  const {name} = service.config;
+  if (isLeaving && worst !== 'not-ready' && readyOn(engine, service, node)?.hasFailed === true) {
+    return `${name} has failed on ${node} (when that is mended: ha clear ${name} --node ${node})`;
+  }
   const found = unreadyOn(engine, service, node);
   if (found === null || readyWords.indexOf(found.word) <= readyWords.indexOf(worst)) return null;
-  const {name} = service.config;
   const what = {
     'ready': 'is ready',
     'unknown': 'may not be ready',

@@ -1,7 +1,9 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
 import type {AgedCheck, Check} from '../../kernel/readiness.ts';
-import {unfitFor} from '../placement/relations.ts';
+import {parentOf, plainPlacement} from '../../config/placement.ts';
+import type {ServiceConfig} from '../../config/types.ts';
+import {unfitFor, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import type {Answered} from '../state/readiness.ts';
@@ -104,10 +106,30 @@ function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
   ];
 }
 
-/** What `hard_affinity` asks for is taken over too, so it is not missed here. */
 function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly AgedCheck[] {
-  const {hardAffinity, hardAntiAffinity} = config.placement;
-  if (hardAntiAffinity.length === 0) return [];
-  const detail = unfitFor(engine, config, engine.node, hardAffinity);
-  return detail === null ? [] : [{about: 'placement', word: 'not-ready', detail, ageMs: 0}];
+  const {placement} = config;
+  if (placement === plainPlacement) return [];
+  const found = {about: 'placement', word: 'not-ready', ageMs: 0} as const;
+  // What `hard_affinity` asks for is taken over too, so it need not be up here yet.
+  const barred = unfitFor(engine, config, engine.node, placement.hardAffinity);
+  if (barred !== null) return [{...found, detail: barred}];
+  const lost = lostRelative(engine, config);
+  return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];
+}
+
+/** Names a service that this one needs, and that would not come back after the active node fails. */
+function lostRelative(engine: Engine, {name, placement}: ServiceConfig): string | null {
+  const active = upNode(engine, name);
+  for (const other of placement.hardAffinity) {
+    if (engine.byName.get(other)?.config.nodes.includes(engine.node) === true) continue;
+    return `hard_affinity requires ${other}, which is not configured for ${engine.node}`;
+  }
+  for (const text of active === null ? [] : placement.parents) {
+    const {service: other, node} = parentOf(text);
+    if (upNode(engine, other) !== active) continue;
+    const parent = engine.byName.get(other)?.config;
+    const moves = node === null && parent?.orchestrate === 'ha' && parent.nodes.length > 1;
+    if (!moves) return `its parent ${text} would not be taken over from ${active}`;
+  }
+  return null;
 }

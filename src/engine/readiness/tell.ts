@@ -1,5 +1,6 @@
 /** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
 
+import {plainPlacement} from '../../config/placement.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
@@ -15,12 +16,14 @@ export function isActiveHere({state}: ServiceRuntime): boolean {
   return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
 }
 
-/** True if only a planned move would mend a late copy, or show that a failure is over. */
+/** True if a takeover is hindered, but a planned move is not: by a late copy, for example. */
 export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
   const isMended = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
+  const {retry, ready, config} = service;
   const mayBe =
-    service.retry.mark !== null ||
-    [...service.ready.answers.values()].some(({check}) => isMended(check));
+    retry.mark !== null ||
+    config.placement !== plainPlacement ||
+    [...ready.answers.values()].some(({check}) => isMended(check));
   return mayBe && startChecks(engine, service).some(isMended);
 }
 
@@ -32,7 +35,8 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const word = weakestOf(checks.filter(holdsMove))?.word ?? 'ready';
   const isUnproved = isAsked && (needsMove(engine, service) || lacksProof(engine, service));
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
-  const told = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh}));
+  const hasFailed = isAsked && service.retry.mark !== null;
+  const told = readyClaimOf(readyBitsOf({word, isUnproved, asks: ready.asks, isFresh, hasFailed}));
   if (told === ready.told) return;
   // The word counts for placement, which this turn has already decided.
   if (told.word !== ready.told.word && service.state === 'STOPPED') markDirty(engine, service);

@@ -3,7 +3,8 @@
 import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../kernel/words.ts';
+import {cause} from '../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {guardKeepRisk, guardWord, looseOf, noResetWhy} from '../proof/guard.ts';
 import {unguardedOn} from '../state/guard.ts';
@@ -274,7 +275,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
-    waiting: service.waiting ?? service.reach.waiting,
+    waiting: service.waiting ?? service.reach.waiting ?? moveWait(engine, service),
     waitMs: untilMs === null ? null : Math.max(0, untilMs - nowMs),
     verdicts: [...service.verdicts].map(([node, {verdict, atMs}]) => ({
       node,
@@ -293,6 +294,13 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,
   };
+}
+
+/** A planned move goes on waiting when the operator no longer does. */
+function moveWait({preparing}: Engine, {ready}: ServiceRuntime): Cause | null {
+  const move = ready.asks ? preparing?.find(({shown}) => shown !== '') : undefined;
+  if (move === undefined) return null;
+  return cause('move-waits', `${move.command.verb} by ${move.actor} is pending: ${move.shown}`);
 }
 
 function triesView({state, retry}: ServiceRuntime): Pick<LocalInstanceView, 'tries'> {

@@ -5,6 +5,7 @@ import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {familyOf} from '../../kernel/families.ts';
 import type {ResourceId} from '../../kernel/ids.ts';
 import type {Check, Readiness} from '../../kernel/readiness.ts';
+import {hideSecretWords} from '../../kernel/secret-names.ts';
 import {all, type Work} from '../../kernel/work.ts';
 import {guarded} from './act.ts';
 import type {Execution} from './execution.ts';
@@ -69,7 +70,7 @@ function* askOne(
     word: 'unknown',
     detail,
   }));
-  const detail = found.detail.slice(0, detailCharsMax);
+  const detail = hideSecretWords(found.detail, '***').slice(0, detailCharsMax);
   // The service starts without an optional resource.
   const counts = !optional || found.word === 'ready' || found.word === 'n/a' || 'copy' in found;
   return counts

@@ -84,6 +84,13 @@ describe('a check of readiness', () => {
     expect(await words(serviceOf([after]))).toEqual(['fs#0 not-ready']);
   });
 
+  it('hides passwords in what it tells the other nodes', async () => {
+    const detail = 'password=hunter2 postgres://u:s3cr3t@db/x';
+    const {runner} = refusing('', async () => ({word: 'not-ready', detail}));
+    const [check] = await runner.ready({service, isElsewhere: true});
+    expect(check?.detail).toBe('password=*** postgres://u:***@db/x');
+  });
+
   it('does not count an optional resource', async () => {
     expect(await words(serviceOf([{...first, optional: true}]))).toEqual(['fs#0 n/a']);
   });
