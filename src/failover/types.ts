@@ -268,6 +268,8 @@ export interface ReadyContext extends DriverContext {
    * a command such as `pre_start`. A device or a file that is missing now may then be normal.
    */
   readonly standsOnOthers: boolean;
+  /** Set if a planned move waits for the answer. What was read earlier does not count then. */
+  readonly isForMove?: true;
 }
 
 /**

@@ -217,6 +217,18 @@ describe('a switch', () => {
     expect(desks[0].state()).toBe('STARTED');
   });
 
+  it('has the standby resources probed, and then asks for answers that are not cached', () => {
+    const resources = serviceConfig().resources.map((one) => ({...one, standby: true}));
+    const desks = pair({resources});
+    desks[1].ready = null;
+    desks[1].take();
+    desks[0].command(move);
+    run(desks, 300);
+    expect(desks[1].take()).toEqual(['probe']);
+    desks[1].probe('down');
+    expect(desks[1].effects).toContainEqual(expect.objectContaining({isForMove: true}));
+  });
+
   it('goes ahead at once with --force', () => {
     const desks = pair({readyMs: 1_000});
     desks[1].ready = missing;

@@ -13,7 +13,13 @@ import type {CopyIntent, GroupSight} from '../../arrays/copy-types.ts';
 import {judgeCopy} from '../../arrays/judge-copy.ts';
 import {groupReadiness} from '../../arrays/ready-copy.ts';
 import type {Hp3parResource} from '../../config/resources/sync-hp3par.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
+import type {
+  Driver,
+  DriverContext,
+  ReadyContext,
+  ProbeOutcome,
+  StepOutcome,
+} from '../../failover/types.ts';
 import {proofNeeded, proofRank} from '../../kernel/proof.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import type {DriverHost} from '../call.ts';
@@ -109,10 +115,10 @@ async function probe(
 async function ready(
   host: CopyHost,
   resource: Hp3parResource,
-  context: DriverContext,
+  context: ReadyContext,
 ): Promise<Readiness> {
   const {name, readyMs = roundMs} = context.service;
-  const sight = await look(host, resource, context, readyMs);
+  const sight = await look(host, resource, context, context.isForMove ? 0 : readyMs);
   const nowMs = (host.wallMs ?? Date.now)();
   return groupReadiness(sight, {...resource, service: name, run: lastRunOf(host, context), nowMs});
 }

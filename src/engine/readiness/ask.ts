@@ -5,7 +5,9 @@
 
 import type {ServiceName} from '../../kernel/ids.ts';
 import {weakestOf, type Check} from '../../kernel/readiness.ts';
+import {standbyOf} from '../resources/resource-plans.ts';
 import {runnerOf} from '../service/orders.ts';
+import {requestProbe} from '../service/plans.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../state/claims.ts';
 import {persistChanged} from '../state/emit.ts';
@@ -44,6 +46,7 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
     type: 'check-ready',
     service: config.name,
     ...(only !== null && {only}),
+    ...(ready.wantedMs !== null && {isForMove: true}),
     isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
   });
 }
@@ -69,7 +72,11 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
   const isWanted = [...engine.peers.values()].some(
     (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
   );
-  if (isWanted && ready.wantedMs === null) ready.dueMs = 0;
+  if (isWanted && ready.wantedMs === null) {
+    ready.dueMs = 0;
+    // The check follows the probe, which tells whether the standby resources still run.
+    if (standbyOf(service).length > 0 && mayAsk(service)) requestProbe(engine, service);
+  }
   ready.wantedMs = isWanted ? (ready.wantedMs ?? engine.nowMs) : null;
 }
 

@@ -307,6 +307,8 @@ export type Effect =
       readonly service: ServiceName;
       /** The resources to ask. Absent for all. */
       readonly only?: readonly ResourceId[];
+      /** Set if a planned move waits for the answer. */
+      readonly isForMove?: true;
       /** True if what another node holds, such as an address, is no obstacle. */
       readonly isElsewhere: boolean;
     }

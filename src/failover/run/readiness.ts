@@ -16,6 +16,7 @@ export interface ReadyQuestion {
   readonly only?: readonly ResourceId[];
   /** See `ReadyContext`. */
   readonly isElsewhere: boolean;
+  readonly isForMove?: true;
 }
 
 type Ports = Pick<Execution, 'runtime' | 'driverFor'>;
@@ -52,7 +53,7 @@ function mayStandOnOthers(
 function* askOne(
   {runtime, driverFor}: Ports,
   resource: ResourceConfig,
-  {service, isElsewhere}: ReadyQuestion,
+  {service, isElsewhere, isForMove}: ReadyQuestion,
 ): Work<Check> {
   const {rid, optional, probeMs: deadlineMs} = resource;
   const standsOnOthers = mayStandOnOthers(service, resource);
@@ -63,6 +64,7 @@ function* askOne(
     log: () => undefined,
     isElsewhere,
     standsOnOthers,
+    ...(isForMove && {isForMove}),
   };
   const ask = (signal: AbortSignal): Work<Readiness> =>
     driverFor(resource).ready(resource, {...context, signal});
