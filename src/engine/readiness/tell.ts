@@ -12,7 +12,7 @@ import {startChecks} from './checks.ts';
 import {lacksProof} from './proofs.ts';
 
 /** True if the service runs on this node, or is being started or stopped here. */
-export function isActiveHere({state}: ServiceRuntime): boolean {
+export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
   return ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(state);
 }
 

@@ -5,14 +5,12 @@ import {holdsMove, weakestOf, type AgedCheck} from '../../kernel/readiness.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
 import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';
-import {needsMove} from '../readiness/tell.ts';
+import {isActiveHere, needsMove} from '../readiness/tell.ts';
 import {isAlive} from '../state/peer.ts';
 import {heardChecks} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import type {InstanceView} from '../state/view.ts';
-
-const active = new Set(['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING']);
 
 /** Checks that have all passed are only listed `inFull`, to keep a large status small. */
 export function readinessView(
@@ -23,7 +21,7 @@ export function readinessView(
   const peer = engine.peers.get(node);
   const state = peer === undefined ? service.state : claimOf(service, peer)?.state;
   const claim = readyOn(engine, service, node);
-  if (claim === null || state === undefined || active.has(state)) return {};
+  if (claim === null || state === undefined || isActiveHere({state})) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
   const startWord = claim.word;
   const isUnproven =
