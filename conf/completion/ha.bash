@@ -27,7 +27,7 @@ _ha() {
     start) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --tags --subset --upto --force --yes" words="$(ha completion services 2>/dev/null)" ;;
     stop) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --why --rid --tags --subset --downto --force" words="$(ha completion services 2>/dev/null)" ;;
     restart) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --tags --subset --force" words="$(ha completion services 2>/dev/null)" ;;
-    switch|relocate) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --to" words="$(ha completion services 2>/dev/null)" ;;
+    switch|relocate) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --to --force" words="$(ha completion services 2>/dev/null)" ;;
     run) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion services 2>/dev/null)" ;;
     sync) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --force" words="nodes drp all update full resync break split quiesce resume establish swap revert restore verify $(ha completion services 2>/dev/null)" ;;
     dr) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --at --move --end --to --yes --svg" words="status test failover failback setup-user check-user $(ha completion services 2>/dev/null)" ;;
@@ -42,7 +42,7 @@ _ha() {
     patch) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --reboot --timeout --ready-timeout" words="continue skip abort" ;;
     confirm-dead) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --i-have-checked" words="$(ha completion nodes 2>/dev/null)" ;;
     fence) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --yes" words="$(ha completion nodes 2>/dev/null)" ;;
-    daemon) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --keep --yes --log-level" words="stop reload" ;;
+    daemon) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --keep --force --yes --log-level" words="stop reload" ;;
     init) flags="--conf --state --run --nodename --help --nodes --iface --disk --yes" words="" ;;
     invite) flags="--conf --state --run --nodename --help --port --ssh --yes" words="" ;;
     join) flags="--conf --state --run --nodename --help --port --ssh" words="" ;;

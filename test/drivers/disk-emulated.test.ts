@@ -298,14 +298,14 @@ describe.skipIf(!canEmulate)('devices of a program', {timeout: 60_000}, () => {
       'start raw#1',
       'stop raw#1',
     );
-    expect(seen).toMatchObject({word: 'n/a', detail: '1 device exists'});
+    expect(seen).toMatchObject({state: 'n/a', detail: '1 device exists'});
     expect([start?.kind, stop?.kind]).toEqual(['done', 'done']);
     const found = await stat(own);
     expect([found.uid, (found.mode & 0o777).toString(8)]).toEqual([1, '640']);
     const lacking = `[raw#1]\ndevs = ${devs} ${folder.path}/none ${folder.path}/make\n`;
     const [part, refused] = await host.drive(lacking, {}, 'probe raw#1', 'start raw#1');
     const faults = `${folder.path}/none is missing, ${folder.path}/make is not a device`;
-    expect(part).toMatchObject({word: 'n/a', impaired: true, detail: faults});
+    expect(part).toMatchObject({state: 'n/a', impaired: true, detail: faults});
     expect(refused).toMatchObject({kind: 'failed', untouched: true, detail: faults});
   });
 });

@@ -117,7 +117,7 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];
 }
 
-/** Names a service that this one needs, and that would not come back after the active node fails. */
+/** Names a service that this one needs, and that would be lost with the active node. */
 function lostRelative(engine: Engine, {name, placement}: ServiceConfig): string | null {
   const active = upNode(engine, name);
   for (const other of placement.hardAffinity) {
