@@ -31,7 +31,7 @@ function edgesBetween(folderOf: (file: string) => string): Graph {
   for (const file of sources) {
     for (const {specifier, typeOnly} of importsOf(file.text)) {
       const target = posix.join(posix.dirname(file.path), specifier);
-      const isShared = target.startsWith('src/kernel/') || target.startsWith('src/drivers/host/');
+      const isShared = /^src\/(?:kernel|os|drivers\/host)\//.test(target);
       if (typeOnly || isShared || !specifier.startsWith('.')) continue;
       const edge = `${folderOf(file.path)} ${folderOf(target)}`;
       counts.set(edge, (counts.get(edge) ?? 0) + 1);

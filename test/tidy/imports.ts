@@ -89,6 +89,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'zfs',
   ],
   'drivers/host': ['kernel'],
+  'os': ['kernel'],
   'web': [
     'kernel',
     'control',
@@ -218,6 +219,7 @@ const tops = ['cli', 'web', 'sim', 'alerts'];
 function allowance(from: string, to: string): readonly string[] {
   if (from === to) return ['all'];
   const grants = grantsOf(from);
+  if (to === 'os' && (from === 'drivers/host' || grants.includes('drivers/host'))) return ['all'];
   return grants
     .filter((grant) => grant === to || grant.startsWith(`${to}:`))
     .map((grant) => grant.split(':')[1] ?? 'all');
@@ -252,14 +254,14 @@ const isIo = (room: string): boolean => room.endsWith('/io');
 const packageRooms: Readonly<Record<string, (room: string) => boolean>> = {
   'xstate': (room) => room === 'fsm' || room === 'engine',
   'pino': (room) => room === 'daemon' || isIo(room),
-  'koffi': (room) => room === 'drivers/host',
+  'koffi': (room) => room === 'drivers/host' || room === 'os',
   'zod': (room) => room === 'web',
   'preact': (room) => room === 'web/page',
   'nodemailer': (room) => room === 'alerts/io',
   'ssh2': (room) => room === 'drivers/host',
   'raw-socket': (room) => room === 'drivers/host',
   'node:dgram': (room) => room === 'heartbeat/io',
-  'node:child_process': (room) => room === 'drivers/host',
+  'node:child_process': (room) => room === 'drivers/host' || room === 'os',
 };
 
 function packageAllowed(room: string, name: string): boolean {
