@@ -11,7 +11,14 @@ import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
-import {test, testMachines, testPackages, testRecipes, testUpgrade} from './lib/test.mjs';
+import {
+  test,
+  testDocuments,
+  testMachines,
+  testPackages,
+  testRecipes,
+  testUpgrade,
+} from './lib/test.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
 const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
@@ -21,6 +28,7 @@ const verbs = {
   'test': anyTests,
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
+  'test:documents': testDocuments,
   'test:vm': testMachines,
   'test:load': async (args) => (await build()) || run(['node', 'test/load/main.ts', ...args]),
   'test:upgrade': testUpgrade,

@@ -100,6 +100,13 @@ export function testRecipes(pages) {
   return test((pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`));
 }
 
+/** `npm run test:documents`: the documents of the products that we replace, typed as printed. */
+export async function testDocuments(args) {
+  installPackages();
+  const config = ['--config', 'test/documents/vitest.config.ts'];
+  return (await build()) || runTests([...config, ...args], {lintFailed: false});
+}
+
 /** `npm run test:vm`: what needs a kernel of its own, in virtual machines. */
 export async function testMachines(args) {
   installPackages();
