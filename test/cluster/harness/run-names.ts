@@ -33,7 +33,8 @@ export function claimRun(): RunNames {
   count += 1;
   const tag = `h${process.pid}x${count}`;
   const directory = join(runsDirectory, tag);
-  mkdirSync(directory, {recursive: true});
+  // It exists if a process in another name space has the same pid.
+  if (mkdirSync(directory, {recursive: true}) === undefined) return claimRun();
   const owner = [process.pid, startTimeOf(process.pid), processesHere()];
   // In one step: another process that read half of it would sweep this run.
   writeFileSync(join(directory, 'owner.new'), owner.join(' '));
