@@ -44,10 +44,11 @@ export class ProcessTrees {
     return this.#counts.get(key)!;
   }
 
-  async hasAll(key: string, pidsNow: () => readonly number[]): Promise<boolean> {
-    const count = await this.#countOf(key);
-    const pids = pidsNow();
-    return pids.length >= count && (count === 1 || countTrees(pids) >= count);
+  /** The processes are counted at the call, however long the saved count takes to read. */
+  async hasAll(key: string, pids: readonly number[]): Promise<boolean> {
+    const isOneEnough = this.#counts.get(key) === 1 || pids.length <= 1;
+    const trees = isOneEnough ? Math.min(1, pids.length) : Math.max(1, countTrees(pids));
+    return trees >= (await this.#countOf(key));
   }
 
   /** The resource `to` has taken the processes of `from`. */

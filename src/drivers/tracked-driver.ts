@@ -3,7 +3,6 @@
  * gives the guard a grip on the resource's processes.
  */
 
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
 import type {Grip, ProcessSet} from '../kernel/grip.ts';
@@ -15,8 +14,6 @@ import {timed} from './outcome.ts';
 import {ProcessTrees} from './process-trees.ts';
 import {isTracked, keyOf, marksOf, type ResourceGroups, type Subject} from './resource-groups.ts';
 import {answer} from './verdict.ts';
-
-const countMsMax = 50;
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -30,8 +27,8 @@ export class TrackedDrivers {
   /** The resources that were started, and not yet seen up. */
   readonly #uncounted = new Set<string>();
   readonly #starting = new Set<string>();
-  /** The resources whose group had processes when their stop began, and were not up since. */
-  readonly #stoppedWhole = new Set<string>();
+  /** Whether the group had all processes when a stop began, until it is up again. */
+  readonly #stoppedWhole = new Map<string, Promise<boolean>>();
   /** The resources whose processes the last stop could not end. */
   readonly #survived = new Set<string>();
 
@@ -61,11 +58,10 @@ export class TrackedDrivers {
         this.#stoppedWhole.delete(key);
         return driver.start(resource, context).finally(() => this.#starting.delete(key));
       },
-      stop: async (resource, context) => {
+      stop: (resource, context) => {
         const order = {resource, context};
         // The stop must not wait for the state directory, in which the count may have to be read.
-        const isHeld = Promise.race([this.#isHeld(order), sleep(countMsMax, false, {ref: false})]);
-        if (await isHeld) this.#stoppedWhole.add(keyOf(order));
+        this.#stoppedWhole.set(keyOf(order), this.#isOrWasHeld(order));
         return driver.stop(resource, context);
       },
       probe: async (resource, context) => {
@@ -88,8 +84,10 @@ export class TrackedDrivers {
     if (order.resource.type === 'task') {
       return {processes: [...groups, ...this.#outside(order)], isWhole: true};
     }
-    const isHeld = (await this.#isHeld(order)) || this.#stoppedWhole.has(keyOf(order));
-    const isWhole = isHeld && !this.#starting.has(keyOf(order));
+    const key = keyOf(order);
+    const wasStarting = this.#starting.has(key);
+    const isHeld = await this.#isOrWasHeld(order);
+    const isWhole = isHeld && !wasStarting && !this.#starting.has(key);
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
   }
 
@@ -100,8 +98,9 @@ export class TrackedDrivers {
     void this.#trees.note(key, this.#pidsOf(order));
   }
 
-  #isHeld(order: Order): Promise<boolean> {
-    return this.#trees.hasAll(keyOf(order), () => this.#pidsOf(order));
+  async #isOrWasHeld(order: Order): Promise<boolean> {
+    const was = this.#stoppedWhole.get(keyOf(order));
+    return (await this.#trees.hasAll(keyOf(order), this.#pidsOf(order))) || (await was) === true;
   }
 
   #pidsOf(order: Order): readonly number[] {

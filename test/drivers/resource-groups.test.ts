@@ -1,16 +1,19 @@
 /** Real scripts in real cgroups, through the runner, and the same without cgroups. */
 
 import {execFileSync, spawn} from 'node:child_process';
-import {existsSync, readFileSync} from 'node:fs';
+import {existsSync, readFileSync, rmSync} from 'node:fs';
+import {writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {leasedResources} from '../../src/config/guard.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TaskResource} from '../../src/config/resources/task.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
+import {BootFolder} from '../../src/drivers/host/boot-folder.ts';
 import {findBase, findTracking} from '../../src/drivers/host/cgroup-place.ts';
 import {killAll, membersOf} from '../../src/drivers/host/process-set.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
+import {keyOf} from '../../src/drivers/resource-groups.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
 import type {Grip} from '../../src/kernel/grip.ts';
@@ -306,9 +309,15 @@ describe.skipIf(!hasCgroups)('the grip', () => {
   test('on a script stays whole while its stop hangs, and ends that stop', async () => {
     const one = await app(hide, 'kill $(cat pids); exec sleep 1000');
     await act(one, 'start');
+    // The state directory hangs as well, until the program has ended.
+    const trees = await new BootFolder(folder.path, 'trees').path();
+    const count = `${trees}/${keyOf({resource: one, context: contextFor(one)}).replace('/', '.')}`;
+    execFileSync('mkfifo', [count]);
     const driver = registry().driverFor(one);
     const stopping = driver.stop(one, contextFor(one));
     await until('the program has ended', async () => (await living()) === 0);
+    await writeFile(count, '1\n');
+    rmSync(count);
     const grip = await driver.grip!(one, contextFor(one));
     expect(grip.isWhole).toBe(true);
     for (const set of grip.processes!) killAll(set);
