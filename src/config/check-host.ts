@@ -8,6 +8,7 @@ import {launchKey} from '../kernel/run-as.ts';
 import type {Steps} from '../kernel/steps.ts';
 import {checkArrayHost} from './array-host.ts';
 import {checkArbiterHost} from './arbitrator.ts';
+import {refuseLacking} from './check-lacks.ts';
 import {checkStored} from './check-stored.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
@@ -199,11 +200,11 @@ function* checkNeeds(
   const programs = new Map<string, ResourceConfig>();
   for (const resources of services) {
     for (const resource of resources) {
+      if (refuseLacking(resource, files, report)) continue;
       const needs = needsOf(resource, files);
       for (const path of needs.scripts) paths.set(path, resource.place);
       for (const program of needs.programs) programs.set(program, resource);
       checkAnyProgram(resource, needs.anyProgram, files.facts, report);
-      checkSupervised(resource, files.facts, report);
       checkLaunches(resource, needs.commands, {facts: files.facts, report});
     }
     yield;
@@ -221,21 +222,6 @@ function* checkNeeds(
   checkHastHost(resources, files.facts, report);
   checkDrbdHost(resources, files.facts, report);
   checkUnits(resources, files.facts, report);
-}
-
-/**
- * Reports a resource with `type = simple` if this host is not Linux. That type needs Linux's /proc
- * to find its processes.
- */
-function checkSupervised(
-  {type, rid, place, disabled}: ResourceConfig,
-  {platform = 'linux'}: HostFacts,
-  report: Report,
-): void {
-  if (type !== 'app.simple' || disabled || platform === 'linux') return;
-  const message = `${rid}: type = simple works only on Linux, because it needs /proc`;
-  const hint = 'Use an [rc#N] section with an rc.d script, or use daemon(8) in "start".';
-  report('HA_CONF_PROGRAM_MISSING', place, message, hint);
 }
 
 function checkLaunches(

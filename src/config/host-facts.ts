@@ -4,6 +4,7 @@
 
 import type {FenceSeconds} from '../kernel/fence-agent.ts';
 import type {ForeignWriter} from '../kernel/foreign-writer.ts';
+import type {Lack} from '../kernel/lack.ts';
 import type {OcfMetadata} from './ocf/metadata.ts';
 
 /** What this host reports about a fence agent or command. */
@@ -33,6 +34,8 @@ export interface HostFacts {
   readonly nodeName: string;
   /** The platform as Node.js names it: `linux`, `freebsd`. Absent means `linux`. */
   readonly platform?: string;
+  /** The operating system, and what it can not do. Absent if this was not checked. */
+  readonly system?: {readonly title: string; readonly lacks: readonly Lack[]};
   /** Mode bits and size of secret.key; null: the file is missing. */
   readonly secret: {
     readonly mode: number;

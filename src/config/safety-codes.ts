@@ -83,6 +83,10 @@ export const safetyCodes = {
     'The HTTP port accepts unencrypted tokens over the network.',
     'Write tls = yes into [web], or listen only on 127.0.0.1 behind a proxy with TLS.',
   ),
+  HA_CONF_SYSTEM_LACKS: error(
+    'A resource needs something that the operating system of this host does not have.',
+    'Remove the resource or the key, or remove this node from "nodes" of the service.',
+  ),
   HA_CONF_WATCHDOG_MISSING: warning(
     'This host does not have the configured watchdog.',
     'Load the watchdog driver, correct the key "device", or write mode = off.',

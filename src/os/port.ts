@@ -3,10 +3,14 @@
  * Nothing outside of `src/os` names /proc, /sys or an option that only one system has.
  */
 
+import type {Lack} from '../kernel/lack.ts';
+
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
 export interface OperatingSystem {
   readonly name: SystemName;
   /** As its makers spell it. */
   readonly title: string;
+  /** The resources that `ha check` refuses here. */
+  readonly lacks: readonly Lack[];
 }

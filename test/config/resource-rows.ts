@@ -79,6 +79,21 @@ mnt = /srv
     at: 'web.conf:2',
   },
   {
+    code: 'HA_CONF_SYSTEM_LACKS',
+    texts: withResource('[ip#1]\nipname = 192.0.2.9\nipdev = eth0'),
+    facts: {
+      system: {
+        title: 'FreeBSD',
+        lacks: [
+          {types: ['fs'], reason: 'it is another type'},
+          {types: ['ip'], when: {key: 'label', field: 'label'}, reason: 'it is not set'},
+          {types: ['ip'], when: {key: 'ipdev', field: 'device', values: ['eth0']}, reason: 'why'},
+        ],
+      },
+    },
+    at: 'web.conf:10',
+  },
+  {
     code: 'HA_CONF_IPDEV_MISSING',
     texts: withResource('[ip#1]\nipname = 192.0.2.9\nipdev = eth7'),
     facts: {interfaces: ['eth0', 'eth1', 'lo']},

@@ -36,6 +36,7 @@ import {launchFacts} from './launch-facts.ts';
 import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
+import {system} from '../../os/system.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */
@@ -367,6 +368,7 @@ async function readFacts(
     nodeName: files.facts.nodeName,
     hostName: hostname(),
     platform: process.platform,
+    system: {title: system.title, lacks: system.lacks},
     secret: secret ?? null,
     writers,
     ...(watchdog === undefined ? {} : {watchdog}),

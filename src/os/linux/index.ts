@@ -5,4 +5,5 @@ import type {OperatingSystem} from '../port.ts';
 export const linux: OperatingSystem = {
   name: 'linux',
   title: 'Linux',
+  lacks: [],
 };

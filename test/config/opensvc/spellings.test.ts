@@ -5,6 +5,7 @@ import {decodeText} from '../../../src/config/io/decode-text.ts';
 import {parse, render, twoLinks} from '../support.ts';
 import {rsyncArguments} from '../../../src/drivers/sync/rsync.ts';
 import {accepted, readService} from './read.ts';
+import {systemOf} from '../../../src/os/system.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
 const app = '[app#1]\nstart = /opt/mail start\nstop = /opt/mail stop\ncheck = /opt/mail status\n';
@@ -286,9 +287,9 @@ describe('a service file', () => {
   it('is told that a program in the foreground needs Linux', () => {
     const text = `${head}[app#1]\ntype = simple\nstart = /opt/web\n`;
     const codesOn = (platform: NodeJS.Platform): readonly string[] =>
-      readService(text, {platform}).codes;
+      readService(text, {platform, system: systemOf(platform)}).codes;
     expect(codesOn('linux')).toEqual([]);
-    expect(codesOn('freebsd')).toEqual(['3 HA_CONF_PROGRAM_MISSING']);
+    expect(codesOn('freebsd')).toEqual(['3 HA_CONF_SYSTEM_LACKS']);
   });
 
   it('has no command around provisioning that is judged', () => {
