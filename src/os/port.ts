@@ -4,6 +4,8 @@
  */
 
 import type {Lack} from '../kernel/lack.ts';
+import type {Machine} from './parts/machine.ts';
+import type {Network} from './parts/network.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -13,4 +15,6 @@ export interface OperatingSystem {
   readonly title: string;
   /** The resources that `ha check` refuses here. */
   readonly lacks: readonly Lack[];
+  readonly machine: Machine;
+  readonly network: Network;
 }

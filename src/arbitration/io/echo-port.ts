@@ -4,6 +4,7 @@ import {randomBytes} from 'node:crypto';
 import {openIcmp, type IcmpSocket} from '../../drivers/host/icmp-socket.ts';
 import {run} from '../../drivers/host/run.ts';
 import {decodeReply, echoTokenBytes, encodeEcho} from '../icmp-echo.ts';
+import {system} from '../../os/system.ts';
 
 export interface Answer {
   readonly target: string;
@@ -66,7 +67,7 @@ export function programPort(intervalMs: number): EchoPort {
   const seconds = Math.max(1, Math.ceil(intervalMs / 1_000));
   let fault: string | null = null;
   const ask = async (target: string, sequence: number): Promise<void> => {
-    const argv = ['ping', '-n', '-q', '-c', '1', '-W', String(seconds), target];
+    const argv = system.network.pingCommand({family: 4, text: target}, seconds);
     const result = await run({argv, deadlineMs: (seconds + 1) * 1_000, signal: stop.signal});
     running.delete(target);
     fault = result.kind === 'spawn-failed' ? result.fault : null;

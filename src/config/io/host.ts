@@ -40,21 +40,6 @@ export async function secretFact(path: string): Promise<HostFacts['secret']> {
 }
 
 /**
- * Returns the interfaces in the network namespace of this process. Null if there is no /proc.
- * /sys/class/net is not used, because it may show another namespace.
- */
-export async function interfaceNames(): Promise<readonly string[] | null> {
-  try {
-    const text = await readFile('/proc/self/net/dev', 'utf8');
-    return [...text.matchAll(/^\s*([^\s:]+):/gm)].map((match) => match[1]!);
-  } catch {
-    // There is no /proc/self/net/dev, as on FreeBSD. Node's `os.networkInterfaces()` can not
-    // replace it, because it omits interfaces without an address.
-    return null;
-  }
-}
-
-/**
  * Returns the mode bits of a file with a key, a certificate or a password. Null if the file is
  * missing, is not a regular file, or may not be read by this process. Undefined after any other
  * error.

@@ -22,14 +22,7 @@ import {isMissing, mapBounded, readBounded, reasonOf, within} from './bounded.ts
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from './drbd-facts.ts';
 import {fenceProgramFact, modeOf} from './fence-facts.ts';
-import {
-  credentialFact,
-  deviceFact,
-  interfaceNames,
-  scriptFact,
-  secretFact,
-  watchdogFact,
-} from './host.ts';
+import {credentialFact, deviceFact, scriptFact, secretFact, watchdogFact} from './host.ts';
 import {folderSum} from './folder-sum.ts';
 import {inSlices} from './in-slices.ts';
 import {launchFacts} from './launch-facts.ts';
@@ -37,6 +30,7 @@ import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
 import {system} from '../../os/system.ts';
+import {interfaceNames} from '../../drivers/host/interface-state.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */

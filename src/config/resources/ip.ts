@@ -50,7 +50,9 @@ export const ipKind = defineKind<IpResource, typeof ipKeys>({
   keys: ipKeys,
   read: readIp,
   thing: ({address, name}) => address?.text ?? name,
-  needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'ifconfig' : 'ip', 'ping']}),
+  needs: (_, {facts}) => ({
+    programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],
+  }),
   faultInside: () => null,
   // The checksum does not include the interface, because its name may differ between nodes.
   digest: ({name, prefix}) => [name, prefix ?? '-'],

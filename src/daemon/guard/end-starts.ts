@@ -30,7 +30,7 @@ export async function endStarts(state: string, service: ServiceName): Promise<bo
 /** It only reads: the records belong to the daemon, which may come back. */
 async function readActions(state: string): Promise<readonly FoundAction[] | null> {
   try {
-    const boot = await readBootId(process.platform);
+    const boot = await readBootId({state});
     const {lines} = await readActionLines(join(state, 'actions'));
     return boot.ok ? [...lines.values()].flatMap((line) => foundIn(line, boot.value) ?? []) : null;
   } catch (error) {

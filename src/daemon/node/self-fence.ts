@@ -3,12 +3,13 @@
  * configured method is tried first. If the daemon survives it, the next method is tried.
  */
 
-import {writeFileSync} from 'node:fs';
 import type {Watchdog, WatchdogOrder} from '../../arbitration/io/watchdog.ts';
 import {attempt, settled} from '../../drivers/host/faults.ts';
-import {run} from '../../drivers/host/run.ts';
+import {resetByCommand} from '../../drivers/host/reset.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {Log} from '../log/log.ts';
+import type {Reset} from '../../os/parts/machine.ts';
+import {system} from '../../os/system.ts';
 
 const methods = ['watchdog', 'sysrq', 'reboot', 'exit'] as const;
 type Method = (typeof methods)[number];
@@ -20,9 +21,7 @@ export interface SelfFencePorts {
   readonly say: (text: string) => void;
   /** Exits this process immediately. Its child processes keep running. */
   readonly exit: () => void;
-  /** `/proc/sysrq-trigger`, or another path in tests. */
-  readonly sysrqPath?: string;
-  readonly rebootCommand?: readonly string[];
+  readonly reset: Omit<Reset, 'fault'>;
 }
 
 /** Resets this node, as the engine has decided. Returns before the reset. */
@@ -32,7 +31,8 @@ export function endNode(
 ): void {
   const say = (text: string): void => log.error({reason: 'self-fenced'}, text);
   const exit = (): void => onEnd(exitCodes.failed);
-  void settled('self-fencing', () => selfFence(method, {watchdog, order, say, exit}), exit);
+  const {reset} = system.machine;
+  void settled('self-fencing', () => selfFence(method, {watchdog, order, say, exit, reset}), exit);
 }
 
 interface NodeEnd extends Pick<SelfFencePorts, 'watchdog'> {
@@ -53,11 +53,6 @@ const orderDefault = {device: '/dev/watchdog', timeoutMs: 5_000, assume: 'nothin
  * running after that, the method counts as failed.
  */
 const aliveMsMax = 3_000;
-/**
- * The command for an immediate reboot. It stops no systemd units and flushes no data, because
- * another node may already be using the disks.
- */
-const rebootDefault = ['reboot', '-f', '-f'];
 
 /**
  * Tries the methods one after the other, beginning with `first`. Returns only if all of them have
@@ -88,15 +83,10 @@ async function carryOut(method: Method, ports: SelfFencePorts): Promise<number> 
     case 'watchdog':
       return ports.watchdog.fence(ports.order);
     case 'sysrq':
-      // The write is synchronous, because a hung disk may block all threads for asynchronous I/O.
-      writeFileSync(ports.sysrqPath ?? '/proc/sysrq-trigger', 'b', {flag: 'r+'});
+      await ports.reset.byKernel();
       return 0;
-    case 'reboot': {
-      const argv = ports.rebootCommand ?? rebootDefault;
-      const outcome = await run({argv, deadlineMs: aliveMsMax});
-      if (outcome.code !== 0) throw new Error(`${outcome.kind} ${outcome.fault}${outcome.stderr}`);
-      return 0;
-    }
+    case 'reboot':
+      return resetByCommand(ports.reset);
     case 'exit':
       ports.exit();
       return 0;

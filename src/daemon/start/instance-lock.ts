@@ -1,41 +1,23 @@
-/**
- * Ensures that only one daemon uses a state directory.
- *
- * On Linux, the lock is an abstract Unix socket, named after the device and inode of the directory.
- * The kernel releases it when the process exits.
- *
- * Other systems have no such lock. There, a second daemon exits only because it finds the control
- * socket in use.
- *
- * On Linux, the lock is ignored if the abstract socket belongs to another user. Otherwise any user
- * could block the daemon by creating a socket of that name.
- */
+/** Ensures that only one daemon uses a state directory. */
 
-import {createServer} from 'node:net';
-import type {Server} from 'node:net';
-import {readFile, rename, stat, unlink, writeFile} from 'node:fs/promises';
+import {readFile, rename, unlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {err, ok} from '../../kernel/result.ts';
 import type {Result} from '../../kernel/result.ts';
-import {socketOwner} from './socket-owner.ts';
+import {storageError} from '../../journal/io/storage-error.ts';
+import type {Lock as InstanceLock} from '../../os/parts/machine.ts';
+import {system} from '../../os/system.ts';
 
-export interface InstanceLock {
-  release(): void;
-}
+export type {InstanceLock};
 
 /** Locks the state directory. Returns `HA_ALREADY_RUNNING` if another daemon uses it. */
 export async function lockState(directory: string, pidFile: string): Promise<Result<InstanceLock>> {
-  if (process.platform !== 'linux') return ok({release: () => undefined});
-  const {dev, ino} = await stat(directory, {bigint: true});
-  const server = createServer((socket) => socket.destroy());
-  const name = `understudy-state-${dev}-${ino}`;
-  if (await listen(server, `\0${name}`)) {
-    server.unref();
-    return ok({release: () => void server.close()});
+  try {
+    const lock = await system.machine.lock(directory);
+    return lock === null ? err(await alreadyRunning(directory, pidFile)) : ok(lock);
+  } catch (cause) {
+    return err(storageError('write', directory, cause));
   }
-  const owner = await socketOwner(name).catch(() => null);
-  const isForeign = owner !== null && owner !== process.getuid?.();
-  return isForeign ? ok({release: () => undefined}) : err(await alreadyRunning(directory, pidFile));
 }
 
 export async function alreadyRunning(
@@ -48,13 +30,6 @@ export async function alreadyRunning(
     message: `another daemon${pid === null ? '' : ` (pid ${pid})`} already uses ${directory}`,
     hint: 'Stop it with "ha daemon stop", or give the new daemon its own --state and --run.',
   };
-}
-
-function listen(server: Server, path: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    server.once('error', () => resolve(false));
-    server.listen({path}, () => resolve(true));
-  });
 }
 
 export function pidFilePath(runDirectory: string): string {

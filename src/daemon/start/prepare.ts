@@ -66,7 +66,7 @@ export async function prepare(
   if (!lock.ok) return err(failure(exitCodes.failed, lock.error));
   const conf = await confOfStart(options, clocks().wallMs);
   if (!conf.ok) return conf;
-  const bootId = await readBootId(process.platform);
+  const bootId = await readBootId({state: options.state, isOwner: true});
   if (!bootId.ok) return err(failure(exitCodes.failed, bootId.error));
   const node = nodeName(options.nodeName);
   const memory = await remember(options, {...conf.value, node, bootId: bootId.value, clocks});

@@ -1,20 +1,26 @@
-/** Finds and removes an address with ip(8) or ifconfig(8): on FreeBSD, and without koffi. */
+/** Finds and removes an address with ip(8) or ifconfig(8): without rtnetlink or koffi. */
 
 import {spawn, spawnSync} from 'node:child_process';
 import {writeFileSync} from 'node:fs';
 import {parseAddress, sameAddress, type IpAddress} from '../../kernel/ip-address.ts';
 import {listBytesMax} from '../../kernel/limits.ts';
 import {fixedPath} from './fixed-path.ts';
+import {system} from '../../os/system.ts';
 
 const options = {env: {PATH: fixedPath}, timeout: 400, killSignal: 'SIGKILL'} as const;
-const isFreebsd = process.platform === 'freebsd';
+const usesIfconfig = system.network.listCommand[0] === 'ifconfig';
 
 /** Begins the removal, and does not wait. */
 export function removeByProgram(address: IpAddress): void {
   const {family, text} = address;
-  if (isFreebsd) {
+  if (usesIfconfig) {
     for (const device of devicesIn(printed('ifconfig', ['-a']), address)) {
-      begin('ifconfig', [device, family === 4 ? 'inet' : 'inet6', text, '-alias']);
+      const [program = '', ...words] = system.network.deleteCommand({
+        address,
+        prefix: 'PREFIX',
+        device,
+      });
+      begin(program, words);
     }
     return;
   }
@@ -29,7 +35,7 @@ export function removeByProgram(address: IpAddress): void {
 
 /** Throws if the program fails. */
 export function isListedByProgram(address: IpAddress): boolean {
-  return isFreebsd
+  return usesIfconfig
     ? devicesIn(printed('ifconfig', ['-a']), address).length > 0
     : printed('ip', ['-o', 'addr', 'show', 'to', address.text]).trim() !== '';
 }
@@ -42,7 +48,7 @@ export function devicesIn(text: string, address: IpAddress): readonly string[] {
       return found !== null && sameAddress(found, address);
     });
   const blocks = text.split(/^(?=\S)/m).filter(hasIt);
-  return blocks.map((block) => block.slice(0, block.indexOf(': ')));
+  return blocks.map((block) => block.slice(0, block.indexOf(':')));
 }
 
 function begin(program: string, words: readonly string[]): void {

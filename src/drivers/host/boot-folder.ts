@@ -8,12 +8,14 @@ import {mkdir, readdir, rm} from 'node:fs/promises';
 import {readBootId} from './boot-id.ts';
 
 export class BootFolder {
+  readonly #state: string;
   readonly #base: string;
   #path: Promise<string> | null = null;
 
   /** `state` is the state directory. If it is undefined, the default directory is used. */
   constructor(state: string | undefined, name: string) {
-    this.#base = `${state ?? '/var/lib/ha'}/${name}`;
+    this.#state = state ?? '/var/lib/ha';
+    this.#base = `${this.#state}/${name}`;
   }
 
   /**
@@ -29,7 +31,7 @@ export class BootFolder {
   }
 
   async #make(): Promise<string> {
-    const boot = await readBootId(process.platform);
+    const boot = await readBootId({state: this.#state});
     if (!boot.ok) throw new Error(boot.error.message);
     const path = `${this.#base}/${boot.value}`;
     try {

@@ -4,7 +4,7 @@
  * nothing of the thread that hangs. In a container it ends just the container.
  */
 
-import {autoboot} from './reset.ts';
+import {autoboot} from '../../os/linux/machine.ts';
 
 /** Runs `work`, and resets the machine if that takes longer than `ms`. */
 export type DeadMan = <Value>(ms: number, work: () => Value) => Value;

@@ -11,6 +11,7 @@ import type {Interface} from './interfaces.ts';
 import {arpAnnouncements, neighbourAdvertisement} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {glimpse} from './read-interfaces.ts';
+import {system} from '../../os/system.ts';
 
 /** When to repeat the announcement, in ms after the first one. */
 const repeatsMs = [100, 500, 2_000, 5_000] as const;
@@ -55,8 +56,7 @@ export class Announcer {
 }
 
 async function announceOnce(address: IpAddress, on: Interface): Promise<string | null> {
-  // The kernel of FreeBSD sends these messages itself.
-  if (process.platform === 'freebsd') return null;
+  if (system.network.announcesItself) return null;
   const there = neighboursOn(on);
   if (typeof there === 'string') return there;
   const {index, own, everybody} = there;

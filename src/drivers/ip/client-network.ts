@@ -6,8 +6,8 @@
 import {performance} from 'node:perf_hooks';
 import {interfaceLookMs} from '../../kernel/reach.ts';
 import {apart} from '../host/faults.ts';
-import {readInterfaces} from './read-interfaces.ts';
-import {Uplink} from './uplink.ts';
+import {watchUplink} from '../host/interface-state.ts';
+import type {UplinkWatch} from '../../os/parts/network.ts';
 
 /**
  * The state of one interface. `fault` says what is wrong with it, or is null if it works. An
@@ -19,11 +19,6 @@ export interface InterfaceWord {
 }
 
 /**
- * The time between two checks, ms. On systems other than Linux, each check must run a program, so
- * there are fewer checks.
- */
-const lookEveryMs = process.platform === 'linux' ? interfaceLookMs : 5 * interfaceLookMs;
-/**
  * If a check of the interfaces is still running after this many check intervals, it is treated as
  * hung, and the state of all interfaces is reported as unknown.
  */
@@ -31,7 +26,7 @@ const patienceLooks = 3;
 
 export class ClientNetwork {
   readonly #tell: (words: readonly InterfaceWord[]) => void;
-  #uplinks: ReadonlyMap<string, Uplink> = new Map();
+  #uplinks: ReadonlyMap<string, UplinkWatch> = new Map();
   #timer: NodeJS.Timeout | null = null;
   #isLooking = false;
   #missed = 0;
@@ -46,9 +41,9 @@ export class ClientNetwork {
     const wanted = [...new Set(devices)].toSorted();
     if (wanted.join(' ') === [...this.#uplinks.keys()].join(' ')) return;
     this.close();
-    this.#uplinks = new Map(wanted.map((device) => [device, new Uplink(device)]));
+    this.#uplinks = new Map(wanted.map((device) => [device, watchUplink(device)]));
     if (wanted.length === 0) return this.#say([]);
-    this.#timer = setInterval(() => this.#round(), lookEveryMs).unref();
+    this.#timer = setInterval(() => this.#round(), interfaceLookMs).unref();
     this.#round();
   }
 
@@ -86,28 +81,13 @@ export class ClientNetwork {
   }
 }
 
-async function wordsOf(uplinks: ReadonlyMap<string, Uplink>): Promise<readonly InterfaceWord[]> {
+async function wordsOf(
+  uplinks: ReadonlyMap<string, UplinkWatch>,
+): Promise<readonly InterfaceWord[]> {
   const devices = [...uplinks.keys()];
-  const faults =
-    process.platform === 'linux'
-      ? await Promise.all([...uplinks.values()].map((uplink) => uplink.look(performance.now())))
-      : await faultsByProgram(devices);
+  const faults = await Promise.all([...uplinks.values()].map((one) => one.look(performance.now())));
   return devices.flatMap((device, index) => {
     const fault = faults[index];
     return fault === undefined ? [] : [{device, fault}];
-  });
-}
-
-async function faultsByProgram(
-  devices: readonly string[],
-): Promise<readonly (string | null | undefined)[]> {
-  const interfaces = await readInterfaces();
-  if (typeof interfaces === 'string') return [];
-  return devices.map((device) => {
-    const on = interfaces.find(({name}) => name === device);
-    if (on === undefined) return `no interface ${device}`;
-    if (!on.isUp) return `${device} is down`;
-    if (on.hasCarrier === null) return undefined;
-    return on.hasCarrier ? null : `no carrier on ${device}`;
   });
 }

@@ -10,7 +10,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import {openArp, type LinkSocket} from '../host/link-socket.ts';
 import {run} from '../host/run.ts';
-import {pingCommand} from './commands.ts';
+import {system} from '../../os/system.ts';
 import type {Interface} from './interfaces.ts';
 import {arpProbe, arpQuestion, claimant, type Bytes} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
@@ -169,7 +169,7 @@ function claimIn(socket: LinkSocket, {own, address}: Wanted): string | null {
 }
 
 async function askByPing({address, signal}: ConflictQuestion): Promise<Conflict> {
-  const argv = pingCommand(address, pingSeconds);
+  const argv = system.network.pingCommand(address, pingSeconds);
   const result = await run({argv, deadlineMs: (pingSeconds + 1) * 1_000, signal});
   return result.kind === 'exited' && result.code === 0 ? 'it answers ping' : null;
 }

@@ -2,34 +2,9 @@
 
 import type {Hint} from '../../kernel/hint.ts';
 import {sameAddress, sameNetwork, type IpAddress} from '../../kernel/ip-address.ts';
+import type {Interface, InterfaceAddress} from '../../os/parts/network.ts';
 
-export interface InterfaceAddress {
-  readonly address: IpAddress;
-  readonly prefix: number;
-  /**
-   * The result of duplicate address detection. `tentative` means that it has not finished.
-   * `duplicate` means that another host has the address.
-   */
-  readonly state: 'ok' | 'tentative' | 'duplicate';
-  /** True if Linux removes this address together with the primary address of its network. */
-  readonly secondary: boolean;
-}
-
-export interface Interface {
-  readonly name: string;
-  /** The number of the interface in the kernel. Null if the program does not report it. */
-  readonly index: number | null;
-  /** The hardware address as `ip` or `ifconfig` prints it. Null if none is printed. */
-  readonly hardware: string | null;
-  /** The hardware address for broadcasts, or null. */
-  readonly broadcast: string | null;
-  readonly isUp: boolean;
-  /** True if the interface has carrier. Null if this is unknown. */
-  readonly hasCarrier: boolean | null;
-  /** True if the interface uses ARP or neighbour discovery. */
-  readonly hasNeighbours: boolean;
-  readonly addresses: readonly InterfaceAddress[];
-}
+export type {Interface};
 
 export interface Held {
   readonly at: Interface;

@@ -18,8 +18,8 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {Announcer} from './announce.ts';
-import {addCommand, deleteCommand, pingCommand, platformHere} from './commands.ts';
-import type {Placement} from './commands.ts';
+import type {Placement} from '../../os/parts/network.ts';
+import {system} from '../../os/system.ts';
 import {findConflict, probeCount} from './conflict.ts';
 import {actInside, probeInside} from './inside.ts';
 import {dependents, removalByHand, removalOf} from './removal.ts';
@@ -74,14 +74,14 @@ function describe(resource: IpResource, action: 'start' | 'stop'): readonly stri
 }
 
 function commandsFor(place: Placement, action: 'start' | 'stop'): readonly string[] {
-  if (action === 'stop') return [deleteCommand(place, platformHere()).join(' ')];
+  if (action === 'stop') return [system.network.deleteCommand(place).join(' ')];
   const {address, device} = place;
   const isIpv4 = address.family === 4;
   const asks = isIpv4 ? [`# ARP on ${device}: who has ${address.text}? ${probeCount} times`] : [];
   return [
-    pingCommand(address, 1).join(' '),
+    system.network.pingCommand(address, 1).join(' '),
     ...asks,
-    addCommand(place, platformHere()).join(' '),
+    system.network.addCommand(place).join(' '),
     `# ${announcementOf(address, device)}`,
   ];
 }
@@ -189,7 +189,7 @@ class IpDriver {
     if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
-    const argv = addCommand({address, prefix, device, label}, platformHere());
+    const argv = system.network.addCommand({address, prefix, device, label});
     const rest = withRest(context, sinceMs);
     const result = await call({host: this.#host, resource, context: rest, action: 'start', argv});
     const added = outcomeOf({program: argv.join(' '), result, deadlineMs: context.deadlineMs});

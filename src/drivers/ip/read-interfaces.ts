@@ -13,8 +13,7 @@ import {sentence} from '../outcome.ts';
 import {run} from '../host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
-import {parseIfconfig} from './parse-ifconfig.ts';
-import {parseIpJson} from './parse-ip-json.ts';
+import {system} from '../../os/system.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
 export type InterfacesRead = readonly Interface[] | string;
@@ -22,8 +21,7 @@ export type InterfacesRead = readonly Interface[] | string;
 /** Time limit for listing the interfaces, ms. A thousand addresses take 20 ms. */
 const listMs = 5_000;
 
-export const listCommand =
-  process.platform === 'freebsd' ? ['ifconfig', '-a'] : ['ip', '-j', 'addr', 'show'];
+export const {listCommand} = system.network;
 
 /** Lists all interfaces, by calling a program. */
 export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
@@ -33,8 +31,10 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
   if (result.kind !== 'exited' || result.code !== 0) {
     return sentence({program, result, deadlineMs: listMs});
   }
-  const parse = program === 'ip' ? parseIpJson : parseIfconfig;
-  return parse(result.stdout) ?? `${listCommand.join(' ')}: its output can not be parsed`;
+  return (
+    system.network.parseList(result.stdout) ??
+    `${listCommand.join(' ')}: its output can not be parsed`
+  );
 });
 
 export interface Glimpse {
@@ -111,7 +111,7 @@ export async function ipv6State(address: IpAddress): Promise<Ipv6Line | null | u
     const text = await readFile('/proc/self/net/if_inet6', 'utf8');
     return parseIfInet6(text).find((line) => sameAddress(line.address, address)) ?? null;
   } catch {
-    if (process.platform !== 'freebsd') return undefined; // This kernel has no IPv6.
+    if (system.network.files !== null) return undefined; // This kernel has no IPv6.
     const interfaces = await readInterfaces();
     return typeof interfaces === 'string' ? undefined : ipv6LineIn(interfaces, address);
   }

@@ -10,6 +10,7 @@ import {unlessProvided} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
 import type {Interface} from './interfaces.ts';
 import {listCommand, readInterfaces} from './read-interfaces.ts';
+import {system} from '../../os/system.ts';
 
 const recentInterfaces = recentReads(readInterfaces);
 
@@ -27,10 +28,11 @@ export function interfaceReady(
 const recentlyRunning = recentReads(async () => networkInterfaces());
 
 /**
- * Recognizes the usual case without a program: Node.js lists only interfaces that are up and have
- * carrier. Null in all other cases.
+ * Recognizes the usual case without a program: on Linux, Node.js lists only interfaces that are up
+ * and have carrier. Null in all other cases.
  */
 export async function plainlyReady(asking: Asking<IpResource>): Promise<Readiness | null> {
+  if (system.network.files === null) return null;
   const {device, address, prefix} = asking.resource;
   const own = (await recentlyRunning())[device];
   if (own === undefined || address === null) return null;

@@ -12,7 +12,7 @@
 import {readFile, writeFile} from 'node:fs/promises';
 import {sameNetwork, type IpAddress} from '../../kernel/ip-address.ts';
 import {run} from '../host/run.ts';
-import {deleteCommand, platformHere} from './commands.ts';
+import {system} from '../../os/system.ts';
 import type {Held} from './interfaces.ts';
 import type {Glimpse} from './read-interfaces.ts';
 
@@ -28,8 +28,8 @@ export function removalByHand(
   {device, prefix, leads = false}: Partial<Glimpse> & Pick<Glimpse, 'device' | 'prefix'>,
 ): {readonly removal?: string} {
   if (prefix === null) return {};
-  const removal = deleteCommand({address, prefix, device}, platformHere()).join(' ');
-  if (platformHere() !== 'linux' || address.family !== 4 || !leads) return {removal};
+  const removal = system.network.deleteCommand({address, prefix, device}).join(' ');
+  if (system.name !== 'linux' || address.family !== 4 || !leads) return {removal};
   return {removal: `sysctl -w net/ipv4/conf/${device}/promote_secondaries=1 && ${removal}`};
 }
 
@@ -45,8 +45,8 @@ const listMs = 5_000;
 export async function removalOf(found: Held, log: (line: string) => void): Promise<Removal> {
   const {at, held} = found;
   const place = {address: held.address, prefix: held.prefix, device: at.name};
-  const alone = {argv: deleteCommand(place, platformHere())};
-  if (platformHere() !== 'linux') return alone;
+  const alone = {argv: system.network.deleteCommand(place)};
+  if (system.name !== 'linux') return alone;
   const others = dependents(found);
   if (others.length === 0) return alone;
   const file = switchOf(at.name);

@@ -1,14 +1,13 @@
 /**
  * Monitors one network interface: whether it exists, has our address and has carrier. If a cable is
  * cut, sending causes no error. If the address is missing, the socket receives nothing. So the
- * carrier and the address must both be checked. On systems other than Linux, the carrier is not
- * known.
+ * carrier and the address must both be checked.
  */
 
 import {isIPv6} from 'node:net';
 import {networkInterfaces} from 'node:os';
 import type {NetworkInterfaceInfo} from 'node:os';
-import {Carrier} from '../../drivers/host/carrier.ts';
+import {watchCarrier} from '../../drivers/host/interface-state.ts';
 import {settled} from '../../drivers/host/faults.ts';
 
 /** The state of the interface. `address` is null if the interface has no suitable address. */
@@ -69,7 +68,7 @@ class Round {
 
 export class InterfaceWatch {
   readonly #options: InterfaceWatchOptions;
-  readonly #carrier = new Carrier();
+  readonly #carrier = watchCarrier();
   readonly #onRound: Look = (found) => void this.#look(found);
   #state: InterfaceState;
   #looking = false;

@@ -2,9 +2,13 @@
 
 import type {OperatingSystem} from '../port.ts';
 import {lacks} from './lacks.ts';
+import {machine} from './machine.ts';
+import {network} from './network.ts';
 
 export const illumos: OperatingSystem = {
   name: 'illumos',
   title: 'illumos',
   lacks,
+  machine,
+  network,
 };

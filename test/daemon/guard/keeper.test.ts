@@ -95,7 +95,7 @@ describe('the guard process', () => {
 
   it('ends a start that the daemon has left running, before it runs the stop', async () => {
     const {daemon, folder} = site();
-    const boot = await readBootId(process.platform);
+    const boot = await readBootId({state: '/nowhere'});
     const {records} = await ActionRecords.open(join(folder, 'actions'), boot.ok ? boot.value : '');
     const words = ['sleep', '600'];
     const facts = {service: web, rid: 'fs#1', action: 'start', deadlineMs: farMs, words} as const;

@@ -26,8 +26,7 @@ const ports = (change: Partial<SelfFencePorts> = {}): SelfFencePorts => ({
   order: {device: '/nowhere', timeoutMs: 1_000, assume: 'nothing'},
   say: (text) => void said.push(text),
   exit: () => void said.push('exit'),
-  sysrqPath: join(folder, 'trigger'),
-  rebootCommand: ['false'],
+  reset: {byKernel: async () => writeFileSync(join(folder, 'trigger'), 'b'), command: ['false']},
   ...change,
 });
 
@@ -53,10 +52,12 @@ describe('self-fence', () => {
     expect(readFileSync(join(folder, 'trigger'), 'utf8')).toBe('b');
   });
 
-  test('that finds no trigger makes none', async () => {
-    void selfFence('sysrq', ports({sysrqPath: join(folder, 'none')}));
-    await until(() => said.length > 1);
-    expect(said[1]).toContain('ENOENT');
+  test('goes on to the command if the kernel refuses, and exits if that fails', async () => {
+    const reset = {byKernel: () => Promise.reject(new Error('EPERM')), command: ['false']};
+    void selfFence('sysrq', ports({reset}));
+    await until(() => said.includes('exit'));
+    expect(said[1]).toContain('EPERM');
+    expect(said[3]).toContain('exit code 1');
   });
 
   test('by exit ends the process', () => {

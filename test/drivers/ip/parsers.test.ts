@@ -1,8 +1,8 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {findAddress, type Interface} from '../../../src/drivers/ip/interfaces.ts';
-import {parseIfconfig} from '../../../src/drivers/ip/parse-ifconfig.ts';
-import {parseIpJson} from '../../../src/drivers/ip/parse-ip-json.ts';
+import {parseIfconfig} from '../../../src/os/freebsd/parse-ifconfig.ts';
+import {parseIpJson} from '../../../src/os/linux/parse-ip-json.ts';
 import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/ip/read-interfaces.ts';
 import {addressInHosts} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress} from '../../../src/kernel/ip-address.ts';

@@ -6,7 +6,7 @@
  */
 
 import {access, readdir} from 'node:fs/promises';
-import {Carrier, interfacesFolder} from '../host/carrier.ts';
+import {Carrier, interfacesFolder} from './carrier.ts';
 
 /** How long the list of network cards is valid, ms. It rarely changes. */
 const cardsKeptMs = 30_000;

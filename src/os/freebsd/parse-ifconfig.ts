@@ -1,7 +1,7 @@
 /** Parses the output of `ifconfig -a` on FreeBSD. */
 
 import {parseAddress, prefixOfMask} from '../../kernel/ip-address.ts';
-import type {Interface, InterfaceAddress} from './interfaces.ts';
+import type {Interface, InterfaceAddress} from '../parts/network.ts';
 
 /**
  * Returns the interfaces. Null if any interface can not be parsed, because it might have the

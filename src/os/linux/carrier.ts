@@ -24,7 +24,7 @@ export class Carrier {
    * and null if it has carrier. Returns undefined if this is unknown.
    */
   async look(iface: string | null): Promise<string | null | undefined> {
-    if (iface === null || process.platform !== 'linux') return undefined;
+    if (iface === null) return undefined;
     if (iface !== this.#iface) this.close();
     this.#iface = iface;
     const isKept = this.#file !== null;

@@ -4,7 +4,7 @@
  */
 
 import {parseAddress} from '../../kernel/ip-address.ts';
-import type {Interface, InterfaceAddress} from './interfaces.ts';
+import type {Interface, InterfaceAddress} from '../parts/network.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,0 +1,72 @@
+/** Interfaces and addresses. */
+
+import type {IpAddress} from '../../kernel/ip-address.ts';
+
+export interface InterfaceAddress {
+  readonly address: IpAddress;
+  readonly prefix: number;
+  /**
+   * The result of duplicate address detection. `tentative` means that it has not finished.
+   * `duplicate` means that another host has the address.
+   */
+  readonly state: 'ok' | 'tentative' | 'duplicate';
+  /** True if Linux removes this address together with the primary address of its network. */
+  readonly secondary: boolean;
+}
+
+export interface Interface {
+  readonly name: string;
+  /** The number of the interface in the kernel. Null if the program does not report it. */
+  readonly index: number | null;
+  /** The hardware address as `ip` or `ifconfig` prints it. Null if none is printed. */
+  readonly hardware: string | null;
+  /** The hardware address for broadcasts, or null. */
+  readonly broadcast: string | null;
+  readonly isUp: boolean;
+  /** True if the interface has carrier. Null if this is unknown. */
+  readonly hasCarrier: boolean | null;
+  /** True if the interface uses ARP or neighbour discovery. */
+  readonly hasNeighbours: boolean;
+  readonly addresses: readonly InterfaceAddress[];
+}
+
+export interface Placement {
+  readonly address: IpAddress;
+  /** The length of the prefix, or the text `PREFIX` while the length is unknown. */
+  readonly prefix: number | 'PREFIX';
+  readonly device: string;
+  /** On Linux, a label such as `eth0:1`, which ifconfig shows. Null if there is none. */
+  readonly label: string | null;
+}
+
+export interface Network {
+  readonly listCommand: readonly string[];
+  /** Null if any part of the output is not understood. */
+  parseList(text: string): readonly Interface[] | null;
+  addCommand(place: Placement): readonly string[];
+  deleteCommand(place: Omit<Placement, 'label'>): readonly string[];
+  /** Sends one ping, and ends after `seconds` at most. Exit code 0 means that a host answered. */
+  pingCommand(address: Pick<IpAddress, 'family' | 'text'>, seconds: number): readonly string[];
+  /** True if the kernel tells the neighbours about a new address. */
+  readonly announcesItself: boolean;
+  /** Null if only `listCommand` shows interfaces and carrier. Node.js then ignores the carrier. */
+  readonly files: {
+    names(): Promise<readonly string[] | null>;
+    carrier(): CarrierWatch;
+    /** Also looks at the cards below a virtual interface. */
+    uplink(device: string): UplinkWatch;
+  } | null;
+}
+
+/** What is wrong with an interface. Null if it has carrier, undefined if this is unknown. */
+export type CarrierFault = string | null | undefined;
+
+export interface CarrierWatch {
+  look(iface: string | null): Promise<CarrierFault>;
+  close(): void;
+}
+
+export interface UplinkWatch {
+  look(nowMs: number): Promise<CarrierFault>;
+  close(): void;
+}

@@ -1,0 +1,71 @@
+/** The boot, the lock and the interfaces of FreeBSD and illumos. No such kernel takes part. */
+
+import {mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {afterEach, beforeEach, expect, test} from 'vitest';
+import {carrierIn} from '../../src/drivers/host/interface-state.ts';
+import {idAt} from '../../src/os/illumos/machine.ts';
+import {systemOf} from '../../src/os/system.ts';
+
+const [freebsd, illumos] = [systemOf('freebsd'), systemOf('sunos')];
+let state = '';
+beforeEach(() => void (state = mkdtempSync(join(tmpdir(), 'ha-os-'))));
+afterEach(() => rmSync(state, {recursive: true}));
+
+/** The answers follow sbin/sysctl/sysctl.c and sys/kern/kern_mib.c. */
+async function boot(digit: string | null, second: number): Promise<string> {
+  const id = digit === null ? null : `Format: Length:16 Dump:0x${digit.repeat(32)}\n`;
+  const ask = async (argv: readonly string[]) =>
+    argv.includes('kern.boot_id') ? id : `{ sec = ${second}, usec = 0 }\n`;
+  const found = await freebsd.machine.bootId(ask, {state, isOwner: true});
+  return found.ok ? found.value : found.error.code;
+}
+
+test('a boot of FreeBSD keeps the name of release 0.2 when the clock is stepped', async () => {
+  expect(await boot(null, 100)).toBe('boottime-100');
+  expect(await boot('a', 100)).toBe('boottime-100');
+  expect(await boot('a', 160)).toBe('boottime-100');
+  expect(await boot(null, 160)).toBe('HA_BOOT_ID');
+  expect(new Set(['boottime-100', await boot('b', 100), await boot('c', 100)]).size).toBe(3);
+});
+
+test('a boot of illumos has one id', async () => {
+  const [first, second] = await Promise.all([idAt(`${state}/id`), idAt(`${state}/id`)]);
+  expect([first.ok, second]).toEqual([true, first]);
+});
+
+test('the lock has one holder, and that of a dead daemon is removed', async () => {
+  writeFileSync(`${state}/lock.00000000`, '');
+  const first = await freebsd.machine.lock(state);
+  expect(readdirSync(state)).toHaveLength(1);
+  expect(await freebsd.machine.lock(state)).toBeNull();
+  first!.release();
+  const next = await freebsd.machine.lock(state);
+  expect(next).not.toBeNull();
+  next!.release();
+});
+
+test('FreeBSD has no carrier by its status line, although the interface is RUNNING', () => {
+  const list = freebsd.network.parseList(
+    'em0: flags=8843<UP,RUNNING> mtu 1500\n\tstatus: no carrier\n',
+  )!;
+  expect(carrierIn(list, 'em0')).toContain('carrier');
+  expect(carrierIn(list, 'er0')).toContain('no interface');
+});
+
+test('the addresses of illumos belong to the interface below them', () => {
+  const list = illumos.network.parseList(
+    [
+      'net0: flags=1000843<UP,RUNNING,IPv4> mtu 1500 index 2',
+      '\tinet 192.0.2.1 netmask ffffff00 broadcast 192.0.2.255',
+      'net0:1: flags=1000843<UP,RUNNING,IPv4> mtu 1500 index 2',
+      '\tinet 192.0.2.9 netmask ffff0000 broadcast 192.0.255.255',
+      'net1: flags=2000801<UP,IPv6> mtu 1500 index 3',
+      '\tinet6 fe80::1/10',
+    ].join('\n'),
+  )!;
+  expect(list.map(({addresses}) => addresses.map(({prefix}) => prefix))).toEqual([[24, 16], [10]]);
+  expect(carrierIn(list, 'net0:1')).toBeNull();
+  expect(carrierIn(list, 'net1')).toContain('carrier');
+});
