@@ -16,12 +16,6 @@ export interface PoolUser {
   readonly hostId: HostId;
 }
 
-/** The command that creates a new host id, for each operating system. */
-export const newHostId = {
-  linux: 'rm -f /etc/hostid; zgenhostid',
-  freebsd: 'uuidgen >/etc/hostid; service hostid start',
-} as const;
-
 /** Converts a number to a host id. As in ZFS, 0 means that no host id is set. */
 export function hostIdOf(value: number | bigint): HostId {
   const id = BigInt.asUintN(32, BigInt(value));

@@ -6,6 +6,7 @@
 import type {Lack} from '../kernel/lack.ts';
 import type {Machine} from './parts/machine.ts';
 import type {Network} from './parts/network.ts';
+import type {Zfs} from './parts/zfs.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -13,6 +14,7 @@ export interface OperatingSystem {
   readonly name: SystemName;
   /** As its makers spell it. */
   readonly title: string;
+  readonly zfs: Zfs;
   /** The resources that `ha check` refuses here. */
   readonly lacks: readonly Lack[];
   readonly machine: Machine;

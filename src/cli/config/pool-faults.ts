@@ -10,8 +10,9 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {hostIdHere} from '../../drivers/host/host-id.ts';
 import {lastUser} from '../../drivers/host/pool-label.ts';
 import {run} from '../../drivers/host/run.ts';
-import {hostIdFault, newHostId} from '../../kernel/host-id.ts';
+import {hostIdFault} from '../../kernel/host-id.ts';
 import {isSameHost, type NodeName} from '../../kernel/ids.ts';
+import {system} from '../../os/system.ts';
 import {blank, paragraph, type Line} from '../../status/lines.ts';
 
 const askMs = 10_000;
@@ -37,7 +38,7 @@ export async function poolFaults(
 
 export function poolFaultLines(faults: readonly string[]): readonly Line[] {
   if (faults.length === 0) return [];
-  const remedy = newHostId[process.platform === 'freebsd' ? 'freebsd' : 'linux'];
+  const remedy = system.zfs.newHostId;
   return [
     blank,
     [{text: 'host id', tone: 'warn'}, ' ZFS could import a pool here while another node uses it'],

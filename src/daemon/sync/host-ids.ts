@@ -10,8 +10,9 @@
 import {poolsOn} from '../../config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView} from '../../engine/state/view.ts';
-import {hostIdFault, newHostId, type HostId} from '../../kernel/host-id.ts';
+import {hostIdFault, type HostId} from '../../kernel/host-id.ts';
 import type {NodeName} from '../../kernel/ids.ts';
+import {system} from '../../os/system.ts';
 
 export interface KnownHostIds {
   /** The host id of this node. Undefined if it was not read yet. */
@@ -36,7 +37,7 @@ export function hostIdAlarms(
   if (first === undefined) return [];
   const pools = [...new Set(faults.map(({name}) => name))].join(', ');
   const harm = `ZFS can not detect whether another host is using ${pools}`;
-  const remedy = newHostId[process.platform === 'freebsd' ? 'freebsd' : 'linux'];
+  const remedy = system.zfs.newHostId;
   const text =
     `${first.fault}, so ${harm}. Until that is corrected, a takeover would fail: ` +
     'this node refuses to import a pool that was last used by another node';

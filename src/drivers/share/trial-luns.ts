@@ -5,16 +5,15 @@
  * clone is not exported if there is such a client.
  */
 
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import type {DriverHost} from '../call.ts';
-import {identify} from '../fs/device-identity.ts';
 import {createIscsiShareDriver} from './iscsi.ts';
 import {readKept} from './kept-identity.ts';
 import {volumeOf} from './trial-names.ts';
+import {untilDevice} from './volume-device.ts';
 
 export interface TrialPlace {
   /** The name of the replicated dataset on the node that runs the service (the key `src`). */
@@ -32,10 +31,6 @@ interface TrialContext {
   readonly place: TrialPlace;
 }
 
-/** How long to wait for the device of a new volume, ms. */
-const deviceMsMax = 10_000;
-const againMs = 100;
-
 /** Serves the cloned disks. Returns lines that describe them, or an error message. */
 export async function showLuns(at: TrialContext): Promise<readonly string[] | string> {
   const {host, context, place} = at;
@@ -50,7 +45,7 @@ export async function showLuns(at: TrialContext): Promise<readonly string[] | st
     const sinceMs = performance.now();
     const kept = await readKept({host, resource: share, context, sinceMs}, copy);
     if (kept?.fault != null) return kept.fault;
-    await deviceIsThere(trial.device, context.signal);
+    await untilDevice(trial.device, context);
     const outcome = await driver.start(trial, context);
     if (outcome.kind !== 'done') return `${share.rid}: ${outcome.detail}`;
     const {iqn, lun, clients, identity} = share;
@@ -147,12 +142,4 @@ export function placeOf(
  */
 function within(path: string, parent: string): string | null {
   return `${path}/`.startsWith(`${parent}/`) ? path.slice(parent.length) : null;
-}
-
-async function deviceIsThere(path: string, signal: AbortSignal): Promise<void> {
-  const dueMs = performance.now() + deviceMsMax;
-  while (!signal.aborted && performance.now() < dueMs) {
-    if ((await identify(path, deviceMsMax)) !== 'missing') return;
-    await sleep(againMs);
-  }
 }

@@ -5,12 +5,12 @@
  * last, that host could reboot and import the pool too, without ZFS noticing.
  */
 
-import {hostIdFault, newHostId} from '../../kernel/host-id.ts';
+import {hostIdFault} from '../../kernel/host-id.ts';
 import {isSameHost} from '../../kernel/ids.ts';
+import {system, systemOf} from '../../os/system.ts';
 import {call, withRest} from '../call.ts';
 import {hostIdHere} from '../host/host-id.ts';
 import {lastUser} from '../host/pool-label.ts';
-import {platformHere} from '../ip/commands.ts';
 import type {PoolOrder} from './look-pool.ts';
 
 /** Returns why the pool must not be imported here. Null if it may be imported. */
@@ -31,7 +31,7 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   const fault = known ?? (isOurs || last === null ? null : hostIdFault(own, [last]));
   if (fault === null) return null;
   const {name} = resource;
-  const remedy = newHostId[host.platform ?? platformHere()];
+  const remedy = (host.platform === undefined ? system : systemOf(host.platform)).zfs.newHostId;
   if (isOurs) {
     context.log(
       `${fault}. Importing ${name} is still allowed, because this host was the last to use ` +

@@ -25,8 +25,8 @@ import {importFault, type ImportFault} from './pool-text.ts';
 export interface ImportOrder extends PoolOrder {
   /** The time when the action began, as a value of `performance.now()`. */
   readonly sinceMs: number;
-  /** Folder in which the kernel lists its pools. */
-  readonly stats: string;
+  /** Folder in which the kernel lists its pools. Null if it has none. */
+  readonly stats: string | null;
 }
 
 /** How many times to try the import if the pool is not found. Its disks may appear late. */

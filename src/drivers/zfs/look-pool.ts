@@ -1,6 +1,6 @@
 /**
  * Finds out whether a pool is imported on this host, and what state it is in.
- * On Linux with OpenZFS, each probe reads this from /proc, because `zpool status` hangs if a pool
+ * Where the kernel lists its pools, each probe reads that, because `zpool status` hangs if a pool
  * is suspended. For a healthy pool, `zpool status` runs only once a minute and adds the details. On
  * other systems, each probe runs `zpool status`.
  */
@@ -29,9 +29,7 @@ export type PoolSeen =
   | {readonly kind: 'imported'; readonly state: string; readonly status: PoolStatus | null}
   | {readonly kind: 'unknown'; readonly why: string};
 
-/** The folder in which OpenZFS lists the imported pools on Linux. */
-export const kernelStats = '/proc/spl/kstat/zfs';
-/** Time limit for reading a file in /proc, ms. */
+/** Time limit for reading the kernel's list, ms. */
 const readMs = 2_000;
 
 /**
@@ -48,7 +46,8 @@ async function kernelState(folder: string, name: string): Promise<string | null 
   }
 }
 
-export async function lookPool(order: PoolOrder, folder: string): Promise<PoolSeen> {
+export async function lookPool(order: PoolOrder, folder: string | null): Promise<PoolSeen> {
+  if (folder === null) return askPool(order);
   const {name} = order.resource;
   const read = {name: `pool ${folder} ${name}`, deadlineMs: readMs, late: undefined};
   const state = await inTime(read, () => kernelState(folder, name));

@@ -88,7 +88,8 @@ export type ImportFault =
  */
 export function importFault(stderr: string): ImportFault {
   const text = stderr.replaceAll(/\s+/g, ' ');
-  const active = /pool is imported on (\S+)|currently imported by another system/i.exec(text);
+  const active =
+    /pool is imported on (?:host ')?([^\s']+)|currently imported by another system/i.exec(text);
   if (active !== null) return {kind: 'active', host: printable(active[1] ?? 'another host', 100)};
   if (/multihost property on.*hostid is not set/i.test(text)) return {kind: 'no-host-id'};
   if (/(?:previously|may be) in use from (?:an)?other system/i.test(text)) return foreign(text);

@@ -6,6 +6,7 @@
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
+import {system} from '../../os/system.ts';
 import {call, type DriverHost} from '../call.ts';
 import {mountAnswers, readMounts} from '../fs/read-mounts.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
@@ -13,7 +14,8 @@ import {answer} from '../verdict.ts';
 import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
 import {importCommand, importPool, within, type ImportOrder} from './import-pool.ts';
 import {judgePool} from './judge-pool.ts';
-import {askPool, kernelStats, lookPool, type PoolSeen} from './look-pool.ts';
+import {askPool, lookPool, type PoolSeen} from './look-pool.ts';
+import {openDatasets} from './open-datasets.ts';
 import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
 import {FoundDisks} from '../ready/found-disks.ts';
@@ -45,11 +47,12 @@ export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
   const known = new Map<string, Details>();
   const wanted = new Map<string, Wanted>();
   const disks = new FoundDisks();
+  const {poolStates} = system.zfs;
   const order = (resource: ZpoolResource, context: DriverContext): ImportOrder => ({
     host,
     resource,
     context,
-    stats: `${host.root ?? ''}${kernelStats}`,
+    stats: poolStates === null ? null : `${host.root ?? ''}${poolStates}`,
     sinceMs: performance.now(),
   });
   return {
@@ -188,7 +191,7 @@ async function start(order: ImportOrder): Promise<Untimed> {
   if (imported.kind !== 'done') return imported;
   const stale = await claim(order);
   if (stale !== null) return {kind: 'failed', detail: stale};
-  const unmounted = await mountRest(order);
+  const unmounted = (await mountRest(order)) ?? (await openDatasets(order, name));
   if (unmounted !== null) return {kind: 'failed', detail: unmounted};
   if (multihost === null) return imported;
   const argv = setMultihost(name, multihost);

@@ -4,10 +4,12 @@ import type {OperatingSystem} from '../port.ts';
 import {lacks} from './lacks.ts';
 import {machine} from './machine.ts';
 import {network} from './network.ts';
+import {zfs} from './zfs.ts';
 
 export const freebsd: OperatingSystem = {
   name: 'freebsd',
   title: 'FreeBSD',
+  zfs,
   lacks,
   machine,
   network,

@@ -232,3 +232,8 @@ describe('the properties of a file system', () => {
     else expect(judged).toEqual(expected);
   });
 });
+
+it('names the host that uses a pool, as lib/libzfs/libzfs_pool.c words it', () => {
+  const said = "cannot import 'tank': pool is imported on host 'alpha' (hostid=4030201).";
+  expect(importFault(said)).toEqual({kind: 'active', host: 'alpha'});
+});

@@ -27,6 +27,7 @@ import {
 import {untilFree} from '../../disk/until-free.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
+import {openDatasets} from '../../zfs/open-datasets.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
 import {lookAt, order, quietly} from './ask.ts';
 import {copyTo} from './copy-to.ts';
@@ -170,6 +171,8 @@ async function promote(
     if (!judged.ok) return refused(judged.text);
     ({text} = judged);
   }
+  const locked = await openDatasets(job, src);
+  if (locked !== null) return refused(locked);
   context.log(text);
   // Retry while ZFS reports the dataset as busy. It does so for a moment after a transfer, or while
   // another program reads the dataset.

@@ -14,6 +14,7 @@ import type {TrialOrder} from '../../../kernel/trial.ts';
 import {withRest} from '../../call.ts';
 import {refused, type Untimed} from '../../outcome.ts';
 import {foreseeLuns, hideLuns, showLuns} from '../../share/trial-luns.ts';
+import {loadKey} from '../../zfs/open-datasets.ts';
 import {callAt} from '../place.ts';
 import {lookAt, order, quietly} from './ask.ts';
 import {copyNameOf, type CopyJob} from './job.ts';
@@ -125,6 +126,10 @@ async function begin(
   job: CopyJob,
   {root, trial, tree, point}: Trial & {readonly tree: Tree; readonly point: Point},
 ): Promise<Untimed> {
+  for (const {path} of tree.datasets.filter(({encrypted}) => encrypted)) {
+    const locked = await loadKey(job, `${root}${path}`);
+    if (locked !== null) return refused(locked);
+  }
   // Hold the snapshot, so that the retention rules do not delete it during the test.
   await quietly(job, null, ['zfs', 'hold', '-r', tagOf(job), `${root}@${point.name}`]);
   const origin = `${root}@${point.name}`;

@@ -1,0 +1,8 @@
+/** ZFS on FreeBSD. */
+
+import type {Zfs} from '../parts/zfs.ts';
+
+export const zfs: Zfs = {
+  poolStates: null,
+  newHostId: 'uuidgen >/etc/hostid; service hostid start',
+};
