@@ -1,7 +1,7 @@
 /**
  * OpenSVC's schedules: one entry, or a JSON list of them.
  *
- * entry = ["!"] times [days [weeks [months]]]
+ * entry = ["!"] times [days [weeks [months]]], or the five time fields of cron
  * times = ["~"] ("*" | HH:MM[:SS] ["-" HH:MM[:SS]]) ["@" minutes or duration], ...
  * before "@", the "*" may be left out: "@10"
  * days = (* | nothing | day | day-day) [":" day of the month], ...
@@ -12,6 +12,7 @@
 import {parseDuration} from '../duration.ts';
 import {limits} from '../limit-table.ts';
 import {err, ok, type Result} from '../result.ts';
+import {isCron, parseCron} from './cron.ts';
 import type {DayRule, Schedule, ScheduleEntry, TimeRange} from './types.ts';
 import {
   monthDayOf,
@@ -68,6 +69,7 @@ function entryTexts(text: string): Result<readonly string[], ScheduleFault> {
 function parseEntry(text: string): Result<ScheduleEntry, ScheduleFault> {
   const isExclusion = text.startsWith('!');
   const fields = text.replace(/^!/, '').trim().split(/\s+/);
+  if (!isExclusion && isCron(fields)) return parseCron(text, fields);
   if (fields.length > 4) {
     return err(`expected at most 4 fields (times, days, weeks, months), found ${fields.length}`);
   }

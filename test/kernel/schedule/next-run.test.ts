@@ -24,6 +24,28 @@ function next(text: string, from: string, last: string | null = null): string | 
   return atMs === null ? null : new Date(atMs).toISOString().slice(0, 19).replace('T', ' ');
 }
 
+describe('a line of cron', () => {
+  it.each([
+    ['59 23 * * *', '2015-03-02 23:59:00'],
+    ['*/20 8-9 * * *', '2015-03-02 08:00:00'],
+    ['0 0 * * 0', '2015-03-08 00:00:00'],
+    ['0 0 15 * fri', '2015-03-06 00:00:00'],
+    ['0 0 */2 * fri', '2015-03-13 00:00:00'],
+    ['5 4 1 jan,jun *', '2015-06-01 04:05:00'],
+  ])('%s', (text, expected) => {
+    expect(next(text, '2015-03-02 00:30')).toBe(expected);
+  });
+
+  it('runs once in each of its minutes', () => {
+    expect(next('* * * * *', '2015-03-02 00:30:09', '2015-03-02 00:30:08')).toMatch(/00:31:00$/);
+  });
+
+  it.each(['60 * * * *', '0 5-3 * * *', '*/0 * * * *', '0 0 * * x', '59 23 * * * ./daily.sh'])(
+    'is not %s',
+    (text) => expect(parseSchedule(text).ok).toBe(false),
+  );
+});
+
 describe('once in each window', () => {
   const seed = '["00:00-01:00@61 mon", "02:00-03:00@61 tue-sun"]';
 
