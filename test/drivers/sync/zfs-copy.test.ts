@@ -41,7 +41,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(sent().filter((line) => line.includes('zfs send'))).toEqual([
       expect.stringMatching(/^node1: zfs send -v -P -t 1-/),
-      expect.stringContaining(`zfs send -v -P -p -L -e -c -I tank/a@${name} tank/a@ha.web.sync.1.`),
+      expect.stringContaining(`zfs send -v -P -p -L -c -I tank/a@${name} tank/a@ha.web.sync.1.`),
     ]);
     expect(rig.target()).toMatchObject({
       data: 'one two three four',
@@ -70,8 +70,8 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     };
     expect(await rig.copy()).toMatchObject({kind: 'failed'});
     rig.pair.meanwhile = () => undefined;
-    // What the original says of itself came along, and counts for nothing.
-    expect(rig.target().received['ha:run']).toBe(knows ? undefined : '1');
+    // What the original says of itself stays behind.
+    expect(rig.target().received['ha:run']).toBeUndefined();
     expect(rig.target().properties['ha:copy']).toBe(knows ? 'web/sync#1' : undefined);
     for (const forced of [false, true]) {
       expect(await startOn('node2', 2, forced)).toMatchObject({
@@ -92,7 +92,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     rig.pair.node1.isOld = true;
     sent();
     expect(await rig.copy()).toMatchObject({kind: 'done'});
-    expect(sent().toSorted()[0]).toMatch(/^node1: zfs send -v -P -L -e -c -i tank\/a#ha\.web/);
+    expect(sent().toSorted()[0]).toMatch(/^node1: zfs send -v -P -L -c -i tank\/a#ha\.web/);
     expect(rig.target().data).toBe('one two');
   });
 
@@ -117,6 +117,13 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       'node2: zfs receive -u -s -o readonly=on -x mountpoint -x sharenfs -x sharesmb ' +
         "-o 'ha:copy=web/sync#1' -x ha:run -x ha:final dr/site/a",
     );
+  });
+
+  test.each([true, false])('is encrypted like its parent (new receiver: %s)', async (knows) => {
+    rig.pair.knowsMarks = knows;
+    rig.pair.node2.datasets.set('dr/site', emptyDataset({encrypted: true}));
+    expect(await rig.copy()).toMatchObject({kind: 'done'});
+    expect(rig.target()).toMatchObject({data: 'one', encrypted: true});
   });
 
   test('leaves a few bookmarks for each receiver', async () => {

@@ -119,10 +119,16 @@ async function send(
   const last = target?.points.findLast(({kind}) => kind === 'snapshot')?.name ?? null;
   // Only the top dataset gets the property that marks a replica. Its children inherit it.
   const mark = path === '' ? markOf(copyNameOf(job)) : null;
-  const about = {from, to, last, modern, chooses, encrypted, mark};
+  // The original of a promoted replica may be in clear. It can not take encrypted blocks.
+  const isBare = encrypted && last !== null && target?.encrypted === false;
+  const about = {from, to, last, modern, chooses, encrypted: encrypted && !isBare, isBare, mark};
+  // Below an encrypted source, a dataset is in clear on purpose, and the receiver may have no key.
+  const parent = ends.source.datasets.find((one) => one.path === path.replace(/\/[^/]*$/, ''));
+  const mayInherit = modern && !encrypted && parent?.encrypted !== true;
   for (const step of steps) {
     const sinceMs = performance.now();
-    const fault = await transfer(job, place, {...about, step});
+    const inherits = mayInherit && step.type === 'full';
+    const fault = await transfer(job, place, {...about, step, inherits});
     if (fault === null) {
       job.context.log(`the transfer to ${to} took ${formatDuration(performance.now() - sinceMs)}`);
       continue;
