@@ -17,6 +17,8 @@ export interface Imported {
   readonly cluster: string;
   /** The files of the services. Their names are relative to the configuration directory. */
   readonly services: readonly Bundle[];
+  /** Other files for the configuration directory, which the daemon reads as they are. */
+  readonly copies?: readonly {readonly name: string; readonly text: string}[];
   readonly notes: readonly ImportNote[];
   /**
    * The text of the new files for display on a terminal, with possible passwords left out. Absent

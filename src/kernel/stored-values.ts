@@ -81,7 +81,8 @@ export const storedPath = ({folder, key}: Pick<StoredValue, 'folder' | 'key'>): 
  * Some of them change how a program is loaded, such as `LD_PRELOAD`. The others are set by the
  * daemon or the system.
  */
-export const reservedNames = /^(?:LD_|HA_|OPENSVC_|PATH$|IFS$|BASH_ENV$|ENV$)/;
+export const reservedNames =
+  /^(?:LD_|HA_|OPENSVC_(?:SVCNAME|SVCPATH|ACTION|RID)$|PATH$|IFS$|BASH_ENV$|ENV$)/;
 /**
  * More reserved variables. A stored value must not set them, because they would affect the C
  * library or lxc-attach(1), which runs as root on the host.

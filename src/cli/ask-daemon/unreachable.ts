@@ -2,6 +2,7 @@
 
 import {statSync} from 'node:fs';
 import {controlSocketPath} from '../../control/paths.ts';
+import {importCommand} from '../../import/io/places.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {HaError} from '../../kernel/result.ts';
 import {shellWord} from '../../kernel/shell-word.ts';
@@ -98,7 +99,7 @@ function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): 
 
 function firstStep({conf}: Paths): string {
   const own = conf === '/etc/ha' || conf === '/usr/local/etc/ha';
-  return own ? 'ha init' : printable(`ha init --conf ${shellWord(conf)}`);
+  return own ? (importCommand() ?? 'ha init') : printable(`ha init --conf ${shellWord(conf)}`);
 }
 
 /**

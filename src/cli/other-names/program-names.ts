@@ -18,6 +18,15 @@ export async function runAs(world: World): Promise<number> {
     return runOpenha(world, programName, args);
   }
   if (programName === 'svcmgr') return runSvcmgr(world);
+  if (programName === 'svcmon') return (await import('./svcmon.ts')).svcmon(world);
+  if (['om', 'nodemgr', 'ezha.init', 'ezha'].includes(programName)) {
+    const {om, nodeAction, ezhaInit} = await import('./agent-programs.ts');
+    if (programName === 'nodemgr') return nodeAction(world, 'node', args);
+    if (programName !== 'om') return ezhaInit(world);
+    return (
+      om(world) ?? runServiceVerb(world, args[0]!.replace(/^(?:root\/)?svc\//, ''), args.slice(1))
+    );
+  }
   if (programName.endsWith('.stonith')) {
     const {stonith} = await import('./stonith.ts');
     return stonith(world, programName.slice(0, -'.stonith'.length));

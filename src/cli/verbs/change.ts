@@ -57,6 +57,7 @@ export async function start(invocation: Invocation): Promise<number> {
     const where = target.asked ?? service.owner ?? node;
     return actOnPart(invocation, {verb: 'start', service, node: where, select});
   }
+  const launchers = runningLaunchers(target, node);
   const isAcross = changesSite(service, node);
   const force = invocation.flags['force'] === true || isAcross ? {force: true} : {};
   const refused = isAcross
@@ -65,6 +66,21 @@ export async function start(invocation: Invocation): Promise<number> {
       ? await confirmLoss(invocation, service, node)
       : null;
   if (refused !== null) return refused;
+  const steps = startSteps(target, node, force);
+  if (launchers === null) return runSteps(invocation, steps);
+  if (!isOurs) return runSteps(invocation, [...launcherSteps(service, node, launchers), ...steps]);
+  const note =
+    `${service.name} was running already, so no new launcher was called. ` +
+    `To call them: ha start ${service.name} --rid ${launchers}`;
+  return runSteps(invocation, steps, () => note);
+}
+
+function startSteps(
+  target: Target,
+  node: NodeName,
+  force: {readonly force?: boolean},
+): readonly Step[] {
+  const {view, service} = target;
   const frozen = service.instances.filter(isFrozenInstance).map((instance) => instance.node);
   // If the node that `--node` names does not start the service, no other node may do it instead.
   const duty = target.asked === null ? 'finally' : 'unless-failed';
@@ -88,7 +104,7 @@ export async function start(invocation: Invocation): Promise<number> {
     duty,
     toldByStart: true,
   };
-  return runSteps(invocation, [
+  return [
     ...(isFrozenThere ? [unfreeze(node)] : []),
     {
       node,
@@ -100,7 +116,21 @@ export async function start(invocation: Invocation): Promise<number> {
     ...olderNodes(view, frozen)
       .filter((where) => where !== node)
       .map(unfreeze),
-  ]);
+  ];
+}
+
+/** If the service runs on the node already, returns its resource that calls launchers, or null. */
+function runningLaunchers({view, service}: Target, node: NodeName): string | null {
+  const runs = service.instances.some((one) => one.node === node && one.state === 'STARTED');
+  const found = view.resources?.[service.name]?.find((one) => one.label === 'app' && !one.disabled);
+  return runs ? (found?.rid ?? null) : null;
+}
+
+/** OpenSVC's start of a running service calls the launchers, also those that were added since. */
+function launcherSteps(service: ServiceView, node: NodeName, rid: string): readonly Step[] {
+  const select = {rid, tags: null, subset: null, upto: null, downto: null};
+  const command = {verb: 'start', service: service.name, select} as const;
+  return [{node, command, title: `call the launchers of ${service.name}`, duty: 'needed'}];
 }
 
 /**

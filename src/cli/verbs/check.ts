@@ -4,6 +4,7 @@
  */
 
 import type {Inequality} from '../../config/inequalities.ts';
+import {automaticFindings} from '../../config/opensvc-defaults.ts';
 import type {Finding} from '../../config/place.ts';
 import {timeline, type Timeline} from '../../config/timeline.ts';
 import {checkGuard} from '../../forecast/guard-check.ts';
@@ -12,6 +13,7 @@ import {asKnown} from '../../forecast/guard-known.ts';
 import {scenariosOf, type Scenario} from '../../forecast/scenarios.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
+import {importCommand} from '../../import/io/places.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {blank, paragraph, type Line} from '../../status/lines.ts';
@@ -47,7 +49,11 @@ export async function check(invocation: Invocation): Promise<number> {
     config === null
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
-  const findings = [...loaded.findings, ...ofGuard];
+  const findings = [
+    ...loaded.findings.map(withImport),
+    ...automaticFindings(files, config?.services ?? []),
+    ...ofGuard,
+  ];
   const isAllGuarded = ofGuard.every(({code}) => code !== 'HA_CONF_GUARD_OLDER_NODE');
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
@@ -87,6 +93,12 @@ export async function check(invocation: Invocation): Promise<number> {
     ]);
   }
   return config === null ? exitCodes.configuration : exitCodes.done;
+}
+
+/** If there is no configuration, but one of OpenHA or OpenSVC, the hint is to import that. */
+function withImport(finding: Finding): Finding {
+  const command = finding.code === 'HA_CONF_EMPTY' ? importCommand() : null;
+  return command === null ? finding : {...finding, hint: `Old files were found. Type: ${command}`};
 }
 
 interface Assessment {

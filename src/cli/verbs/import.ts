@@ -6,9 +6,12 @@
 import {mkdtemp, rm, stat} from 'node:fs/promises';
 import {hostname, tmpdir} from 'node:os';
 import {join, resolve} from 'node:path';
+import {automaticFindings} from '../../config/opensvc-defaults.ts';
 import type {Finding} from '../../config/place.ts';
 import {readHeartbeat} from '../../import/io/read-heartbeat.ts';
 import {readKeepalived} from '../../import/io/read-keepalived.ts';
+import {openhaPlaces, opensvcPlaces} from '../../import/io/places.ts';
+import {readOpenha} from '../../import/io/read-openha.ts';
 import {readOpensvc} from '../../import/io/read-opensvc.ts';
 import {readPacemaker} from '../../import/io/read-pacemaker.ts';
 import type {SourceOptions} from '../../import/io/source.ts';
@@ -32,12 +35,13 @@ interface Source {
 
 const sources: Readonly<Record<string, Source>> = {
   opensvc: {
-    places: ['/etc/opensvc', '/opt/opensvc/etc'],
+    places: opensvcPlaces,
     read: async (options) => ok(await readOpensvc(options)),
   },
   heartbeat: {places: ['/etc/ha.d', '/etc/heartbeat'], read: readHeartbeat},
   pacemaker: {places: ['/var/lib/pacemaker/cib/cib.xml'], read: readPacemaker},
   keepalived: {places: ['/etc/keepalived/keepalived.conf'], read: readKeepalived},
+  openha: {places: openhaPlaces, read: readOpenha},
 };
 
 export async function importFrom(invocation: Invocation): Promise<number> {
@@ -94,7 +98,11 @@ interface Outcome {
 
 async function carryOut({paths}: Invocation, conf: string, imported: Imported): Promise<Outcome> {
   const written = await writeImported(conf, imported);
-  const {findings} = await loadConfiguration({...paths, conf});
+  const loaded = await loadConfiguration({...paths, conf});
+  const findings = [
+    ...loaded.findings,
+    ...automaticFindings(loaded.files, loaded.config?.services ?? []),
+  ];
   // Hide two findings. secret.key is expected to be missing, because `ha init` creates it after the
   // import. And missing files for environment variables are already listed in the import's notes.
   const known = ['HA_CONF_SECRET_MISSING', 'HA_CONF_VALUE_MISSING'];

@@ -17,7 +17,7 @@ export function checkStandby(
   for (const resource of resources) {
     const {rid, type, place, standby} = resource;
     if (!standby || kindOf(resource).mayStandBy(resource)) continue;
-    if (isBelowDrbd(resource, resources)) continue;
+    if (isBelowDrbd(resource, resources) || isDeclaredLocal(resource, resources)) continue;
     const kind = resource.type === 'fs' ? `fs (${resource.fsType})` : type;
     const message =
       `${rid} can not be a standby resource: it would run on all nodes, ` +
@@ -52,6 +52,19 @@ function isBelowDrbd(resource: ResourceConfig, resources: readonly ResourceConfi
   });
 }
 
+/**
+ * True for storage with the tag `local`, by which the operator says that each node has its own.
+ * Nothing else in a file shows this. A SCSI reservation contradicts it:
+ * that is for shared disks.
+ */
+function isDeclaredLocal(
+  {type, tags}: ResourceConfig,
+  resources: readonly ResourceConfig[],
+): boolean {
+  const isReserved = resources.some((one) => one.type === 'disk.scsireserv');
+  return ['disk.vg', 'disk.lv', 'fs'].includes(type) && tags.includes('local') && !isReserved;
+}
+
 function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[]): string {
   const drbd = resources.find(({type}) => type === 'disk.drbd');
   if (resource.type === 'disk.lv' && drbd !== undefined) {
@@ -59,6 +72,12 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
     return (
       `If this volume is the backing disk of ${drbd.rid}, ` +
       `write disk = ${device} in [${drbd.rid}].`
+    );
+  }
+  if (resource.type === 'disk.vg' || resource.type === 'disk.lv') {
+    return (
+      'If each node has its own disks for it, write tags = local, or remove this section and let ' +
+      'the boot activate it. If the disks are shared, remove "standby".'
     );
   }
   if (resource.type !== 'fs') return 'Remove "standby" from this section.';
@@ -70,5 +89,8 @@ function hintFor(resource: ResourceConfig, resources: readonly ResourceConfig[])
   );
   const local = 'mount the file system through /etc/fstab on each node, and remove this section';
   if (isReceiver) return `rsync replicates into this file system, so ${local}.`;
-  return `If each node has its own disk, ${local}. Otherwise, just remove the key "standby".`;
+  return (
+    `If each node has its own disk, write tags = local, or ${local}. ` +
+    `Otherwise, just remove the key "standby".`
+  );
 }

@@ -31,7 +31,11 @@ interface Found {
   readonly name: string;
 }
 
-export async function readOpensvc(options: SourceOptions): Promise<Imported> {
+/** `isManaged`: a cluster manager has moved the services, so they were automatic. */
+export async function readOpensvc(
+  options: SourceOptions,
+  {isManaged = false} = {},
+): Promise<Imported> {
   const {path: directory, ownNode} = options;
   const [cluster, node, auth] = await Promise.all(
     ['cluster.conf', 'node.conf', 'auth.conf'].map((file) => iniOf(join(directory, file))),
@@ -53,7 +57,7 @@ export async function readOpensvc(options: SourceOptions): Promise<Imported> {
     const named = renamed(own.bundle, one.name);
     const text = textOf(named);
     const hadDaemon = cluster!.sections.length > 0;
-    const converted = convertService({bundle: named, text, ownNode, hadDaemon, prkey});
+    const converted = convertService({bundle: named, text, ownNode, hadDaemon, isManaged, prkey});
     services.push(converted.bundle);
     notes.push(...converted.notes);
     const {namespace} = one;

@@ -19,12 +19,16 @@ export interface Written {
 
 export async function writeImported(
   directory: string,
-  {cluster, services}: Imported,
+  {cluster, services, copies = []}: Imported,
 ): Promise<readonly Written[]> {
   await mkdir(directory, {recursive: true, mode: 0o755});
   const path = join(directory, 'cluster.conf');
   const mode = hasSecret(cluster) ? 0o600 : 0o644;
   const written: Written[] = [{path, isNew: await createFile(path, cluster, mode)}];
+  for (const {name, text} of copies) {
+    const copy = join(directory, name);
+    written.push({path: copy, isNew: await createFile(copy, text, 0o644)});
+  }
   for (const bundle of services) written.push(await writeService(directory, bundle));
   return written;
 }

@@ -21,6 +21,8 @@ export interface ServiceSource {
    * automatically if its file sets `orchestrate`.
    */
   readonly hadDaemon: boolean;
+  /** True if a cluster manager such as OpenHA has moved the service. */
+  readonly isManaged?: boolean;
   /** The key of this node for SCSI reservations, from node.conf. Null if there is none. */
   readonly prkey: string | null;
 }
@@ -50,7 +52,7 @@ export function convertService(source: ServiceSource): {
   if (file.get(head, 'nodes') === null) {
     add('nodes', null, ownNode, `"nodes" was not set, so the service runs only on ${ownNode}`);
   }
-  if (source.hadDaemon && file.get(head, 'orchestrate') === null) {
+  if (source.hadDaemon && source.isManaged !== true && file.get(head, 'orchestrate') === null) {
     const why =
       'orchestrate = no was added, so the service moves only on command, as in OpenSVC. ' +
       'For automatic takeovers, write orchestrate = ha';

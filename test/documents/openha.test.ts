@@ -8,12 +8,12 @@ import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';
-import {clusterTest} from './harness/cluster-test.ts';
-import type {Cluster} from './harness/cluster.ts';
-import {projectRoot, type ClusterNode} from './harness/node.ts';
-import {makeSecret, transitionsOf} from './kit/pair.ts';
-import {waitFor} from './harness/wait-for.ts';
-import {witnessedService, type WitnessedService} from './harness/witnessed-service.ts';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import type {Cluster} from '../cluster/harness/cluster.ts';
+import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
+import {makeSecret, transitionsOf} from '../cluster/kit/pair.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {witnessedService, type WitnessedService} from '../cluster/harness/witnessed-service.ts';
 
 const service = 'p26.opensvc.com';
 const script = '/etc/opensvc/p26.opensvc.com.cluster';
@@ -24,18 +24,19 @@ const refusal =
   'or add --cluster to bypass it\n';
 
 const files = {
-  'nodes': 'node1\nnode2\n',
-  'monitor': `node1 net eth0 239.131.50.10 1234 10
+  nodes: 'node1\nnode2\n',
+  monitor: `node1 net eth0 239.131.50.10 1234 10
 node1 dio ${lun} 0 10
 node2 net eth0 239.131.50.10 4321 10
 node2 dio ${lun} 2 10
 `,
-  'secret.key': makeSecret(),
 };
+const secret = makeSecret();
 
 /** What OpenSVC knows of the service; without its last section OpenSVC ran it alone. */
 const env = (app: string): string => `[DEFAULT]
 nodes = node1 node2
+class = data
 
 [app#0]
 script = ${app}
@@ -58,17 +59,32 @@ function slowStart({script: app}: WitnessedService, file: string): string {
 /** /usr/local/cluster/bin with `service` and `hb`, and the links of OpenSVC where they were. */
 async function prepare(node: ClusterNode, app: string): Promise<void> {
   const ha = join(projectRoot, 'bin/ha');
-  node.configure({...files, [`${service}.env`]: env(app)});
+  node.configure({'secret.key': secret});
+  const old = {
+    '/usr/local/cluster/conf/nodes': files.nodes,
+    '/usr/local/cluster/conf/monitor': files.monitor,
+    '/usr/local/cluster/conf/services': '',
+  };
+  const write = ([path, text]: readonly string[]): string => `cat >${path} <<'END'\n${text}END`;
   const lines = [
     'set -e',
     'mount -t tmpfs none /usr/local',
-    `mkdir -p ${bin} /etc/opensvc`,
-    `ln -s ${ha} ${bin}/service`,
-    `ln -s ${ha} ${bin}/hb`,
+    `mkdir -p ${bin} /usr/local/cluster/conf /etc/opensvc`,
+    ...['service', 'hb', 'svcmon', 'om', '../ezha.init'].map((one) => `ln -s ${ha} ${bin}/${one}`),
     `ln -s ${ha} ${script}`,
     `ln -s ${ha} /etc/opensvc/${service}`,
+    ...Object.entries(old).map(write),
+    write([`/etc/opensvc/${service}.env`, env(app)]),
   ];
   await node.must(['sh', '-c', lines.join('\n')]);
+  for (const words of [
+    [`/etc/opensvc/${service}`, 'start'],
+    ['/usr/local/cluster/ezha.init', 'start'],
+  ]) {
+    expect(await node.exec(words)).toMatchObject({code: 3, stderr: naming('ha import openha')});
+  }
+  await node.must(['ha', 'import', 'openha']);
+  await node.must(['cp', `/etc/opensvc/${service}.env`, '/etc/ha']);
   const created = await node.must([
     `${bin}/service`,
     '-a',
@@ -150,6 +166,21 @@ async function session(cluster: Cluster): Promise<void> {
     'node1 started',
   ]);
   expect(readFileSync(join(node1.directory, 'conf/services'), 'utf8')).toContain(service);
+  expect(await node1.must([`${bin}/svcmon`])).toMatch(/^Threads[^]*^Nodes[^]*STARTED +STOPPED/m);
+  expect(await node1.must([`${bin}/om`, service, 'print', 'status'])).toMatch(/avail +up/);
+
+  // The service holds data, and nothing proves that node1 is off: the screen says what to type.
+  await node1.powerOff();
+  witnessed.noteOff('node1');
+  await waitFor('the status says what to type', async () =>
+    (await node2.exec(['ha', 'status'])).stdout.includes('ha confirm-dead node1'),
+  );
+  await waitFor('the confirmation is taken', () =>
+    node2.must(['ha', 'confirm-dead', 'node1', '--yes']),
+  );
+  await waitFor('node2 runs the service', async () =>
+    (await node2.must([`${bin}/service`, '-s'])).includes('node2, STARTED'),
+  );
 }
 
 describe("OpenHA's own session", () => {

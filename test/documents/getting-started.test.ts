@@ -9,14 +9,14 @@ import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {gettingStarted} from '../config/support.ts';
 import {naming} from '../naming.ts';
-import type {CommandResult} from './harness/command.ts';
-import {must} from './harness/command.ts';
-import {projectRoot} from './harness/node.ts';
-import {waitFor} from './harness/wait-for.ts';
-import {bmcFences} from './kit/bmc-fences.ts';
-import {logLines} from './kit/log-lines.ts';
-import {Lvm} from './kit/lvm.ts';
-import {pairTest, type Pair, type PairOptions} from './kit/pair.ts';
+import type {CommandResult} from '../cluster/harness/command.ts';
+import {must} from '../cluster/harness/command.ts';
+import {projectRoot} from '../cluster/harness/node.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {bmcFences} from '../cluster/kit/bmc-fences.ts';
+import {logLines} from '../cluster/kit/log-lines.ts';
+import {Lvm} from '../cluster/kit/lvm.ts';
+import {pairTest, type Pair, type PairOptions} from '../cluster/kit/pair.ts';
 
 const service = 'p26.opensvc.com';
 const address = '10.50.0.126';
@@ -40,6 +40,7 @@ createServer((_, answer) => answer.end(page())).listen(8080);
 const launcher = `#!/bin/sh
 case $1 in
 start)
+  [ ! -s /run/web ] || exit 0
   setsid ${process.execPath} /srv/svc1/app/webserver.mjs >/dev/null 2>&1 </dev/null &
   echo $! >/run/web ;;
 stop) kill "$(cat /run/web)" && rm /run/web ;;
@@ -242,6 +243,14 @@ describe("OpenSVC's getting started guide", () => {
       "   '- hb#1           .... up       eth0:239.192.71.1:10000",
     ]);
     expect(await guide.page('node1')).toBe('It Works !\n');
+
+    // A launcher that is added to the running service.
+    const added = '/srv/svc1/app/init.d/S05added';
+    const write = `printf '#!/bin/sh\\ntouch /run/added\\n' >${added}; chmod +x ${added}`;
+    await pair.node('node2').must(['sh', '-c', write]);
+    expect(await pair.must('node2', 'start', service)).toEqual(naming('--rid app'));
+    expect((await guide.run('node2', 'start')).code).toBe(0);
+    await pair.node('node2').must(['test', '-e', '/run/added']);
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
     const twice = await guide.run('node1', 'start');
     expect([twice.code, twice.stderr]).toEqual([

@@ -5,10 +5,10 @@
 
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';
-import {clusterTest} from './harness/cluster-test.ts';
-import type {Cluster} from './harness/cluster.ts';
-import {waitFor} from './harness/wait-for.ts';
-import {witnessedService} from './harness/witnessed-service.ts';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import type {Cluster} from '../cluster/harness/cluster.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {witnessedService} from '../cluster/harness/witnessed-service.ts';
 
 const clusterFile = `[cluster]
 name = blue
