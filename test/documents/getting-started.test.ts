@@ -40,7 +40,6 @@ createServer((_, answer) => answer.end(page())).listen(8080);
 const launcher = `#!/bin/sh
 case $1 in
 start)
-  [ ! -s /run/web ] || exit 0
   setsid ${process.execPath} /srv/svc1/app/webserver.mjs >/dev/null 2>&1 </dev/null &
   echo $! >/run/web ;;
 stop) kill "$(cat /run/web)" && rm /run/web ;;
@@ -248,8 +247,9 @@ describe("OpenSVC's getting started guide", () => {
     const added = '/srv/svc1/app/init.d/S05added';
     const write = `printf '#!/bin/sh\\ntouch /run/added\\n' >${added}; chmod +x ${added}`;
     await pair.node('node2').must(['sh', '-c', write]);
-    expect(await pair.must('node2', 'start', service)).toEqual(naming('--rid app'));
-    expect((await guide.run('node2', 'start')).code).toBe(0);
+    const advice = `ha restart ${service} --rid app`;
+    expect((await guide.run('node2', 'start')).stdout).toEqual(naming(advice));
+    await pair.node('node2').must(advice.split(' '));
     await pair.node('node2').must(['test', '-e', '/run/added']);
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
     const twice = await guide.run('node1', 'start');

@@ -176,7 +176,7 @@ async function session(cluster: Cluster): Promise<void> {
     (await node2.exec(['ha', 'status'])).stdout.includes('ha confirm-dead node1'),
   );
   await waitFor('the confirmation is taken', () =>
-    node2.must(['ha', 'confirm-dead', 'node1', '--yes']),
+    node2.must(['ha', 'confirm-dead', 'node1', '--i-have-checked']),
   );
   await waitFor('node2 runs the service', async () =>
     (await node2.must([`${bin}/service`, '-s'])).includes('node2, STARTED'),

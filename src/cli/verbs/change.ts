@@ -68,10 +68,9 @@ export async function start(invocation: Invocation): Promise<number> {
   if (refused !== null) return refused;
   const steps = startSteps(target, node, force);
   if (launchers === null) return runSteps(invocation, steps);
-  if (!isOurs) return runSteps(invocation, [...launcherSteps(service, node, launchers), ...steps]);
   const note =
     `${service.name} was running already, so no new launcher was called. ` +
-    `To call them: ha start ${service.name} --rid ${launchers}`;
+    `To call them: ha restart ${service.name} --rid ${launchers}`;
   return runSteps(invocation, steps, () => note);
 }
 
@@ -124,13 +123,6 @@ function runningLaunchers({view, service}: Target, node: NodeName): string | nul
   const runs = service.instances.some((one) => one.node === node && one.state === 'STARTED');
   const found = view.resources?.[service.name]?.find((one) => one.label === 'app' && !one.disabled);
   return runs ? (found?.rid ?? null) : null;
-}
-
-/** OpenSVC's start of a running service calls the launchers, also those that were added since. */
-function launcherSteps(service: ServiceView, node: NodeName, rid: string): readonly Step[] {
-  const select = {rid, tags: null, subset: null, upto: null, downto: null};
-  const command = {verb: 'start', service: service.name, select} as const;
-  return [{node, command, title: `call the launchers of ${service.name}`, duty: 'needed'}];
 }
 
 /**
