@@ -4,9 +4,9 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
 import type {ProcessSet} from '../kernel/grip.ts';
+import type {ProcessFacts} from '../os/parts/processes.ts';
 import {findProcesses, firstOf, signalOwn} from './host/find-processes.ts';
 import {printable} from './host/output.ts';
-import type {ProcessFacts} from './host/process-facts.ts';
 import {killGroup} from './host/process-set.ts';
 import type {Untimed} from './outcome.ts';
 

@@ -4,10 +4,9 @@
  * the trees of processes are counted: a program that replaces itself inside the group keeps one.
  */
 
-import {readFileSync} from 'node:fs';
 import {readFile, rm, writeFile} from 'node:fs/promises';
+import {system} from '../os/system.ts';
 import type {BootFolder} from './host/boot-folder.ts';
-import {parseStat} from './host/process-facts.ts';
 
 export class ProcessTrees {
   readonly #folder: BootFolder;
@@ -66,9 +65,10 @@ function countTrees(pids: readonly number[]): number {
   const members = new Set(pids);
   return pids.filter((pid) => {
     try {
-      return !members.has(parseStat(readFileSync(`/proc/${pid}/stat`, 'latin1')).parent);
+      const one = system.processes.atOnce.factsOf(pid);
+      return one !== null && !members.has(one.parent);
     } catch {
-      return false; // It has just ended.
+      return false; // It can not be read.
     }
   }).length;
 }

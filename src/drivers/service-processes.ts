@@ -3,10 +3,11 @@
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext} from '../failover/types.ts';
 import type {ProcessView, ServiceProcesses} from '../kernel/process-view.ts';
+import type {ProcessFacts} from '../os/parts/processes.ts';
+import {system} from '../os/system.ts';
 import type {DriverHost} from './call.ts';
 import {findTracking} from './host/cgroup-place.ts';
-import {findProcesses, memoryOf} from './host/find-processes.ts';
-import type {ProcessFacts} from './host/process-facts.ts';
+import {findProcesses} from './host/find-processes.ts';
 
 const listedMax = 100;
 const gripMsMax = 1_000;
@@ -40,5 +41,11 @@ async function viewOf(
   {pid, name, started, cpuMs}: ProcessFacts,
 ): Promise<ProcessView> {
   const isRead = started > 0;
-  return {rid, pid, name, cpuMs: isRead ? cpuMs : null, memoryBytes: await memoryOf(pid)};
+  return {
+    rid,
+    pid,
+    name,
+    cpuMs: isRead ? cpuMs : null,
+    memoryBytes: await system.processes.memoryOf(pid),
+  };
 }

@@ -7,6 +7,8 @@ import type {Lack} from '../kernel/lack.ts';
 import type {Machine} from './parts/machine.ts';
 import type {Network} from './parts/network.ts';
 import type {Zfs} from './parts/zfs.ts';
+import type {Processes} from './parts/processes.ts';
+import type {RunningAs} from './parts/run-as.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -15,6 +17,8 @@ export interface OperatingSystem {
   /** As its makers spell it. */
   readonly title: string;
   readonly zfs: Zfs;
+  readonly processes: Processes;
+  readonly runningAs: RunningAs;
   /** The resources that `ha check` refuses here. */
   readonly lacks: readonly Lack[];
   readonly machine: Machine;

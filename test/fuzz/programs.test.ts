@@ -16,7 +16,7 @@ import {parseMountInfo} from '../../src/drivers/fs/mount-table.ts';
 import {parseHastList} from '../../src/drivers/hast/hastctl-text.ts';
 import {judgeSights} from '../../src/drivers/hast/judge.ts';
 import {parseCarpLines} from '../../src/drivers/host/carp/ifconfig-text.ts';
-import {parsePs} from '../../src/drivers/host/process-table.ts';
+import {parsePs} from '../../src/os/ps-table.ts';
 import {hintOfDevd, hintOfIp, hintOfUdev} from '../../src/drivers/host/system-lines.ts';
 import type {Interface} from '../../src/drivers/ip/interfaces.ts';
 import {parseIfconfig} from '../../src/os/freebsd/parse-ifconfig.ts';
@@ -67,7 +67,7 @@ const readers: Readonly<Record<string, readonly [Read, ...string[]]>> = {
   ],
   'etab': [parseEtab, given.etab],
   'vgs': [(text) => parseReport(text, 'vg0'), given.vgs],
-  'ps': [(text) => parsePs(text, 'HA_MARK'), ' 12  12 Ss HA_MARK=a1 PATH=/bin sh -c x\n'],
+  'ps': [(text) => parsePs(text, text), ' 12 1 12 12 Ss HA_MARK=a1 PATH=/bin sh -c x\n'],
   'showrcopy groups': [readGroups, ...Object.values(arrays)],
   'showrcopy links': [readLinks, arrays.links],
   'devd': [hintOfDevd, '!system=CARP subsystem=1@em0 type=MASTER'],

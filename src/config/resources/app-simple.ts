@@ -5,7 +5,7 @@ import type {KeyTable} from '../key-spec.ts';
 import {namesOf, readCommands, readRetcodes, type AppResource} from './app.ts';
 import type {ResourceBase} from './base.ts';
 import {defineKind} from './kind.ts';
-import {readRunAs, runAsKeys, runAsPrograms, launchesOf} from './run-as.ts';
+import {readRunAs, runAsKeys, triedWith, launchesOf} from './run-as.ts';
 import {readStored, storedKeys, type WithStored} from './stored.ts';
 import {readyKeys} from './ready-keys.ts';
 
@@ -68,7 +68,7 @@ export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
     '"script", "start", "stop" and "check"',
   needs: (resource) => ({
     scripts: launchesOf(resource).map(({program}) => program),
-    programs: [...runAsPrograms(resource.runAs), ...namesOf(resource)],
-    commands: launchesOf(resource),
+    programs: namesOf(resource),
+    commands: triedWith(resource.runAs, launchesOf(resource)),
   }),
 });

@@ -16,7 +16,7 @@ import {
   asDaemon,
   readRunAs,
   runAsKeys,
-  runAsPrograms,
+  triedWith,
   launchesOf,
   programsOf,
   type Commands,
@@ -101,8 +101,8 @@ const appParts: KindParts<AppResource, typeof appKeys> = {
   },
   needs: (resource, files) => ({
     scripts: scriptsOf(resource, files),
-    programs: [...runAsPrograms(resource.runAs), ...namesOf(resource)],
-    commands: launchesOf(resource),
+    programs: namesOf(resource),
+    commands: triedWith(resource.runAs, launchesOf(resource)),
   }),
 };
 

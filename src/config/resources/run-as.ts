@@ -104,16 +104,11 @@ export function launchesOf({
     .map((program) => ({runAs, program}));
 }
 
-/**
- * Returns the helper programs needed to set a command's user, working directory, umask and limits.
- */
-export function runAsPrograms({user, group, cwd, umask, limits}: RunAs): readonly string[] {
-  return [
-    ...(umask === null ? [] : ['sh']),
-    ...(cwd === null ? [] : ['env']),
-    ...(limits.size === 0 ? [] : ['prlimit']),
-    ...(user === null && group === null ? [] : ['setpriv']),
-  ];
+/** The settings are tried even if no program has an absolute path: then with the shell. */
+export function triedWith(runAs: RunAs, launches: readonly Launch[]): readonly Launch[] {
+  const {user, group, cwd, umask, limits} = runAs;
+  const isPlain = (user ?? group ?? cwd ?? umask) === null && limits.size === 0;
+  return isPlain || launches.length > 0 ? launches : [{runAs, program: '/bin/sh'}];
 }
 
 /** Reads octal digits, as umask(1) does. Undefined if an error was reported. */

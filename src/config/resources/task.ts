@@ -11,7 +11,7 @@ import type {commonKeys, ResourceBase} from './base.ts';
 import {containerOf, runKeys, type ImageContainer} from './container-image.ts';
 import {defineKind, type HostNeeds} from './kind.ts';
 import {leftoverKeys, readLeftovers} from './leftovers.ts';
-import {readRunAs, runAsKeys, runAsPrograms} from './run-as.ts';
+import {readRunAs, runAsKeys, triedWith} from './run-as.ts';
 import {readStored, storedKeys, type WithStored} from './stored.ts';
 import type {Values} from './values.ts';
 
@@ -113,8 +113,11 @@ export const taskKind = defineKind<TaskResource, typeof taskKeys>({
     ]);
     return {
       scripts,
-      programs: [...runAsPrograms(runAs), ...programs],
-      commands: scripts.map((program) => ({runAs, program})),
+      programs,
+      commands: triedWith(
+        runAs,
+        scripts.map((program) => ({runAs, program})),
+      ),
     };
   },
   digest: timesOf,

@@ -1,38 +1,30 @@
 /**
  * Finds the processes of a resource for the daemon. Unlike the guard (process-set.ts) it never
- * blocks on /proc, and it counts a process until that has released its files and ports.
+ * blocks, and it counts a process until that has released its files and ports.
  */
 
-import {readdir, readFile} from 'node:fs/promises';
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {Leader, ProcessSet} from '../../kernel/grip.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
-import {
-  exeOf,
-  exists,
-  hasEnvironment,
-  isSame,
-  meansGone,
-  parsePsTable,
-  parseStat,
-  psCommand,
-  selectMarked,
-  type ListedProcess,
-  type ProcessFacts,
-  type ProcessId,
-} from './process-facts.ts';
-import {isForeign, pidsAmong, pidsInGroup, psLimits, send} from './process-set.ts';
-import {run} from './run.ts';
+import {readEach} from '../../os/read-each.ts';
+import type {ListedProcess, ProcessFacts} from '../../os/parts/processes.ts';
+import {system} from '../../os/system.ts';
+import {exists, isSame, selectMarked, type ProcessId} from './process-facts.ts';
+import {pidsInGroup, send} from './process-set.ts';
+
+const {processes: machine} = system;
 
 export type Found = Result<readonly ProcessFacts[], string>;
 
-/** How many entries of /proc are read in parallel. */
-const parallelMax = 8;
-/** How long to wait for the environment of a process in uninterruptible sleep, ms. */
-const stuckMsMax = 250;
-
-/** Stands for a member of a cgroup that /proc does not show, as one of another pid namespace. */
-const unseen = {name: '?', state: '?', parent: 0, session: 0, flags: 0, threads: 1} as const;
+/** Stands for a member of a cgroup that is not listed, as one of another pid namespace. */
+const unseen = {
+  name: '?',
+  state: '?',
+  parent: 0,
+  group: 0,
+  session: 0,
+  flags: 0,
+  threads: 1,
+} as const;
 
 /**
  * Returns the processes of the sets, and those of `known` that still exist, or an error message
@@ -40,7 +32,7 @@ const unseen = {name: '?', state: '?', parent: 0, session: 0, flags: 0, threads:
  */
 export async function findProcesses(
   sets: readonly ProcessSet[],
-  known: readonly ProcessId[] = [],
+  known: readonly ProcessFacts[] = [],
 ): Promise<Found> {
   try {
     const found = new Map<number, ProcessFacts>();
@@ -49,7 +41,7 @@ export async function findProcesses(
         'group' in set ? await inGroup(set.group) : selectMarked(await table(), set, known);
       for (const one of some) found.set(one.pid, one);
     }
-    for (const was of known.filter(({pid}) => !found.has(pid))) {
+    for (const was of known.filter(({pid, started}) => started > 0 && !found.has(pid))) {
       const now = await factsOf(was.pid);
       if (now !== null && isSame(now, was)) found.set(now.pid, now);
     }
@@ -61,8 +53,8 @@ export async function findProcesses(
 
 function inGroup(group: string): Promise<readonly ProcessFacts[]> {
   return readEach(pidsInGroup(group), async (pid) => {
-    const text = pid === 0 ? null : await readProc(`${pid}/stat`);
-    if (text !== null) return existing(text);
+    const one = pid === 0 ? null : await machine.factsOf(pid);
+    if (one !== null) return exists(one) ? one : null;
     return pid === 0 || send(pid, 0) ? {...unseen, pid, started: 0, cpuMs: 0} : null;
   });
 }
@@ -75,7 +67,7 @@ function table(): Promise<readonly ListedProcess[]> {
   if (nextTable === null) {
     nextTable = lastTable.then(() => {
       nextTable = null;
-      return process.platform === 'linux' ? readTable() : askPs();
+      return machine.list('ready');
     });
     lastTable = nextTable.then(
       () => undefined,
@@ -85,84 +77,24 @@ function table(): Promise<readonly ListedProcess[]> {
   return nextTable;
 }
 
-async function readTable(): Promise<readonly ListedProcess[]> {
-  return readEach(pidsAmong(await readdir('/proc')), async (pid) => {
-    const one = await factsOf(pid);
-    return one === null ? null : {...one, variables: await variablesOf(one)};
-  });
-}
-
-async function askPs(): Promise<readonly ListedProcess[]> {
-  const limits = {deadlineMs: psLimits.timeout, outputBytesMax: psLimits.maxBuffer};
-  const {code, kind, fault, stdout} = await run({argv: psCommand, ...limits});
-  if (code !== 0) throw new Error(fault || `ps has failed (${code ?? kind})`);
-  return parsePsTable(stdout);
-}
-
-/** The processes whose environment is being read. A read that hangs keeps its thread. */
-const beingRead = new Set<number>();
-
-async function variablesOf(one: ProcessFacts): Promise<readonly string[]> {
-  if (!hasEnvironment(one) || beingRead.has(one.pid)) return [];
-  beingRead.add(one.pid);
-  const reading = readProc(`${one.pid}/environ`).finally(() => beingRead.delete(one.pid));
-  const late = one.state === 'D' ? [sleep(stuckMsMax, null, {ref: false})] : [];
-  return (await Promise.race([reading, ...late]))?.split('\0') ?? [];
-}
-
-async function readEach<Value>(
-  pids: readonly number[],
-  read: (pid: number) => Promise<Value | null>,
-): Promise<readonly Value[]> {
-  const values: Value[] = [];
-  const queue = pids.values();
-  const worker = async (): Promise<void> => {
-    for (const pid of queue) {
-      const value = await read(pid);
-      if (value !== null) values.push(value);
-    }
-  };
-  await Promise.all(Array.from({length: parallelMax}, worker));
-  return values;
-}
-
-async function readProc(path: string): Promise<string | null> {
-  try {
-    return await readFile(`/proc/${path}`, 'utf8');
-  } catch (error) {
-    if (meansGone(error) || isForeign(error)) return null;
-    throw error;
-  }
-}
-
-function existing(stat: string): ProcessFacts | null {
-  const one = parseStat(stat);
-  return exists(one) ? one : null;
-}
-
 /** Null if the process has ended. */
 async function factsOf(pid: number): Promise<ProcessFacts | null> {
-  const text = await readProc(`${pid}/stat`);
-  return text === null ? null : existing(text);
+  const one = await machine.factsOf(pid);
+  return one !== null && exists(one) ? one : null;
 }
 
 /** The record of a process that was started as the leader of a session. Null if it has ended. */
 export async function leaderOf(pid: number): Promise<Leader | null> {
   const one = await factsOf(pid);
-  return one === null ? null : {pid, started: one.started, exe: exeOf(pid)};
+  // Without a start time, a record could name a later process.
+  if (one === null || one.started === 0) return null;
+  return {pid, started: one.started, exe: machine.exeOf(pid)};
 }
 
 /** The process and the children of its first thread. Empty if it has ended. */
 export async function familyOf(pid: number): Promise<readonly number[]> {
   if ((await factsOf(pid)) === null) return [];
-  const children = (await readProc(`${pid}/task/${pid}/children`)) ?? '';
-  return [pid, ...children.split(' ').filter(Boolean).map(Number)];
-}
-
-/** The resident memory of a process in bytes. Null if the system does not tell. */
-export async function memoryOf(pid: number): Promise<number | null> {
-  const size = /^VmRSS:\s*(\d+) kB/m.exec((await readProc(`${pid}/status`)) ?? '')?.[1];
-  return size === undefined ? null : Number(size) * 1_024;
+  return [pid, ...(await machine.childrenOf(pid))];
 }
 
 /** The processes whose parent is not in the list. */

@@ -4,8 +4,8 @@
  * files, so the next daemon reads the same as the one that began it.
  */
 
-import {existsSync} from 'node:fs';
 import {mkdir, open, readFile, rm, writeFile} from 'node:fs/promises';
+import {system} from '../../os/system.ts';
 import {replaceDurably} from './durable-file.ts';
 import {isOnlyZombies, signalGroup} from './process-group.ts';
 import {programUrl, startServant} from './start-servant.ts';
@@ -128,7 +128,8 @@ export class LastingCommand {
 /** The table of all processes is read only if the leader of the group is gone. */
 async function hasProcesses(pgid: number): Promise<boolean> {
   if (!signalGroup(pgid, 0)) return false;
-  return existsSync(`/proc/${pgid}`) || !(await isOnlyZombies(pgid));
+  const leader = await system.processes.factsOf(pgid).catch(() => null);
+  return leader !== null || !(await isOnlyZombies(pgid));
 }
 
 function unlessMissing(error: unknown): null {

@@ -4,8 +4,9 @@
  * been reused.
  */
 
-import {readdir, readFile} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
+import type {ProcessFacts} from '../../os/parts/processes.ts';
+import {system} from '../../os/system.ts';
 
 /**
  * Sends a signal to a group. Returns false if there is no such group. Tests can replace this
@@ -82,46 +83,15 @@ function isGone(options: EndGroupOptions): boolean {
 
 /**
  * True if all remaining processes of the group are zombies. Zombies count as exited, because in
- * many containers process 1 never reaps them. False if the system has no /proc to check this.
+ * many containers process 1 never reaps them. False if the processes can not be listed.
  */
 export async function isOnlyZombies(pgid: number): Promise<boolean> {
   const members = await groupMembers(pgid);
   return members !== null && members.every((member) => member.state === 'Z');
 }
 
-export interface GroupMember {
-  readonly pid: number;
-  /** The state letter of proc(5): R, S, D, Z, T ... */
-  readonly state: string;
-}
-
-/** The processes of a group, as /proc shows them. Null if there is no /proc. */
-export async function groupMembers(pgid: number): Promise<readonly GroupMember[] | null> {
-  let names: string[];
-  try {
-    names = await readdir('/proc');
-  } catch {
-    // This is FreeBSD without procfs. The caller then assumes that the processes still run.
-    return null;
-  }
-  const pids = names.filter((name) => /^\d+$/.test(name));
-  if (pids.length === 0) return null;
-  const members: GroupMember[] = [];
-  for (const pid of pids) {
-    const state = await stateIfMember(pid, pgid);
-    if (state !== null) members.push({pid: Number(pid), state});
-  }
-  return members;
-}
-
-async function stateIfMember(pid: string, pgid: number): Promise<string | null> {
-  let stat: string;
-  try {
-    stat = await readFile(`/proc/${pid}/stat`, 'utf8');
-  } catch {
-    return null; // The process has ended meanwhile.
-  }
-  // proc(5): the command is in parentheses and may itself contain any character.
-  const [state, , group] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return Number(group) === pgid ? (state ?? null) : null;
+/** The processes of a group. Null if they can not be listed. */
+export async function groupMembers(pgid: number): Promise<readonly ProcessFacts[] | null> {
+  const table = await system.processes.list('none').catch(() => null);
+  return table?.filter(({group}) => group === pgid) ?? null;
 }

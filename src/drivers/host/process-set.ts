@@ -1,29 +1,19 @@
 /**
  * Finds and kills the processes of a resource. The guard uses this at its deadline, so everything
- * is synchronous and touches only /proc and the cgroup file system, or else runs ps(1).
+ * is synchronous and touches only the process table and the cgroup file system.
  */
 
-import {execFileSync} from 'node:child_process';
 import {existsSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import type {ProcessSet} from '../../kernel/grip.ts';
-import {
-  hasEnvironment,
-  isLeaving,
-  isSame,
-  meansGone,
-  parsePsTable,
-  parseStat,
-  psCommand,
-  selectMarked,
-  type ListedProcess,
-  type MarkedSet,
-  type ProcessFacts,
-} from './process-facts.ts';
+import {meansGone, type ListedProcess, type ProcessFacts} from '../../os/parts/processes.ts';
+import {system} from '../../os/system.ts';
+import {isSame, selectMarked, type MarkedSet} from './process-facts.ts';
+
+const {atOnce} = system.processes;
 
 /** How often one call looks for processes that were forked while it killed their parents. */
 const roundsMax = 8;
-export const psLimits = {timeout: 2_000, maxBuffer: 32 * 1_024 * 1_024} as const;
 
 /** Whom `killAll` has hit. Such a process may lose its marks or its parent before it has ended. */
 const killed = new WeakMap<ProcessSet, Map<number, ProcessFacts>>();
@@ -33,16 +23,19 @@ const killed = new WeakMap<ProcessSet, Map<number, ProcessFacts>>();
  * pid namespace. Throws if they can not be listed.
  */
 export function membersOf(set: ProcessSet): readonly number[] {
-  if (!('group' in set)) return markedIn(set, true).filter(isAlive).map(pidOf);
+  if (!('group' in set))
+    return markedIn(set, true)
+      .filter((one) => atOnce.isAlive(one))
+      .map(pidOf);
   const listed = pidsInGroup(set.group).filter((pid) => {
-    const one = pid === 0 ? null : factsOf(pid);
-    // If /proc hides a process, the group still lists it.
-    return one === null ? pid === 0 || send(pid, 0) : isAlive(one);
+    const one = pid === 0 ? null : atOnce.factsOf(pid);
+    // If the system hides a process, the group still lists it.
+    return one === null ? pid === 0 || send(pid, 0) : atOnce.isAlive(one);
   });
   // A cgroup no longer lists a process that has begun to exit.
   const stuck = [...(killed.get(set)?.values() ?? [])].filter((was) => {
-    const now = factsOf(was.pid);
-    return now !== null && isSame(now, was) && isAlive(now);
+    const now = atOnce.factsOf(was.pid);
+    return now !== null && isSame(now, was) && atOnce.isAlive(now);
   });
   return [...new Set([...listed, ...stuck.map(pidOf)])];
 }
@@ -67,7 +60,7 @@ export function killAll(set: ProcessSet): void {
   for (let round = 0; round < roundsMax; round += 1) {
     if ('group' in set) {
       const pids = pidsInGroup(set.group).filter((pid) => pid > 1 && pid !== process.pid);
-      const found = pids.flatMap((pid) => factsOf(pid) ?? []);
+      const found = pids.flatMap((pid) => atOnce.factsOf(pid) ?? []);
       const isComplete = killGroup(set.group);
       if (!kill(found) || isComplete) return;
     } else if (!kill(markedIn(set, false)) && !kill(markedIn(set, true))) return;
@@ -117,63 +110,15 @@ function pidsBelow(group: string): readonly number[] {
  */
 function markedIn(set: MarkedSet, isThorough: boolean): readonly ListedProcess[] {
   const known = [...(killed.get(set)?.values() ?? [])];
-  if (process.platform !== 'linux') {
-    const [program, ...words] = psCommand;
-    const text = execFileSync(program, words, {...psLimits, encoding: 'utf8'});
-    return selectMarked(parsePsTable(text), set, known);
-  }
-  const pids = pidsAmong(readdirSync('/proc'));
-  const table = pids
-    .flatMap((pid) => factsOf(pid) ?? [])
-    .map((one) => ({...one, variables: one.state === 'D' ? [] : variablesOf(one)}));
+  const table = atOnce.list();
   const found = selectMarked(table, set, known);
   const isOpen = (one: ListedProcess): boolean =>
     one.state === 'D' && one.started >= (set.leader?.started ?? 0) && !found.includes(one);
   if (!isThorough || !table.some(isOpen)) return found;
-  const full = table.map((one) => (isOpen(one) ? {...one, variables: variablesOf(one)} : one));
+  const full = table.map((one) =>
+    isOpen(one) ? {...one, variables: atOnce.variablesOf(one)} : one,
+  );
   return selectMarked(full, set, known);
-}
-
-/** The pids among the names in /proc. Throws if it shows no processes, or those of others. */
-export function pidsAmong(names: readonly string[]): readonly number[] {
-  const pids = names.filter((name) => /^\d+$/.test(name)).map(Number);
-  if (pids.includes(process.pid)) return pids;
-  throw new Error('/proc does not list our own process, so it can not be used to find others');
-}
-
-function variablesOf(one: ProcessFacts): readonly string[] {
-  try {
-    return hasEnvironment(one) ? readFileSync(`/proc/${one.pid}/environ`, 'utf8').split('\0') : [];
-  } catch (error) {
-    if (meansGone(error) || isForeign(error)) return [];
-    throw error;
-  }
-}
-
-/** True for the errors with which /proc keeps the process of another user to itself. */
-export function isForeign(error: unknown): boolean {
-  return ['EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '');
-}
-
-function factsOf(pid: number | string): ProcessFacts | null {
-  try {
-    return parseStat(readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  } catch (error) {
-    if (meansGone(error) || isForeign(error)) return null;
-    throw error;
-  }
-}
-
-function isAlive(one: ProcessFacts): boolean {
-  if (!isLeaving(one)) return true;
-  if (one.threads <= 1) return false;
-  try {
-    const threads = readdirSync(`/proc/${one.pid}/task`);
-    return !threads.flatMap((id) => factsOf(`${one.pid}/task/${id}`) ?? []).every(isLeaving);
-  } catch (error) {
-    if (meansGone(error)) return false;
-    throw error;
-  }
 }
 
 function pidOf({pid}: ProcessFacts): number {

@@ -1,11 +1,11 @@
 /**
  * Sets the user, working directory, umask and limits of a command. To do this, it puts wrapper
- * programs before the command: sh(1) for the umask, env(1) for the directory, prlimit(1) for the
- * limits, and setpriv(1) for the user. Each program starts the next one.
+ * programs before the command. Each program starts the next one.
  */
 
 import type {RunAs} from '../../kernel/run-as.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
+import {system} from '../../os/system.ts';
 import {lastLine} from './output.ts';
 import {run, type RunResult} from './run.ts';
 
@@ -20,51 +20,25 @@ export async function wordsBefore(
   runAs: RunAs,
   {deadlineMs, signal}: {readonly deadlineMs: number; readonly signal: AbortSignal},
 ): Promise<Result<readonly string[], string>> {
-  const {user, group, cwd, umask, limits} = runAs;
-  const words: string[] = umask === null ? [] : umaskWords(umask);
-  if (cwd !== null) words.push('env', `--chdir=${cwd}`);
-  if (limits.size > 0) {
-    words.push('prlimit', ...[...limits].map(([name, value]) => `--${name}=${value}:${value}`));
-  }
-  if (user === null && group === null) return ok(words);
-  const limitMs = Math.min(lookUpMs, deadlineMs);
-  const gid = group ?? (await firstGroup(user ?? '', {deadlineMs: limitMs, signal}));
-  if (typeof gid !== 'string') return err(gid.fault);
-  words.push('setpriv', ...(user === null ? [] : [`--reuid=${user}`]), `--regid=${gid}`);
-  words.push(user === null ? '--clear-groups' : '--init-groups');
-  return ok(words);
+  return system.runningAs.wordsBefore(runAs, async (option, user) => {
+    const argv = ['id', option, '--', user];
+    const result = await run({argv, deadlineMs: Math.min(lookUpMs, deadlineMs), signal});
+    const ids = result.stdout.trim().split(' ');
+    const isGood = result.kind === 'exited' && result.code === 0;
+    if (isGood && ids.every((id) => /^\d+$/.test(id))) return ok(ids);
+    const how = result.kind === 'exited' ? `exit code ${result.code}` : result.kind;
+    return err(result.fault || `id ${option} ${user}: ${lastLine(result.stderr, 200) || how}`);
+  });
 }
 
 /**
- * Returns a shell wrapper that sets the umask. The shell then replaces itself with the command, and
- * does not interpret the arguments of the command.
- */
-function umaskWords(umask: number): string[] {
-  return ['sh', '-c', `umask ${umask.toString(8).padStart(4, '0')} && exec "$@"`, 'sh'];
-}
-
-async function firstGroup(
-  user: string,
-  limits: {readonly deadlineMs: number; readonly signal: AbortSignal},
-): Promise<string | {readonly fault: string}> {
-  const result = await run({argv: ['id', '-g', '--', user], ...limits});
-  const gid = result.stdout.trim();
-  if (result.kind === 'exited' && result.code === 0 && /^\d+$/.test(gid)) return gid;
-  const how = result.kind === 'exited' ? `exit code ${result.code}` : result.kind;
-  return {fault: result.fault || `id -g ${user}: ${lastLine(result.stderr, 200) || how}`};
-}
-
-/**
- * Detects that one of the wrappers `env`, `prlimit` or `setpriv` has failed, so that its exit code
- * is not mistaken for that of the wrapped command. Returns an error message in that case, otherwise
- * null.
+ * Detects that a wrapper has failed, so that its exit code is not mistaken for that of the wrapped
+ * command. Returns an error message in that case, otherwise null.
  */
 export function launchFault(result: RunResult): string | null {
   if (result.kind !== 'exited' || result.code === 0) return null;
   const said = lastLine(result.stderr, 200);
-  return /^(?:\S*\/)?(?:env|prlimit|setpriv): /.test(said)
-    ? `the command was not started: ${said}`
-    : null;
+  return system.runningAs.complaint.test(said) ? `the command was not started: ${said}` : null;
 }
 
 /**

@@ -5,11 +5,15 @@ import {lacks} from './lacks.ts';
 import {machine} from './machine.ts';
 import {network} from './network.ts';
 import {zfs} from './zfs.ts';
+import {processes} from './processes.ts';
+import {runningAs} from './run-as.ts';
 
 export const freebsd: OperatingSystem = {
   name: 'freebsd',
   title: 'FreeBSD',
   zfs,
+  processes,
+  runningAs,
   lacks,
   machine,
   network,

@@ -5,11 +5,15 @@ import {lacks} from './lacks.ts';
 import {machine} from './machine.ts';
 import {network} from './network.ts';
 import {zfs} from './zfs.ts';
+import {processes} from './processes.ts';
+import {runningAs} from './run-as.ts';
 
 export const illumos: OperatingSystem = {
   name: 'illumos',
   title: 'illumos',
   zfs,
+  processes,
+  runningAs,
   lacks,
   machine,
   network,

@@ -9,7 +9,7 @@ import type {FoundAction} from '../../../src/drivers/host/action-lines.ts';
 import {ActionRecords, markName} from '../../../src/drivers/host/action-records.ts';
 import {endLeftover} from '../../../src/drivers/host/end-leftover.ts';
 import {forkChild} from '../../../src/drivers/host/fork-child.ts';
-import {parsePs, readProcesses, startedOf} from '../../../src/drivers/host/process-table.ts';
+import {readProcesses, startedOf} from '../../../src/drivers/host/process-table.ts';
 import {canMount, smallDisk} from '../../daemon/small-disk.ts';
 import {eventually} from '../../eventually.ts';
 import {isRunning} from '../scripts.ts';
@@ -254,14 +254,4 @@ describe('the records of actions', () => {
       }
     },
   );
-});
-
-test('ps prints the environment before the command', () => {
-  const text = ['  1     0 Ss   /sbin/init', ` 23   23 S+   A=b ${markName}=${mark} /bin/sh x`, ''];
-  const unsaid = {sid: null, started: null, words: null};
-  expect(parsePs(text.join('\n'), markName)).toEqual([
-    {pid: 1, pgid: 0, state: 'S', mark: null, ...unsaid},
-    {pid: 23, pgid: 23, state: 'S', mark, ...unsaid},
-  ]);
-  expect(parsePs('', markName)).toBeNull();
 });

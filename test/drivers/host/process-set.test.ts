@@ -3,7 +3,6 @@ import {existsSync, mkdirSync, mkdtempSync, readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {ownGroups} from '../../../src/drivers/host/cgroup-place.ts';
 import {leaderOf} from '../../../src/drivers/host/find-processes.ts';
-import {parsePsTable, psCommand, selectMarked} from '../../../src/drivers/host/process-facts.ts';
 import {killAll, membersOf} from '../../../src/drivers/host/process-set.ts';
 import {removeGroups} from '../../suite/own-cgroup.ts';
 import {isRunning, until} from '../scripts.ts';
@@ -83,15 +82,6 @@ describe('processes without a group', () => {
     expect(membersOf({marks: [mark], leader})).toEqual([pid]);
     killAll({marks: [mark], leader});
     await until('it has ended', async () => !(await isRunning(pid)));
-  });
-
-  test('are found in the output of ps', async () => {
-    const pid = shell('exec sleep 30', marked);
-    // The ps of Linux prints the environment only for an option without a dash.
-    const words = psCommand.slice(1).map((word) => word.replace('-axe', 'axe'));
-    const table = parsePsTable(execFileSync('ps', words, {encoding: 'utf8', maxBuffer: 2 ** 26}));
-    process.kill(pid, 'SIGKILL');
-    expect(selectMarked(table, {marks: [mark], leader: null}, [])).toMatchObject([{pid}]);
   });
 });
 
