@@ -29,7 +29,7 @@ _ha() {
     restart) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --tags --subset --force" words="$(ha completion services 2>/dev/null)" ;;
     switch|relocate) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --to --force" words="$(ha completion services 2>/dev/null)" ;;
     run) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion services 2>/dev/null)" ;;
-    sync) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --force" words="nodes drp all update full resync break split quiesce resume establish swap revert restore verify $(ha completion services 2>/dev/null)" ;;
+    sync) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --rid --force" words="nodes drp all update full resync break split quiesce resume establish swap revert recover restore verify $(ha completion services 2>/dev/null)" ;;
     dr) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --at --move --end --to --yes --svg" words="status test failover failback setup-user check-user $(ha completion services 2>/dev/null)" ;;
     takeover) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --yes" words="$(ha completion services 2>/dev/null)" ;;
     clear) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --confirm-stopped --yes" words="$(ha completion services 2>/dev/null)" ;;

@@ -190,7 +190,7 @@ complete -c ha -n '__fish_seen_subcommand_from run' -l node -s n -r -d 'send the
 complete -c ha -n '__fish_seen_subcommand_from run' -l wait -d 'wait at most this long for the result; default: no limit'
 complete -c ha -n '__fish_seen_subcommand_from run' -l no-wait -d 'do not wait for the result; exit with code 75'
 complete -c ha -n '__fish_seen_subcommand_from run' -l dry-run -d 'show what would be done, and do nothing'
-complete -c ha -f -n '__fish_seen_subcommand_from sync' -a 'nodes drp all update full resync break split quiesce resume establish swap revert restore verify (ha completion services 2>/dev/null)'
+complete -c ha -f -n '__fish_seen_subcommand_from sync' -a 'nodes drp all update full resync break split quiesce resume establish swap revert recover restore verify (ha completion services 2>/dev/null)'
 complete -c ha -n '__fish_seen_subcommand_from sync' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from sync' -l state -r -d 'state directory (HA_STATE)'
 complete -c ha -n '__fish_seen_subcommand_from sync' -l run -r -d 'directory of the control socket (HA_RUN)'

@@ -1,7 +1,16 @@
 /** The only commands that are ever sent to change a remote copy group. */
 
 export type CopyCommandKind =
-  'sync' | 'stop' | 'reverse' | 'failover' | 'promote' | 'start' | 'revert';
+  | 'sync'
+  | 'stop'
+  | 'reverse'
+  | 'failover'
+  | 'promote'
+  | 'start'
+  | 'revert'
+  | 'revert-both'
+  | 'recover'
+  | 'restore';
 
 export interface CopyCommand {
   readonly kind: CopyCommandKind;
@@ -12,13 +21,16 @@ export interface CopyCommand {
 }
 
 const wordsOf: Readonly<Record<CopyCommandKind, string>> = {
-  sync: 'syncrcopy -w',
-  stop: 'stoprcopygroup -f',
-  reverse: 'setrcopygroup reverse -f -waittask',
-  failover: 'setrcopygroup failover -f -waittask',
-  promote: 'setrcopygroup reverse -f -local -current -waittask',
-  start: 'startrcopygroup',
-  revert: 'setrcopygroup reverse -f -waittask -stopgroups -local -current',
+  'sync': 'syncrcopy -w',
+  'stop': 'stoprcopygroup -f',
+  'reverse': 'setrcopygroup reverse -f -waittask',
+  'failover': 'setrcopygroup failover -f -waittask',
+  'promote': 'setrcopygroup reverse -f -local -current -waittask',
+  'start': 'startrcopygroup',
+  'revert': 'setrcopygroup reverse -f -waittask -stopgroups -local -current',
+  'revert-both': 'setrcopygroup reverse -f -current -stopgroups -waittask',
+  'recover': 'setrcopygroup recover -f -waittask',
+  'restore': 'setrcopygroup restore -f -waittask',
 };
 
 export function copyCommand(

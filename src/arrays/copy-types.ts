@@ -28,6 +28,8 @@ export const copyIntents = [
   'resume',
   'swap',
   'revert',
+  'recover',
+  'restore',
 ] as const;
 export type CopyIntent = (typeof copyIntents)[number];
 
@@ -91,6 +93,7 @@ export const copyReasons = {
   'changing': 'the group is being started or stopped; its state will be checked again',
   'copy-stale': 'a volume lacks data that was written on the other array',
   'failover': 'the links between the arrays are down, and an operator chose to fail over anyway',
+  'failsafe': 'the array blocks the volumes, because the other side may have been promoted',
   'final-sync': 'ha runs a final sync before it reverses replication',
   'group-missing': "the group does not exist on this node's array",
   'links-unknown': 'the state of the links between the arrays is unknown',

@@ -7,6 +7,7 @@
 import {copyCommand, type CopyCommandKind} from './copy-commands.ts';
 import type {CopyDecision, CopyOrder, CopySight} from './copy-types.ts';
 import {decidePromotion} from './decide-promotion.ts';
+import {decideReturn, refuseFailsafe} from './decide-return.ts';
 import {
   decide,
   nodeOf,
@@ -34,6 +35,7 @@ export function decideCopy(sight: CopySight, order: CopyOrder): CopyDecision {
   if (known.status === 'Starting' || known.status === 'Stopping') {
     return decide('wait', 'changing', `${here.group} is ${known.status}`);
   }
+  if (known.status === 'Failsafe') return refuseFailsafe(order, known);
   return onlyOnce(next(sight, order, known), order);
 }
 
@@ -66,6 +68,9 @@ function next(sight: CopySight, order: CopyOrder, known: Known): CopyDecision {
       return resume(sight, order, known);
     case 'revert':
       return revert(sight, order, known);
+    case 'recover':
+    case 'restore':
+      return decideReturn(sight, order, known);
   }
 }
 
@@ -109,7 +114,7 @@ function update(order: CopyOrder, {group, role, status}: Known): CopyDecision {
     return decide('done', 'not-needed', text);
   }
   if (order.ran.includes('sync')) return decide('done', 'reached', `${here.group} is updated`);
-  if (role !== 'Primary') {
+  if (!isWritable(role)) {
     const text =
       'can not update the replica from this array: ' +
       `the role of ${here.group} is ${role}, not Primary`;
@@ -153,7 +158,7 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
         ? '. The group was promoted by a failover. To discard the data written ' +
           `on ${here.array} since the failover, run: ${loss}. To keep that data and overwrite ` +
           'the copy on the other array, run: ' +
-          recoverLine(here)
+          recoverLine(order.service, here)
         : '';
     const text =
       'can not start replication from this array: ' +
@@ -184,7 +189,7 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
  */
 function revert(sight: CopySight, order: CopyOrder, {group, role}: Known): CopyDecision {
   const {here} = order;
-  if (order.ran.includes('revert') && !isWritable(role)) {
+  if (order.ran.some((kind) => kind.startsWith('revert')) && !isWritable(role)) {
     return decide('done', 'reached', `${here.group} is ${role}`);
   }
   if (role !== 'Primary-Rev') {
@@ -196,6 +201,13 @@ function revert(sight: CopySight, order: CopyOrder, {group, role}: Known): CopyD
   const partner = partnerOf(sight, order, group);
   if ('kind' in partner) return partner;
   if (partner.role === 'Primary') return step('revert', order, `${here.group} is Primary-Rev`);
+  // The former primary has turned by itself. Its data is whole unless a copy was broken off.
+  const theirs = sight.remote.kind === 'group' ? sight.remote.group.volumes : [];
+  const isWhole = theirs.every(({status}) => status.known === 'Stopped');
+  const isTurned = partner.role === 'Secondary-Rev' && partner.status === 'Stopped';
+  if (isTurned && isWhole && sight.link === 'joined') {
+    return step('revert-both', order, `${here.group} is Primary-Rev`);
+  }
   const text = `${partner.at.group} on ${partner.at.array} is ${partner.role}, not Primary`;
   return decide('refused', 'roles-conflict', text);
 }

@@ -64,13 +64,9 @@ export function nodeOf(group: CopyGroup, {others}: CopyOrder): string {
   return others.find(({array}) => array === group.target)?.node ?? `a node of ${group.target}`;
 }
 
-/**
- * Returns the array command that copies the data back after a failover, from the promoted array to
- * the former primary, whose data is overwritten. The command is only quoted in messages to the
- * operator: ha never sends it.
- */
-export function recoverLine({array, group}: GroupAt): string {
-  return `setrcopygroup recover -f -waittask ${group} on ${array}`;
+/** The command that overwrites the former primary with the data of the promoted array. */
+export function recoverLine(service: string, {node}: GroupAt): string {
+  return `ha sync recover ${service} --node ${node} --force`;
 }
 
 /**

@@ -195,7 +195,7 @@ function whileStopped(order: CopyOrder, group: CopyGroup, partner: Partner): Cop
   const resume =
     partner.role === 'Primary'
       ? `ha sync resume ${service} --node ${partner.at.node}`
-      : recoverLine(partner.at);
+      : recoverLine(service, partner.at);
   const again = order.intent === 'swap' ? `ha sync swap ${service}` : `ha start ${service}`;
   const whole = `To fetch that data: ${resume}, then ${again}`;
   const ways =

@@ -170,4 +170,6 @@ const tables: Readonly<Record<CopyIntent, Table>> = {
         );
   },
   revert: unfit,
+  recover: unfit,
+  restore: unfit,
 };

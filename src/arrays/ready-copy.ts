@@ -32,6 +32,9 @@ export function groupReadiness(sight: GroupSight, asked: GroupQuestion): Readine
   if (odd !== null) return {word: 'unknown', detail: odd.text};
   const why = `${group.name} is ${group.role.text}, ${group.status.text}`;
   const unsure = {writer: run?.node ?? null, isWhole: true, lacks: null};
+  const recover = `ha sync recover ${service}${run === null ? '' : ` --node ${run.node}`}`;
+  if (group.status.known === 'Failsafe')
+    return copyReadiness(unsure, 'cut', {why, remedy: recover});
   if (isWritable(group.role.known!)) {
     const isElsewhere = others.some(({node}) => node === run?.node);
     if (!isElsewhere) return copyReadiness({...unsure, lacks: {}}, 'flowing', {why});
@@ -45,7 +48,8 @@ export function groupReadiness(sight: GroupSight, asked: GroupQuestion): Readine
   const origin = {...unsure, lacks: lacksOf(group, asked.nowMs)};
   if (group.status.known === 'Stopped' || hasVolume(group, 'Stale')) {
     const remedy = `ha sync resume ${service}${run === null ? '' : ` --node ${run.node}`}`;
-    return copyReadiness(origin, 'cut', {why, remedy});
+    const isTurned = group.role.known === 'Secondary-Rev';
+    return copyReadiness(origin, 'cut', {why, remedy: isTurned ? recover : remedy});
   }
   if (group.status.known !== 'Started') return copyReadiness(unsure, 'flowing', {why});
   if (group.mode.known === 'Periodic' && origin.lacks !== null) {
@@ -78,6 +82,7 @@ export function srdfReadiness(
 ): Readiness {
   const {kind, text: why} = decideSrdf(sight, {intent: 'start', service, forced: false, ran: []});
   const unsure = {writer: run?.node ?? null, isWhole: true, lacks: null};
+  if (sight.isDiverged === true) return copyReadiness({...unsure, isDiverged: true}, 'cut', {why});
   if (kind === 'wait') return copyReadiness({...unsure, isWhole: false}, 'flowing', {why});
   const isSplit = wordOf(sight) === 'split';
   // Both sides of a split pair are writable, and the group does not say which one the writer uses.

@@ -5,7 +5,8 @@
 
 import type {ArrayTime} from './array-time.ts';
 
-export const groupStatuses = ['Started', 'Stopped', 'Starting', 'Stopping'] as const;
+/** `Failsafe`: the array blocks a primary, because the other side may have been promoted. */
+export const groupStatuses = ['Started', 'Stopped', 'Starting', 'Stopping', 'Failsafe'] as const;
 export type GroupStatus = (typeof groupStatuses)[number];
 
 /**

@@ -23,6 +23,8 @@ export interface SrdfSight {
    * states, or a state that ha does not know.
    */
   readonly writable: boolean | null;
+  /** Set if each side has tracks that the other lacks. A side out of reach reports none. */
+  readonly isDiverged?: true;
   /** The paths of the group's devices on this host. */
   readonly devices: readonly string[];
 }
@@ -59,7 +61,11 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
   );
   const states = new Set(own.map((end) => textOf(end, 'state')));
   const isWhole = own.length === found.length && states.size === 1;
+  const owes = (end: string, key: string): boolean =>
+    found.some((pair) => Number(textOf(pair, end, key)) > 0);
+  const isDiverged = owes('Source', 'r2_invalids') && owes('Target', 'r1_invalids');
   return ok({
+    ...(isDiverged && {isDiverged}),
     side: sides[textOf(about.value, 'DG', 'DG_Info', 'type')] ?? null,
     mode: one('mode'),
     state: one('pair_state'),
@@ -71,10 +77,11 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
 }
 
 /** Returns `up` only if the pairs are synchronous and synchronized. This is the rule of OpenSVC. */
-export function judgeSrdf({mode, state}: SrdfSight): CopyStatus {
+export function judgeSrdf({mode, state, isDiverged}: SrdfSight): CopyStatus {
   const line = `current state ${mode}/${state}`;
   if (mode === 'Synchronous' && wordOf({state}) === 'synchronized') {
     return {state: 'up', lines: [line]};
   }
-  return {state: 'warn', lines: [line, 'expecting Synchronous/Synchronized']};
+  const both = isDiverged === true ? ['both sides were written'] : [];
+  return {state: 'warn', lines: [line, 'expecting Synchronous/Synchronized', ...both]};
 }

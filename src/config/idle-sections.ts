@@ -35,6 +35,14 @@ export function onlyChecks(section: IniSection, document: IniDocument): boolean 
  * version a missing `target` is an error.
  */
 export function copiesNothing(section: IniSection, document: IniDocument, report: Report): boolean {
+  const keys = section.entries.map(({key}) => key);
+  const isClone = keys.includes('symid') || keys.includes('pairs');
+  if (!keys.includes('type') && lacks(['src', 'dst', 'target'], section, document)) {
+    const message = `[${section.name}] has no key "type" and nothing for rsync, so it is ignored`;
+    const hint = `Write type = ${isClone ? 'symclone' : 'TYPE'}, without ";" or "#" before it.`;
+    report('HA_CONF_IDLE_SECTION', section, message, hint);
+    if (!document.file.endsWith('.env')) return true;
+  }
   if (document.file.endsWith('.env') || !lacks(['target'], section, document)) return false;
   const message = `[${section.name}] has no key "target", so its files are not copied to any node`;
   const hint =

@@ -60,7 +60,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^promote_rw$/,
     '',
-    'Make the disks writable yourself, either on the array or with an [app#N] script.',
+    'Move the key to the section of the volume group, pool or file system on these disks.',
   ],
 ];
 

@@ -52,6 +52,7 @@ import {createBtrfsCopyDriver} from './sync/btrfs/btrfs.ts';
 import {createSubvolumeOriginDriver} from './sync/btrfs/origin.ts';
 import {createOriginDriver} from './sync/zfs/origin.ts';
 import {createSymsrdfsDriver} from './sync/symsrdfs.ts';
+import {withWritableDisks} from './sync/writable-disks.ts';
 import {createZfsCopyDriver} from './sync/zfs/zfs.ts';
 import {TrackedDrivers} from './tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './triggers.ts';
@@ -135,7 +136,8 @@ function wrapped(
   const ownDriver = (one: ResourceConfig): Driver => withCurrentName(drivers[one.type], one);
   const formers = new ChangedResources(ownDriver);
   return (resource: ResourceConfig): Driver => {
-    const asking = withReadyAction(host, ownDriver(resource), resource);
+    const writing = withWritableDisks(host, ownDriver(resource), resource);
+    const asking = withReadyAction(host, writing, resource);
     const driver = withTriggers(host, formers.watch(asking, resource), resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);

@@ -17,6 +17,7 @@ export const syncVerbs = [
   'establish',
   'swap',
   'revert',
+  'recover',
   'restore',
   'verify',
 ] as const;

@@ -9,6 +9,7 @@ import type {Network} from './parts/network.ts';
 import type {Zfs} from './parts/zfs.ts';
 import type {Processes} from './parts/processes.ts';
 import type {RunningAs} from './parts/run-as.ts';
+import type {ArrayDisks} from './parts/array-disks.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -19,6 +20,8 @@ export interface OperatingSystem {
   readonly zfs: Zfs;
   readonly processes: Processes;
   readonly runningAs: RunningAs;
+  /** Null if ha can not rescan disks here. */
+  readonly arrayDisks: ArrayDisks | null;
   /** The resources that `ha check` refuses here. */
   readonly lacks: readonly Lack[];
   readonly machine: Machine;

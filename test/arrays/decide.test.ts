@@ -249,6 +249,42 @@ const verbs: readonly Row[] = [
     {intent: 'revert'},
     'run revert@local',
   ],
+  [
+    'start in failsafe',
+    {here: {...primary, status: 'Failsafe'}},
+    {forced: true},
+    'refused failsafe',
+  ],
+  [
+    'revert, the other side has turned',
+    {here: {...stopped, role: 'Primary-Rev'}, there: {...stopped, role: 'Secondary-Rev'}},
+    {intent: 'revert'},
+    'run revert-both@local',
+  ],
+  [
+    'recover',
+    {here: {...stopped, role: 'Primary-Rev'}, there: {status: 'Failsafe'}},
+    {intent: 'recover'},
+    'run recover@local',
+  ],
+  [
+    'recover on the old side',
+    {here: {...stopped, role: 'Secondary-Rev'}, there: {role: 'Primary-Rev'}},
+    {intent: 'recover'},
+    'refused wrong-role',
+  ],
+  [
+    'restore before recover',
+    {here: {...stopped, role: 'Primary-Rev'}, there: stopped},
+    {intent: 'restore'},
+    'refused wrong-status',
+  ],
+  [
+    'restore',
+    {here: {role: 'Primary-Rev'}, there: {role: 'Secondary-Rev'}},
+    {intent: 'restore', ran: ['sync']},
+    'run restore@local',
+  ],
   ['revert, done', {here: stopped}, {intent: 'revert', ran: ['revert']}, 'done reached'],
   ['revert, not promoted', {here: primary}, {intent: 'revert'}, 'refused wrong-role'],
   [

@@ -52,7 +52,7 @@ const same: Readonly<Record<string, {readonly as: string; readonly keys: readonl
 };
 
 /** Many types take all of these. One sentence names the types. */
-const reserving = ['scsireserv', 'prkey', 'no_preempt_abort'];
+const reserving = ['scsireserv', 'prkey', 'no_preempt_abort', 'promote_rw'];
 const reserves = (heading: string): boolean =>
   heading !== '`[DEFAULT]`' && reserving.every((key) => key in keyTables[heading]!);
 

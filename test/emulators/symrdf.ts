@@ -1,6 +1,8 @@
 /**
  * `symrdf` and `symdg` of EMC Solutions Enabler over two arrays that are one file: one device group
  * with one pair. What it refuses is what the pair's state does not allow.
+ * The elements of a query follow `drivers/ressyncsymsrdfs/testdata/symdrf_query` of OpenSVC 3.
+ * That sample is synchronized: the invalid tracks of a split pair are not confirmed by it.
  * Called as `symrdf.ts STATE ARRAY PROGRAM ARGUMENTS...`.
  */
 
@@ -14,6 +16,8 @@ export interface Pair {
   writable: readonly string[];
   readonly arrays: readonly [string, string];
   links: 'up' | 'down';
+  /** Tracks that were written on R1 alone, and on R2 alone. */
+  readonly written?: readonly [number, number];
   readonly log: string[];
 }
 
@@ -42,8 +46,10 @@ function list(): void {
 function query(): void {
   const state = pair.links === 'down' ? 'Partitioned' : pair.state;
   const other = pair.arrays.find((one) => one !== array)!;
-  const own = `<Source><ld_name>DEV001</ld_name><state>${stateOf(array)}</state></Source>`;
-  const theirs = `<Target><state>${stateOf(other)}</state></Target>`;
+  const r2 = `<r2_invalids>${pair.written?.[0] ?? 0}</r2_invalids>`;
+  const r1 = `<r1_invalids>${pair.written?.[1] ?? 0}</r1_invalids>`;
+  const own = `<Source><ld_name>DEV001</ld_name><state>${stateOf(array)}</state>${r2}</Source>`;
+  const theirs = `<Target><state>${stateOf(other)}</state>${r1}</Target>`;
   const about = `<mode>Synchronous</mode><pair_state>${state}</pair_state>`;
   print(`<RDF_Pair>${about}${own}${theirs}</RDF_Pair>`);
 }

@@ -5,7 +5,7 @@
  */
 
 import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
-import {becomeUser, groupsOf} from '../../drivers/host/become-user.ts';
+import {becomeUser, groupsOf, numberOf} from '../../drivers/host/become-user.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {LogFile} from './log-file.ts';
@@ -76,20 +76,28 @@ interface Opened {
   readonly error: LogFile;
 }
 
+/** The groups of the user to switch to, or why the proxy would not start as this process. */
+export async function groupsFor({user}: ProxyConfig): Promise<Result<readonly number[], string>> {
+  if (process.getuid?.() !== 0) return ok([]);
+  if (user === null) {
+    return err(
+      'the proxy was started as root, but has no unprivileged user to switch to: ' +
+        'add "user = NAME" to the section [proxy]',
+    );
+  }
+  const groups = await groupsOf(user);
+  if (typeof groups === 'string') return err(`user = ${user}: ${groups}`);
+  return (await numberOf(user)) === 0 ? err(`user = ${user}: its user id is 0`) : ok(groups);
+}
+
 async function open(
   config: ProxyConfig,
   complain: (text: string) => void,
 ): Promise<Result<Opened, string>> {
   const {user} = config;
   const isRoot = process.getuid?.() === 0;
-  if (isRoot && user === null) {
-    return err(
-      'the proxy was started as root, but has no unprivileged user to switch to: ' +
-        'add "user = NAME" to the section [proxy]',
-    );
-  }
-  const groups = isRoot ? await groupsOf(user!) : [];
-  if (typeof groups === 'string') return err(`user = ${user}: ${groups}`);
+  const groups = await groupsFor(config);
+  if (!groups.ok) return groups;
   const identity = await identityOf(config);
   if (!identity.ok) return identity;
   const dates = datesFault(identity.value, Date.now());
@@ -98,7 +106,7 @@ async function open(
   try {
     server = new ProxyServer(config, identity.value);
     const port = await server.listen();
-    if (isRoot) becomeUser(user!, groups);
+    if (isRoot) becomeUser(user!, groups.value);
     const [access, error] = [config.accessLog, config.errorLog].map(
       (path) => new LogFile(path, complain),
     ) as [LogFile, LogFile];

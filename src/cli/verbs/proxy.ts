@@ -60,7 +60,10 @@ async function check(invocation: Invocation): Promise<number> {
   if (config === null) return exitCodes.configuration;
   const {datesFault, identityOf} = await import('../../drivers/host/tls-identity.ts');
   const identity = await identityOf(config);
-  const fault = identity.ok ? datesFault(identity.value, Date.now()) : identity.error;
+  const {groupsFor} = await import('../../arrays/io/proxy-process.ts');
+  const groups = await groupsFor(config);
+  const tlsFault = identity.ok ? datesFault(identity.value, Date.now()) : identity.error;
+  const fault = tlsFault ?? (groups.ok ? null : groups.error);
   if (fault === null) return exitCodes.done;
   world.stderr.write(`ha: ${printable(fault)}\n`);
   return exitCodes.configuration;

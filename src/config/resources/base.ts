@@ -43,6 +43,8 @@ export interface ResourceBase {
   readonly settleMs: number;
   /** Present if the processes that the resource's stop leaves are to keep running. */
   readonly leftovers?: 'keep';
+  /** Present if write-protected disks below it are made writable before its start. */
+  readonly promoteRw?: true;
   /** The command that says whether the resource could start here. Absent if none is named. */
   readonly readyCommand?: readonly string[];
   /** If an optional resource fails, the service does not fail. */

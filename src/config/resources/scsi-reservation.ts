@@ -55,6 +55,7 @@ const scsiReservationKeys = {
  * requests a reservation of the resource's disks, and the other keys configure it.
  */
 export const reservedKeys = {
+  promote_rw: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
   scsireserv: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
   ...reservationKeys,
 } as const satisfies KeyTable;
@@ -141,14 +142,16 @@ function impliedReservation(
   };
 }
 
-/** If the section requests a reservation, adds it to the draft of the resource. */
+/** Adds to the draft what the section requests for its disks: a reservation, `promote_rw`. */
 export function withReservation<Config extends AnyResource & OnDisk>(
   draft: ResourceDraft<Config>,
   values: Values<typeof reservedKeys>,
   options: ReadOptions,
 ): ResourceDraft<Config> {
   const implied = impliedReservation(values, draft.resource, options);
-  return implied === null ? draft : {...draft, implied};
+  const promoted = {...draft, resource: {...draft.resource, promoteRw: true}};
+  const own = values.get('promote_rw') === true ? promoted : draft;
+  return implied === null ? own : {...own, implied};
 }
 
 /**

@@ -21,7 +21,7 @@ export interface ArrayPorts extends Pick<SyncPorts, 'mayRun' | 'isUp' | 'log' | 
   readonly epochOf: (service: ServiceName) => number;
   /**
    * Returns a node on which the service might still be running, or null if the service is stopped
-   * on all nodes.
+   * on all nodes. A node that was fenced or confirmed dead runs nothing.
    */
   readonly restless: (service: ServiceName) => NodeName | null;
 }
@@ -58,6 +58,8 @@ const intents: Readonly<Record<ArrayCopy['type'], Intents>> = {
     resume: 'resume',
     swap: 'swap',
     revert: 'revert',
+    recover: 'recover',
+    restore: 'restore',
   },
   // `restore` copies the data of the clones back to the sources.
   'sync.symclone': {...common, restore: 'revert'},
@@ -78,7 +80,12 @@ function isCopy(one: ResourceConfig): one is ArrayCopy {
 /** Returns the selected copy groups, except those that do not support the command. */
 export function groupsFor({service, verb, rid}: ArrayOrder): readonly ArrayCopy[] {
   const copies = service.resources.filter(isCopy);
-  return copies.filter((one) => intents[one.type][verb] !== undefined && isSelected(one, rid));
+  const able = copies.filter(
+    (one) => intents[one.type][verb] !== undefined && isSelected(one, rid),
+  );
+  // `restore` means something else for clones, so one order never does both.
+  const clones = able.filter(({type}) => type === 'sync.symclone');
+  return verb === 'restore' && clones.length > 0 ? clones : able;
 }
 
 /** Changes the groups one after the other, and stops at the first failure. */
@@ -145,7 +152,10 @@ export function timedGroups(
   );
 }
 
-function lossOf(resource: ArrayCopy): string {
+function lossOf(resource: ArrayCopy, intent: CopyRun['intent']): string {
+  if (intent === 'recover') {
+    return 'recover overwrites the other array, and deletes the writes that only that array has';
+  }
   if (resource.type !== 'sync.symclone') {
     return 'revert deletes all data that was written on this site since the failover';
   }
@@ -174,8 +184,9 @@ function refusal(
   const takesData = resource.type === 'sync.symclone' && intent === 'update';
   // An SRDF update overwrites the devices on the remote array. So it is allowed while the service
   // runs on this node, but refused if the service might be running on another node.
-  const overwrites = resource.type === 'sync.symsrdfs' && intent === 'update';
-  if (intent !== 'swap' && intent !== 'revert' && !takesData && !overwrites) return null;
+  const overwrites =
+    intent === 'recover' || (resource.type === 'sync.symsrdfs' && intent === 'update');
+  if (!['swap', 'revert', 'restore'].includes(intent) && !takesData && !overwrites) return null;
   const node = ports.restless(name);
   if (node !== null && !(overwrites && node === ports.node)) {
     const text =
@@ -185,6 +196,6 @@ function refusal(
       return {exit: exitCodes.done, text: `${text}: this scheduled run was skipped`};
     return {exit: exitCodes.unsafe, text: `${text}. To stop it: ha stop ${name}`};
   }
-  if (intent !== 'revert' || order.force || order.dryRun) return null;
-  return {exit: exitCodes.unsafe, text: `${lossOf(resource)}. To continue, add --force`};
+  if (!['revert', 'recover'].includes(intent) || order.force || order.dryRun) return null;
+  return {exit: exitCodes.unsafe, text: `${lossOf(resource, intent)}. To continue, add --force`};
 }

@@ -58,7 +58,12 @@ export function createCopies(setup: CopiesSetup): Copies {
     ...about,
     run: registry.runCopy,
     epochOf: (name) => Math.max(0, ...states(name).map(({epoch}) => epoch)),
-    restless: (name) => states(name).find(({state}) => !atRest.includes(state))?.node ?? null,
+    restless(name) {
+      const {nodes} = view(engine(), performance.now(), name);
+      const dead = new Set(nodes.filter(({state}) => state === 'dead').map((one) => one.name));
+      const living = states(name).filter(({node}) => !dead.has(node));
+      return living.find(({state}) => !atRest.includes(state))?.node ?? null;
+    },
   };
   const copies = {
     ...ports,

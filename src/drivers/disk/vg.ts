@@ -13,6 +13,7 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {inTurn, outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {readMappedDevices} from './mapped-devices.ts';
+import {unmapPartitions} from './partitions.ts';
 import {untilFree} from './until-free.ts';
 import {
   activeVolumes,
@@ -168,6 +169,7 @@ async function findGroup(order: Order): Promise<VolumeGroup | string> {
 
 async function stop(order: Order): Promise<Untimed> {
   const {name} = order.resource;
+  await unmapPartitions(within(order), name);
   const outcome = await untilFree(order.context, () => change(order, 'stop', ['-a', 'n']));
   if (outcome.kind !== 'done') {
     const why = 'some logical volumes could not be deactivated';

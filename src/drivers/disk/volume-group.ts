@@ -102,6 +102,16 @@ export function activeVolumes(devices: readonly MappedDevice[], group: string): 
     .map(({name}) => name.slice(prefix.length).replaceAll('--', '-'));
 }
 
+/** The active volumes with mapped partitions. kpartx gives those the uuid `partN-UUID`. */
+export function partitionedVolumes(
+  devices: readonly MappedDevice[],
+  group: string,
+): readonly string[] {
+  const below = new Set(devices.map(({uuid}) => /^part\d+-(.+)$/.exec(uuid)?.[1]));
+  const partitioned = devices.filter(({uuid}) => below.has(uuid));
+  return activeVolumes(partitioned, group);
+}
+
 export interface TagVerdict {
   /**
    * Tags of other nodes of the service. A start removes them, so that this node is the only owner.

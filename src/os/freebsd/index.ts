@@ -14,6 +14,7 @@ export const freebsd: OperatingSystem = {
   zfs,
   processes,
   runningAs,
+  arrayDisks: null,
   lacks,
   machine,
   network,

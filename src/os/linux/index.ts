@@ -6,6 +6,7 @@ import {network} from './network.ts';
 import {zfs} from './zfs.ts';
 import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
+import {arrayDisks} from './array-disks.ts';
 
 export const linux: OperatingSystem = {
   name: 'linux',
@@ -13,6 +14,7 @@ export const linux: OperatingSystem = {
   zfs,
   processes,
   runningAs,
+  arrayDisks,
   lacks: [],
   machine,
   network,

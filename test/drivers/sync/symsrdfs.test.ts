@@ -1,5 +1,7 @@
 /** `sync.symsrdfs`: what a start and the verbs send, and what they never send. */
 
+import {mkdirSync, writeFileSync} from 'node:fs';
+import {dirname} from 'node:path';
 import fc from 'fast-check';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {decideSrdf} from '../../../src/arrays/decide-srdf.ts';
@@ -35,8 +37,9 @@ let folder: Folder;
 let first: SrdfDriver;
 let second: SrdfDriver;
 
-async function driverOn(array: string): Promise<SrdfDriver> {
+async function driverOn(array: string, blockdev = 'exit 0'): Promise<SrdfDriver> {
   const programs: Record<string, string> = {
+    blockdev: await folder.script('blockdev', blockdev),
     sg_turs: await folder.script('sg_turs', 'exit 0'),
     multipath: await folder.script('multipath', 'exit 0'),
   };
@@ -45,7 +48,7 @@ async function driverOn(array: string): Promise<SrdfDriver> {
     const script = await folder.script(`${program}-${array}`, `exec ${words.join(' ')} "$@"`);
     programs[`/usr/symcli/bin/${program}`] = script;
   }
-  return createSymsrdfsDriver({node: nodeName('node1'), programs});
+  return createSymsrdfsDriver({node: nodeName('node1'), programs, root: folder.path});
 }
 
 const set = (changes: Partial<Pair> = {}): Promise<string> => {
@@ -181,4 +184,23 @@ test.each([
   await set({state});
   expect((await second.ready(resource, asking(context()))).word).toBe(word);
   expect(await sent()).toEqual([]);
+});
+
+test('a split pair has diverged once each side has tracks that the other lacks', async () => {
+  const seen = async (written: readonly [number, number]): Promise<boolean | undefined> => {
+    await set({state: 'Split', writable: ['a', 'b'], written});
+    return (await first.ready(resource, asking(context()))).copy?.isDiverged;
+  };
+  expect([await seen([7, 0]), await seen([7, 3])]).toEqual([undefined, true]);
+});
+
+test('a start makes a write-protected disk writable, or fails', async () => {
+  const flag = `${folder.path}/sys/block/sdq/ro`;
+  mkdirSync(dirname(flag), {recursive: true});
+  const start = async (blockdev: string): Promise<string> => {
+    writeFileSync(flag, '1\n');
+    return (await (await driverOn('b', blockdev)).start(resource, context())).kind;
+  };
+  expect(await start('exit 0')).toBe('failed');
+  expect(await start(`[ "$*" = '--setrw /dev/sdq' ] && echo 0 >${flag}`)).toBe('done');
 });

@@ -1,4 +1,10 @@
-/** The command line of an array: what it does, what it prints, and what it refuses. */
+/**
+ * The command line of an array: what it does, what it prints, and what it refuses.
+ * The commands follow `drivers/resdiskhp3par/main.go` of OpenSVC 3. The roles after failover,
+ * recover and restore follow the table of disaster recovery in HP's CIM API reference for 3.1.2.
+ * `hpe3parclient/client.py` of python-3parclient knows a failsafe state. Not confirmed: its
+ * spelling `Failsafe`, `-waittask` after recover and restore, and the texts of all errors.
+ */
 
 import {groupTable, linkTable, systemTable, userTable} from './print.ts';
 import {beginCopy, partnerOf, roleOf, settle, stopSide, type Group, type State} from './state.ts';
@@ -114,6 +120,7 @@ function setGroup(order: Order): Answer {
   if (words[1] === 'failover') return failover(order);
   if (words[1] === 'reverse') return reverse(order);
   if (words[1] === 'recover') return recover(order);
+  if (words[1] === 'restore') return restore(order);
   return refused(`Error: setrcopygroup does not know ${words[1]}`);
 }
 
@@ -137,6 +144,15 @@ function recover({state, group, name, nowMs}: Order): Answer {
   for (const side of [group, partner]) side.status = 'Started';
   beginCopy(state, group, nowMs);
   return printed(`setrcopygroup for recover ${name} recover done\n`);
+}
+
+function restore({state, group, name}: Order): Answer {
+  const partner = partnerOf(state, group);
+  if (roleOf(group) !== 'Primary-Rev' || group.status !== 'Started' || partner === null) {
+    return refused(`Error: group ${name} is not recovered`);
+  }
+  for (const side of [group, partner]) side.current = side.natural;
+  return printed(`setrcopygroup for restore ${name} restore done\n`);
 }
 
 function reverse(order: Order): Answer {

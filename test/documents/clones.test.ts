@@ -10,12 +10,12 @@ import {describe, expect} from 'vitest';
 import type {Box} from '../emulators/symcli.ts';
 import {naming} from '../naming.ts';
 import {quickNode} from '../quick-node.ts';
-import {must, type CommandResult} from './harness/command.ts';
-import {projectRoot, type ClusterNode} from './harness/node.ts';
-import {waitFor} from './harness/wait-for.ts';
-import {logLines} from './kit/log-lines.ts';
-import {Lvm} from './kit/lvm.ts';
-import {pairTest, type Pair} from './kit/pair.ts';
+import {must, type CommandResult} from '../cluster/harness/command.ts';
+import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {logLines} from '../cluster/kit/log-lines.ts';
+import {Lvm} from '../cluster/kit/lvm.ts';
+import {pairTest, type Pair} from '../cluster/kit/pair.ts';
 
 const service = 'aastmphpux';
 const emulator = fileURLToPath(new URL('../emulators/symcli.ts', import.meta.url));

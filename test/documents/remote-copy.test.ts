@@ -6,11 +6,11 @@
 
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';
-import type {CommandResult} from './harness/command.ts';
-import {waitFor} from './harness/wait-for.ts';
-import {logLines} from './kit/log-lines.ts';
-import {pairTest, type Pair} from './kit/pair.ts';
-import {arrays, service, Sites, uuidOf} from './kit/sites.ts';
+import type {CommandResult} from '../cluster/harness/command.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {logLines} from '../cluster/kit/log-lines.ts';
+import {pairTest, type Pair} from '../cluster/kit/pair.ts';
+import {arrays, service, Sites, uuidOf} from '../cluster/kit/sites.ts';
 
 const options = {disk: 'none', links: 1} as const;
 
@@ -233,6 +233,25 @@ async function disaster(pair: Pair): Promise<void> {
       '(promoted-elsewhere)',
     ),
   ]);
+  await wayBack(sites);
+}
+
+async function wayBack(sites: Sites): Promise<void> {
+  sites.bench.change((state) => {
+    state.arrays[arrays[0]]!.groups['MYRCG']!.status = 'Failsafe';
+  });
+  const blocked = await sites.run('node1', 'sync', 'verify');
+  expect(blocked.stderr).toContain(`ha sync recover ${service} --node node2 --force`);
+  expect(await sites.run('node2', 'sync', 'recover')).toMatchObject({code: 107});
+  for (const [node, ...words] of [
+    ['node2', 'sync', 'recover', '--force'],
+    ['node2', 'stop'],
+    ['node2', 'sync', 'restore'],
+    ['node1', 'start'],
+  ] as const) {
+    expect(await sites.run(node, ...words), `${node} ${words.join(' ')}`).toMatchObject({code: 0});
+  }
+  expect(await sites.started('node1')).toBe('node1 node2 node1');
 }
 
 async function dmz(pair: Pair): Promise<void> {
