@@ -109,8 +109,20 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'witness': ['kernel', 'arbitration', 'arbitration/io'],
   // It runs in browsers.
   'web/page': ['kernel', 'status'],
+  // `ha report --platform` calls the reading side of the drivers without a daemon.
+  'selftest': [
+    'kernel',
+    'config:types',
+    'failover:types',
+    'drivers',
+    'drivers/host',
+    'arrays',
+    'arrays/io',
+    'zfs',
+  ],
   'cli': [
     'kernel',
+    'selftest',
     'import',
     'import/io',
     'join',

@@ -46,6 +46,7 @@ export const options = {
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
   'settled': {takes: 'nothing', help: 'let starts and takeovers finish before freezing'},
   'check': {takes: 'nothing', help: 'act as a Nagios plugin: one line, exit code 0 to 3'},
+  'platform': {takes: 'nothing', help: 'compare the answers of this system with what ha expects'},
   'svg': {takes: 'value', value: 'FILE', help: 'save the graph as an SVG file'},
   'compact': {takes: 'nothing', short: 'c', help: 'one line per service'},
   'follow': {takes: 'nothing', short: 'f', help: 'show new events as they happen'},

@@ -292,8 +292,11 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'collect status, journal and configuration for support',
     operands: [],
     needed: 0,
-    options: [...base],
-    examples: [['ha report > node1.txt', 'run this on each node, and send the files to support']],
+    options: [...base, 'platform', 'json'],
+    examples: [
+      ['ha report > node1.txt', 'run this on each node, and send the files to support'],
+      ['ha report --platform', 'test what ha reads from this system; it changes nothing'],
+    ],
     load: async (program) => (await import('../verbs/report.ts')).reportBy(program),
   },
   {

@@ -11,6 +11,7 @@ import {askView} from '../ask-daemon/ask.ts';
 import {HeardViews} from '../ask-daemon/heard-views.ts';
 import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
+import {misuse} from '../command-line/usage.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {leftOut, withoutSecrets} from '../../status/without-secrets.ts';
 import type {Output, World} from '../terminal/process-context.ts';
@@ -21,7 +22,14 @@ const eventsMax = 2_000;
 const width = 100;
 
 export function reportBy(program: Program): Verb {
-  return (invocation) => report(invocation, program);
+  return async (invocation) => {
+    const {world, flags, command} = invocation;
+    if (flags['platform'] === true) {
+      return (await import('./report-platform.ts')).reportPlatform(invocation);
+    }
+    if (flags['json'] === true) return misuse(world, command, '--json needs --platform');
+    return report(invocation, program);
+  };
 }
 
 async function report(asked: Invocation, program: Program): Promise<number> {

@@ -4,6 +4,7 @@
  * returned in the result and never thrown, so that a caller can not forget them.
  */
 
+import {AsyncLocalStorage} from 'node:async_hooks';
 import {killGraceMs, unkillableMs} from '../../kernel/ending.ts';
 import {outputBytesMax} from '../../kernel/limits.ts';
 
@@ -98,11 +99,23 @@ const timerMsMax = 2 ** 31 - 1;
 
 type Ending = 'exit' | 'timed-out' | 'aborted';
 
+type Overseer = (options: RunOptions, runNow: typeof run) => Promise<RunResult>;
+const overseers = new AsyncLocalStorage<Overseer>();
+
+/** Each program that `work` wants to run, now or later, goes to `overseer` instead. */
+export function overseeRuns<Value>(overseer: Overseer, work: () => Value): Value {
+  return overseers.run(overseer, work);
+}
+
 /**
  * Runs a program and waits for it to exit. Never rejects, and returns within
  * `actionMsMax(deadlineMs)`.
  */
-export async function run(options: RunOptions): Promise<RunResult> {
+export function run(options: RunOptions): Promise<RunResult> {
+  return overseers.getStore()?.(options, runHere) ?? runHere(options);
+}
+
+async function runHere(options: RunOptions): Promise<RunResult> {
   const startedMs = performance.now();
   const finish = finisher(startedMs);
   const deadline = watch(options, startedMs);
