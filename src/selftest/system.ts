@@ -1,24 +1,67 @@
 /** Trials of the reading side of the operating system. None opens a watchdog or resets. */
 
-import {networkInterfaces} from 'node:os';
+import {mkdtemp, rm} from 'node:fs/promises';
+import {networkInterfaces, tmpdir} from 'node:os';
+import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
 import {readBootId} from '../drivers/host/boot-id.ts';
 import {loadSocketCalls} from '../drivers/host/libc-socket.ts';
+import {readProcesses} from '../drivers/host/process-table.ts';
 import {readInterfaces} from '../drivers/ip/read-interfaces.ts';
+import {system} from '../os/system.ts';
 import {verdict, type Trial} from './trial.ts';
 
-export const systemTrials: readonly Trial[] = [
+async function inFolder<Value>(work: (folder: string) => Promise<Value>): Promise<Value> {
+  const folder = await mkdtemp(join(tmpdir(), 'ha-report-'));
+  try {
+    return await work(folder);
+  } finally {
+    await rm(folder, {recursive: true, force: true});
+  }
+}
+
+/** `part` is the field of the operating system that the trial reads. */
+export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
+  {
+    name: 'lock',
+    part: 'machine',
+    expected: 'of two locks on a temporary folder, only the first is granted',
+    attempt: () =>
+      inFolder(async (folder) => {
+        const locks = [await system.machine.lock(folder), await system.machine.lock(folder)];
+        for (const lock of locks) lock?.release();
+        const found = locks.map((lock) => (lock === null ? 'refused' : 'granted')).join(', then ');
+        return verdict(locks[0] !== null && locks[1] === null, found);
+      }),
+  },
+  {
+    name: 'processes',
+    part: 'processes',
+    expected: 'a table with this process',
+    async attempt() {
+      const all = (await readProcesses('HA_REPORT')) ?? [];
+      return verdict(
+        all.some(({pid}) => pid === process.pid),
+        `${all.length} processes`,
+      );
+    },
+  },
   {
     name: 'boot id',
+    part: 'machine',
     expected: 'the same id twice',
     async attempt() {
-      const [first, second] = [await readBootId(), await readBootId()];
+      const [first, second] = await inFolder(
+        async (state) =>
+          [await readBootId({state, isOwner: true}), await readBootId({state})] as const,
+      );
       if (!first.ok) return verdict(false, first.error.message);
       return verdict(second.ok && first.value === second.value, first.value);
     },
   },
   {
     name: 'interfaces',
+    part: 'network',
     expected: 'each interface that Node knows, with its carrier',
     async attempt() {
       const all = await readInterfaces();
@@ -36,6 +79,7 @@ export const systemTrials: readonly Trial[] = [
   },
   {
     name: 'mounts',
+    part: 'storage',
     expected: 'a table with the root file system',
     async attempt() {
       const all = await readMounts();

@@ -4,7 +4,9 @@ import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {shareable} from '../../src/cli/verbs/report-platform.ts';
+import {system} from '../../src/os/system.ts';
 import {programTrials} from '../../src/selftest/programs.ts';
+import {systemTrials} from '../../src/selftest/system.ts';
 import {ask, tryOne, verdict, type Host, type Trial} from '../../src/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';
 import {twoLinks} from '../config/support.ts';
@@ -100,6 +102,11 @@ describe('a trial', () => {
   });
 });
 
+test('each part of the operating system has a trial', () => {
+  const tried = new Set(['name', 'title', 'lacks', ...systemTrials.map(({part}) => part)]);
+  expect(Object.keys(system).filter((part) => !tried.has(part))).toEqual([]);
+});
+
 test('the command probes configured resources without a daemon, and runs no script', async () => {
   const place = new Place();
   const conf = join(place.directory, 'conf');
@@ -114,6 +121,9 @@ test('the command probes configured resources without a daemon, and runs no scri
   const results = Object.fromEntries(found.map(({name, result}) => [name, result]));
   expect(results).toMatchObject({
     'boot id': 'as-expected',
+    'lock': 'as-expected',
+    'processes': 'as-expected',
+    'mounts': 'as-expected',
     'web fs#1': 'as-expected',
     'web app#1': 'not-tried',
   });
