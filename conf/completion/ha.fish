@@ -526,6 +526,8 @@ complete -c ha -n '__fish_seen_subcommand_from report' -l state -r -d 'state dir
 complete -c ha -n '__fish_seen_subcommand_from report' -l run -r -d 'directory of the control socket (HA_RUN)'
 complete -c ha -n '__fish_seen_subcommand_from report' -l nodename -r -d 'name of this node (HA_NODE); default: uname -n'
 complete -c ha -n '__fish_seen_subcommand_from report' -l help -s h -d 'show this help'
+complete -c ha -n '__fish_seen_subcommand_from report' -l platform -d 'compare the answers of this system with what ha expects'
+complete -c ha -n '__fish_seen_subcommand_from report' -l json -d 'print JSON, for scripts'
 complete -c ha -f -n '__fish_seen_subcommand_from completion' -a 'bash zsh fish'
 complete -c ha -n '__fish_seen_subcommand_from completion' -l help -s h -d 'show this help'
 complete -c ha -f -n '__fish_seen_subcommand_from help' -a 'alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node patch proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness'

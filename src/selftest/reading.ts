@@ -6,7 +6,7 @@ import {basename} from 'node:path';
 const forms: readonly RegExp[] = [
   /^ip -j addr show$/,
   /^ifconfig (?:-a|\w[\w.:-]*)$/,
-  /^sysctl (?:-[a-z] )*[a-z][\w.]*$/,
+  /^sysctl (?:-[nbx]+ )*[a-z][\w.]*$/,
   /^mount(?: -p)?$/,
   /^(?:ps|pgrep) /,
   /^getent ahosts \S+$/,

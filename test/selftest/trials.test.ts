@@ -9,7 +9,6 @@ import {programTrials} from '../../src/selftest/programs.ts';
 import {systemTrials} from '../../src/selftest/system.ts';
 import {ask, tryOne, verdict, type Host, type Trial} from '../../src/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';
-import {twoLinks} from '../config/support.ts';
 
 /** The beginning of a command, and its answer. The first match counts. */
 const answers = Object.entries({
@@ -111,11 +110,12 @@ test('the command probes configured resources without a daemon, and runs no scri
   const place = new Place();
   const conf = join(place.directory, 'conf');
   mkdirSync(conf);
-  writeFileSync(join(conf, 'cluster.conf'), twoLinks, {mode: 0o600});
+  const cluster = '[cluster]\nnodes = node1 node2\n[hb#1]\ntype = multicast\niface = lo\n';
+  writeFileSync(join(conf, 'cluster.conf'), cluster, {mode: 0o600});
   writeFileSync(join(conf, 'secret.key'), `1 ${'5a'.repeat(32)}\n`, {mode: 0o600});
   const fs = '[fs#1]\ntype = tmpfs\ndev = none\nmnt = /srv/ha-none\n';
   const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';
-  writeFileSync(join(conf, 'web.conf'), `[DEFAULT]\nnodes = node1 node2\n${fs}${app}`);
+  writeFileSync(join(conf, 'web.conf'), `[DEFAULT]\nnodes = node1 node2\nclass = none\n${fs}${app}`);
   const {exit, stdout} = await place.ha(['report', '--platform', '--json']);
   const found = (JSON.parse(stdout) as {trials: {name: string; result: string}[]}).trials;
   const results = Object.fromEntries(found.map(({name, result}) => [name, result]));
