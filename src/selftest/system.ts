@@ -1,6 +1,7 @@
 /** Trials of the reading side of the operating system. None opens a watchdog or resets. */
 
-import {mkdtemp, rm} from 'node:fs/promises';
+import {existsSync} from 'node:fs';
+import {mkdtemp, readdir, rm} from 'node:fs/promises';
 import {networkInterfaces, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
@@ -86,6 +87,17 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
       if (typeof all === 'string') return verdict(false, all);
       const hasRoot = all.some(({mountPoint}) => mountPoint === '/');
       return verdict(hasRoot, `${all.length} mounts`);
+    },
+  },
+  {
+    name: 'pools of the kernel',
+    part: 'zfs',
+    expected: 'a folder that can be listed',
+    async attempt() {
+      const {poolStates} = system.zfs;
+      if (poolStates === null) return ['not-tried', 'only zpool lists them here'];
+      if (!existsSync(poolStates)) return ['not-tried', 'ZFS is not loaded'];
+      return verdict(true, `${(await readdir(poolStates)).length} entries`);
     },
   },
   {

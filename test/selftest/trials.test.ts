@@ -1,5 +1,6 @@
 /** `ha report --platform`: it only reads, and shows each answer that it does not understand. */
 
+import {randomBytes} from 'node:crypto';
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
@@ -112,10 +113,13 @@ test('the command probes configured resources without a daemon, and runs no scri
   mkdirSync(conf);
   const cluster = '[cluster]\nnodes = node1 node2\n[hb#1]\ntype = multicast\niface = lo\n';
   writeFileSync(join(conf, 'cluster.conf'), cluster, {mode: 0o600});
-  writeFileSync(join(conf, 'secret.key'), `1 ${'5a'.repeat(32)}\n`, {mode: 0o600});
+  writeFileSync(join(conf, 'secret.key'), `1 ${randomBytes(32).toString('hex')}\n`, {mode: 0o600});
   const fs = '[fs#1]\ntype = tmpfs\ndev = none\nmnt = /srv/ha-none\n';
   const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';
-  writeFileSync(join(conf, 'web.conf'), `[DEFAULT]\nnodes = node1 node2\nclass = none\n${fs}${app}`);
+  writeFileSync(
+    join(conf, 'web.conf'),
+    `[DEFAULT]\nnodes = node1 node2\nclass = none\n${fs}${app}`,
+  );
   const {exit, stdout} = await place.ha(['report', '--platform', '--json']);
   const found = (JSON.parse(stdout) as {trials: {name: string; result: string}[]}).trials;
   const results = Object.fromEntries(found.map(({name, result}) => [name, result]));
