@@ -101,6 +101,12 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     },
   },
   {
+    name: 'running as a user',
+    part: 'runningAs',
+    expected: 'nothing',
+    attempt: async () => ['not-tried', 'it can only be tried by starting an application'],
+  },
+  {
     name: 'koffi',
     expected: 'it loads, and finds the socket calls of the C library',
     attempt: async () =>
