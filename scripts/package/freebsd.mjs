@@ -4,6 +4,7 @@ import {chmod, cp, mkdir, readdir, symlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {root, run} from '../lib/process.mjs';
 import {filesBelow} from './deb.mjs';
+import {layModules} from './modules.mjs';
 import {layProgram, layShare, setModes} from './tree.mjs';
 
 /** Makes understudy-VERSION-freebsd.tar.gz in `target`, and returns its path. */
@@ -11,6 +12,8 @@ export async function makeTarball({work, target, version, date}) {
   const tree = join(work, 'freebsd');
   const local = join(tree, 'usr/local');
   await layProgram(join(local, 'lib/understudy'), {os: 'freebsd', cpu: 'x64', version, work});
+  // Only koffi depends on the processor, so one tarball serves both.
+  await layModules(join(local, 'lib/understudy'), {os: 'freebsd', cpu: 'arm64', work});
   for (const folder of ['bin', 'etc/rc.d', 'etc/ha']) {
     await mkdir(join(local, folder), {recursive: true});
   }

@@ -15,6 +15,8 @@ export type WatchdogReport =
        * resets this node.
        */
       readonly timeoutMs: number;
+      /** The reset may come this much earlier, ms. Absent if the timeout is exact. */
+      readonly earlyMs?: number;
       readonly identity: string;
       readonly proof: 'P2' | 'P3';
       /** A message that explains why the watchdog got this proof level. */

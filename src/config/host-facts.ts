@@ -70,6 +70,8 @@ export interface HostFacts {
    */
   readonly watchdog?: {
     readonly kind: 'device' | 'other' | 'missing';
+    /** Why this operating system has no watchdog. */
+    readonly lack?: string;
     /** True on a virtual machine; null: not known. */
     readonly isVirtual: boolean | null;
     /** The watchdog driver's name. Absent if it can not be read without opening the device. */

@@ -76,9 +76,11 @@ export function checkWatchdogHost(
   report: Report,
 ): void {
   if (watchdog === undefined || facts.watchdog === undefined) return;
-  const {kind, isVirtual} = facts.watchdog;
+  const {kind, isVirtual, lack} = facts.watchdog;
   const {device, assume, place} = watchdog;
-  if (kind === 'missing') {
+  if (lack !== undefined) {
+    report('HA_CONF_SYSTEM_LACKS', place, lack, 'Write mode = off, and use fencing.');
+  } else if (kind === 'missing') {
     const message = `the watchdog device ${device} does not exist on this host`;
     report('HA_CONF_WATCHDOG_MISSING', place, message);
   } else if (kind === 'other' && assume !== 'external-watchdog') {

@@ -10,6 +10,7 @@ import type {Zfs} from './parts/zfs.ts';
 import type {Processes} from './parts/processes.ts';
 import type {RunningAs} from './parts/run-as.ts';
 import type {ArrayDisks} from './parts/array-disks.ts';
+import type {Watchdogs} from './parts/watchdog.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -26,4 +27,5 @@ export interface OperatingSystem {
   readonly lacks: readonly Lack[];
   readonly machine: Machine;
   readonly network: Network;
+  readonly watchdog: Watchdogs;
 }

@@ -7,6 +7,8 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {carrierIn} from '../../src/drivers/host/interface-state.ts';
 import {idAt} from '../../src/os/illumos/machine.ts';
 import {systemOf} from '../../src/os/system.ts';
+import {arm} from '../../src/os/freebsd/watchdog.ts';
+import {gradeWatchdog} from '../../src/arbitration/watchdog.ts';
 
 const [freebsd, illumos] = [systemOf('freebsd'), systemOf('sunos')];
 let state = '';
@@ -68,4 +70,22 @@ test('the addresses of illumos belong to the interface below them', () => {
   expect(list.map(({addresses}) => addresses.map(({prefix}) => prefix))).toEqual([[24, 16], [10]]);
   expect(carrierIn(list, 'net0:1')).toBeNull();
   expect(carrierIn(list, 'net1')).toContain('carrier');
+});
+
+test.each([
+  ['dev.amdsbwd.0.%driver: amdsbwd', 5_154, 'P3'],
+  ['dev.ichwd.0.%driver: ichwd', 8_590, 'P3'],
+  ['dev.ipmi.0.%driver: ipmi\nhw.ipmi.on: 1\nhw.ipmi.wd_timer_actions: 0', 5_154, 'P2'],
+])('the watchdog of FreeBSD with %j resets within %i ms', async (drivers, timeoutMs, proof) => {
+  const sent: number[] = [];
+  const fido = {
+    call: async (_: number, value: number) => sent.push(value) > 0,
+    close: async () => {},
+  };
+  await expect(arm(fido, 5_000, async () => 'init\nwatchdogd\n')).rejects.toThrow('watchdogd');
+  const device = await arm(fido, 5_000, async () => drivers);
+  await device.release();
+  expect(sent).toEqual([0, 0x8000000 + 32, 0]);
+  expect(device.timeoutMs).toBe(timeoutMs);
+  expect(gradeWatchdog({...device, isVirtual: false, assume: 'nothing'}).proof).toBe(proof);
 });

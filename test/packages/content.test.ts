@@ -122,6 +122,7 @@ test('the tarball for FreeBSD uses the Node of the system', async () => {
   const files = await filesOf('tar', '-tzf', file);
   expect(files).toEqual(expect.arrayContaining(everywhere.map((path) => `usr/local/${path}`)));
   expect(files).toContain('usr/local/etc/rc.d/ha');
+  expect(files.join()).toContain('koffi-freebsd-arm64');
   expect(files.filter((path) => path.includes('node-linux'))).toEqual([]);
   expect((await stat(file)).size).toBeLessThan(10e6);
 });

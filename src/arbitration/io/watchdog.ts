@@ -5,13 +5,18 @@
  * can not be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
-import {detectVirtualMachine} from '../../drivers/host/virtual-machine.ts';
-import {openWatchdog} from '../../drivers/host/watchdog-device.ts';
-import type {WatchdogDevice} from '../../drivers/host/watchdog-device.ts';
-import {isCounting} from '../../drivers/host/watchdog-facts.ts';
+import {ask} from '../../drivers/host/ask.ts';
+import type {WatchdogDevice} from '../../os/parts/watchdog.ts';
+import {system} from '../../os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';
 import {gradeWatchdog} from '../watchdog.ts';
 import type {WatchdogNature, WatchdogReport} from '../watchdog.ts';
+
+const {watchdog} = system;
+
+function openWatchdog(path: string, timeoutMs: number): Promise<WatchdogDevice> {
+  return watchdog.open(watchdog.pathOf(path), timeoutMs, ask);
+}
 
 export interface WatchdogPorts {
   readonly report: (report: WatchdogReport) => void;
@@ -62,7 +67,8 @@ export class Watchdog {
    * node unless it is fed.
    */
   async lookForLeft(order: WatchdogOrder | undefined): Promise<void> {
-    const isLeft = order !== undefined && (await isCounting(order.device).catch(() => false));
+    const isLeft =
+      order !== undefined && (await watchdog.isCounting(order.device, ask).catch(() => false));
     if (isLeft) this.#ports.report({state: 'counting'});
   }
 
@@ -143,12 +149,13 @@ export class Watchdog {
     }
     this.#device = device;
     this.#failureCount = 0;
-    const isVirtual = await detectVirtualMachine();
+    const isVirtual = await watchdog.isVirtual(ask);
     const grade =
       unfit === null
         ? gradeWatchdog({...device, isVirtual, assume: order.assume})
         : ({proof: 'P2', detail: unfit} as const);
-    return {state: 'armed', timeoutMs, identity, mayRelease, ...grade};
+    const early = device.earlyMs === undefined ? {} : {earlyMs: device.earlyMs};
+    return {state: 'armed', timeoutMs, ...early, identity, mayRelease, ...grade};
   }
 
   #fed(atMs: number): void {

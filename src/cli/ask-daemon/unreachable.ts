@@ -90,7 +90,7 @@ export function replaceHung({paths, world, error}: Unreachable): readonly string
 }
 
 function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): readonly string[] {
-  if (!isInstalled(paths)) {
+  if (!isInstalled(paths) || platform === 'sunos') {
     const name = paths.nodeName === null ? '' : ` --nodename ${paths.nodeName}`;
     return [`ha daemon --run ${paths.run} --state ${paths.state} --conf ${paths.conf}${name}`];
   }

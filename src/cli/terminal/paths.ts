@@ -17,10 +17,12 @@ export interface Paths {
 }
 
 const linux = {conf: '/etc/ha', state: '/var/lib/ha', run: '/run/ha'};
+const illumos = {...linux, run: '/var/run/ha'};
 const freebsd = {conf: '/usr/local/etc/ha', state: '/var/db/ha', run: '/var/run/ha'};
 
 export function pathsOf(world: World, flags: Readonly<Record<string, unknown>>): Paths {
-  const defaults = world.platform === 'freebsd' ? freebsd : linux;
+  const defaults =
+    world.platform === 'freebsd' ? freebsd : world.platform === 'sunos' ? illumos : linux;
   const choose = (flag: string, variable: string, otherwise: string): string =>
     text(flags[flag]) ?? text(world.env[variable]) ?? otherwise;
   return {

@@ -7,8 +7,8 @@ import {constants} from 'node:fs';
 import {access, lstat, readFile, realpath, stat} from 'node:fs/promises';
 import {isKeyText, isSampleKey, keyFileBytesMax} from '../key-text.ts';
 import {executionFault} from '../../drivers/host/check-program.ts';
-import {detectVirtualMachine} from '../../drivers/host/virtual-machine.ts';
-import {timeoutLimits, watchdogFacts} from '../../drivers/host/watchdog-facts.ts';
+import {ask} from '../../drivers/host/ask.ts';
+import {system} from '../../os/system.ts';
 import type {HostFacts} from '../host-facts.ts';
 import {codeOf, isMissing, readBounded} from './bounded.ts';
 
@@ -71,13 +71,14 @@ export async function deviceFact(path: string): Promise<DeviceFact | undefined> 
 }
 
 /** Inspects the watchdog without opening it, because opening would arm it. */
-export async function watchdogFact(path: string, sys = '/sys'): Promise<HostFacts['watchdog']> {
-  const isVirtual = await detectVirtualMachine();
+export async function watchdogFact(path: string): Promise<HostFacts['watchdog']> {
+  const {watchdog} = system;
+  const isVirtual = await watchdog.isVirtual(ask);
+  if (watchdog.lack !== null) return {kind: 'missing', isVirtual, lack: watchdog.lack};
   try {
-    const found = await stat(path);
+    const found = await stat(watchdog.pathOf(path));
     if (!found.isCharacterDevice()) return {kind: 'other', isVirtual};
-    const {identity, ...told} = await watchdogFacts(found.rdev, sys);
-    const driver = {...told, limitsMs: await timeoutLimits(found.rdev, sys)};
+    const {identity, ...driver} = await watchdog.facts(found.rdev, ask);
     return {kind: 'device', isVirtual, driver, ...(identity === null ? {} : {identity})};
   } catch (error) {
     return isMissing(error) ? {kind: 'missing', isVirtual} : undefined;

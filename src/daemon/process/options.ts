@@ -26,6 +26,7 @@ const variables: Readonly<Record<string, string>> = {
 };
 
 const linux = {'--conf': '/etc/ha', '--state': '/var/lib/ha', '--run': '/run/ha'};
+const illumos = {...linux, '--run': '/var/run/ha'};
 const freebsd = {
   '--conf': '/usr/local/etc/ha',
   '--state': '/var/db/ha',
@@ -55,7 +56,8 @@ export function parseOptions(
     }
     flags.set(name, value);
   }
-  const defaults: Readonly<Record<string, string>> = host.platform === 'freebsd' ? freebsd : linux;
+  const defaults: Readonly<Record<string, string>> =
+    host.platform === 'freebsd' ? freebsd : host.platform === 'sunos' ? illumos : linux;
   const choose = (name: string, otherwise: string): string =>
     flags.get(name) || host.env[variables[name]!] || otherwise;
   const nodeName = choose('--nodename', hostname());

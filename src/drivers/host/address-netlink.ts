@@ -5,6 +5,7 @@
  */
 
 import {closeOnExec, dontWait, loadSocketCalls, type SocketCalls} from './libc-socket.ts';
+import {system} from '../../os/system.ts';
 
 export interface KernelAddress {
   /** The 4 or 16 bytes of the address, in hexadecimal. */
@@ -34,7 +35,7 @@ const listTries = 5;
 
 /** Null without koffi, or if the system refuses the socket. */
 export async function openAddressNetlink(): Promise<AddressNetlink | null> {
-  const calls = process.platform === 'linux' ? await loadSocketCalls() : null;
+  const calls = system.name === 'linux' ? await loadSocketCalls() : null;
   const fd = calls?.socket(afNetlink, sockRaw | closeOnExec, 0) ?? -1;
   return calls === null || fd < 0 ? null : new AddressNetlink(calls, fd);
 }

@@ -6,6 +6,7 @@ import {parseAddress, sameAddress, type IpAddress} from '../../kernel/ip-address
 import {listBytesMax} from '../../kernel/limits.ts';
 import {fixedPath} from './fixed-path.ts';
 import {system} from '../../os/system.ts';
+import {switchOf} from '../../os/linux/network-files.ts';
 
 const options = {env: {PATH: fixedPath}, timeout: 400, killSignal: 'SIGKILL'} as const;
 const usesIfconfig = system.network.listCommand[0] === 'ifconfig';
@@ -26,7 +27,7 @@ export function removeByProgram(address: IpAddress): void {
   }
   try {
     // Otherwise Linux removes the other addresses of a network together with the first one.
-    if (family === 4) writeFileSync('/proc/sys/net/ipv4/conf/all/promote_secondaries', '1');
+    if (family === 4) writeFileSync(switchOf('all'), '1');
   } catch {
     // The address must go all the same, because another node is about to take it.
   }

@@ -5,6 +5,7 @@
  */
 
 import {autoboot} from '../../os/linux/machine.ts';
+import {system} from '../../os/system.ts';
 
 /** Runs `work`, and resets the machine if that takes longer than `ms`. */
 export type DeadMan = <Value>(ms: number, work: () => Value) => Value;
@@ -30,7 +31,7 @@ export async function openDeadMan(): Promise<DeadMan> {
 
 /** Returns the function that sets the timer. The time 0 stops it. */
 async function openTimer(): Promise<((ms: number) => void) | null> {
-  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return null;
+  if (system.name !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return null;
   const libc = (await import('koffi')).load(null);
   const reboot = BigInt(
     libc.func('uintptr_t dlsym(void *, const char *)')(null, 'reboot') as number,

@@ -4,6 +4,7 @@
  */
 
 import {closeOnExec, dontWait, loadSocketCalls} from './libc-socket.ts';
+import {system} from '../../os/system.ts';
 
 export interface IcmpSocket {
   /** Sends a packet. Returns null if it was sent, else the reason why not. */
@@ -35,7 +36,7 @@ export async function openIcmp(): Promise<IcmpSocket | string | null> {
   if (calls === null) return null;
   const fd = calls.socket(afInet, sockRaw | closeOnExec, protocolIcmp);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
-  if (process.platform === 'linux') {
+  if (system.name === 'linux') {
     const mask = Buffer.alloc(4);
     mask.writeUInt32LE(allButReplies);
     calls.setsockopt(fd, solRaw, icmpFilter, mask, mask.length);
@@ -59,7 +60,7 @@ export async function openIcmp(): Promise<IcmpSocket | string | null> {
 /** struct sockaddr_in. On BSD it begins with its length, on Linux with the address family. */
 function socketAddress(address: string): Buffer {
   const bytes = Buffer.alloc(16);
-  if (process.platform === 'freebsd') bytes.set([bytes.length, afInet]);
+  if (system.name === 'freebsd') bytes.set([bytes.length, afInet]);
   else bytes.writeUInt16LE(afInet);
   bytes.set(address.split('.').map(Number), 4);
   return bytes;

@@ -4,6 +4,7 @@
  */
 
 import {closeOnExec, dontWait, loadSocketCalls, type SocketCalls} from './libc-socket.ts';
+import {system} from '../../os/system.ts';
 
 export interface LinkSocket {
   /** Sends a packet. Returns null if it was sent, else the reason why not. */
@@ -108,7 +109,7 @@ export async function openIcmpv6(
 }
 
 async function usable(): Promise<SocketCalls | null> {
-  return process.platform === 'linux' ? loadSocketCalls() : null;
+  return system.name === 'linux' ? loadSocketCalls() : null;
 }
 
 function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {

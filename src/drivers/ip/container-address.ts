@@ -23,6 +23,7 @@ import type {Readiness} from '../../kernel/readiness.ts';
 import {notReady, ready, unmeasured} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {interfaceReady} from './ready.ts';
+import {enterNetwork} from '../../os/linux/network-files.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -189,7 +190,7 @@ function routeCommand(gateway: IpAddress, name: string): readonly string[] {
 }
 
 function enter(pid: number): readonly string[] {
-  return ['nsenter', `--net=/proc/${pid}/ns/net`];
+  return enterNetwork(pid);
 }
 
 interface Link {

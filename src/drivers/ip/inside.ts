@@ -17,6 +17,7 @@ import {run} from '../host/run.ts';
 import {outcomeOf, refused, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {parseIfInet6} from './read-interfaces.ts';
+import {enterNetwork, netFile} from '../../os/linux/network-files.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -63,7 +64,7 @@ export async function probeInside(
 export async function hasAddress(pid: number, address: IpAddress): Promise<boolean | string> {
   const isIpv6 = address.family === 6;
   try {
-    const text = await readFile(`/proc/${pid}/net/${isIpv6 ? 'if_inet6' : 'fib_trie'}`, 'utf8');
+    const text = await readFile(netFile(pid, isIpv6 ? 'if_inet6' : 'fib_trie'), 'utf8');
     return isIpv6
       ? parseIfInet6(text).some((line) => line.state === 'ok' && sameAddress(line.address, address))
       : localAddresses(text).has(address.text);
@@ -138,7 +139,7 @@ export async function actInside(
 }
 
 function callOf(task: InsideTask, pid: number): Pick<Call, 'argv'> & Required<Environment> {
-  const enter = ['nsenter', `--net=/proc/${pid}/ns/net`];
+  const enter = enterNetwork(pid);
   return {
     argv: [...enter, process.execPath, processPath(), task.action],
     environment: {[taskVariable]: JSON.stringify(task)},

@@ -14,6 +14,7 @@ import {run} from '../host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
 import {system} from '../../os/system.ts';
+import {netFile} from '../../os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
 export type InterfacesRead = readonly Interface[] | string;
@@ -108,7 +109,7 @@ export function parseIfInet6(text: string): readonly Ipv6Line[] {
  */
 export async function ipv6State(address: IpAddress): Promise<Ipv6Line | null | undefined> {
   try {
-    const text = await readFile('/proc/self/net/if_inet6', 'utf8');
+    const text = await readFile(netFile('self', 'if_inet6'), 'utf8');
     return parseIfInet6(text).find((line) => sameAddress(line.address, address)) ?? null;
   } catch {
     if (system.network.files !== null) return undefined; // This kernel has no IPv6.

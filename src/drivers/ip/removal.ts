@@ -15,6 +15,7 @@ import {run} from '../host/run.ts';
 import {system} from '../../os/system.ts';
 import type {Held} from './interfaces.ts';
 import type {Glimpse} from './read-interfaces.ts';
+import {switchOf} from '../../os/linux/network-files.ts';
 
 export interface Removal {
   readonly argv: readonly string[];
@@ -68,10 +69,6 @@ export async function removalOf(found: Held, log: (line: string) => void): Promi
   );
   const lines = [alone.argv.slice(1).join(' '), ...back];
   return {argv: ['ip', '-force', '-batch', '-'], input: `${lines.join('\n')}\n`};
-}
-
-function switchOf(device: string): string {
-  return `/proc/sys/net/ipv4/conf/${device}/promote_secondaries`;
 }
 
 async function isOn(file: string): Promise<boolean> {

@@ -173,7 +173,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   const {watchdog, nowMs} = engine;
   const {stallMs} = engine.config.timing;
   const {timeoutMs, mayRelease} = report;
-  if (mayRelease && feedSlackMs(timeoutMs) < stallMs) {
+  if (mayRelease && feedSlackMs(timeoutMs) - (report.earlyMs ?? 0) < stallMs) {
     engine.out.push({type: 'release-watchdog'});
     const times =
       `the watchdog timeout of ${timeoutMs} ms is too short: this daemon might stall for ` +

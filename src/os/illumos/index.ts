@@ -7,6 +7,7 @@ import {network} from './network.ts';
 import {zfs} from './zfs.ts';
 import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
+import {watchdog} from './watchdog.ts';
 
 export const illumos: OperatingSystem = {
   name: 'illumos',
@@ -18,4 +19,5 @@ export const illumos: OperatingSystem = {
   lacks,
   machine,
   network,
+  watchdog,
 };

@@ -7,6 +7,7 @@ import {zfs} from './zfs.ts';
 import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {arrayDisks} from './array-disks.ts';
+import {watchdog} from './watchdog.ts';
 
 export const linux: OperatingSystem = {
   name: 'linux',
@@ -18,4 +19,5 @@ export const linux: OperatingSystem = {
   lacks: [],
   machine,
   network,
+  watchdog,
 };

@@ -4,7 +4,7 @@ import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {timeoutLimits, watchdogFacts} from '../../../src/drivers/host/watchdog-facts.ts';
+import {timeoutLimits, watchdogFacts} from '../../../src/os/linux/watchdog-facts.ts';
 
 let sys = '';
 beforeEach(() => (sys = mkdtempSync(join(tmpdir(), 'watchdog-sys-'))));

@@ -14,33 +14,9 @@
 
 import {constants} from 'node:fs';
 import {open, stat, type FileHandle} from 'node:fs/promises';
-import {textOf} from './text-of.ts';
-import {watchdogFacts, watchdogFolder, type WatchdogFacts} from './watchdog-facts.ts';
-
-export interface WatchdogDevice extends WatchdogFacts {
-  /**
-   * The watchdog resets the node if it is not fed for this long, ms. The value was read back from
-   * the driver. If the device is a FIFO to another program, there is no driver to ask, so this is
-   * the timeout that we requested.
-   */
-  readonly timeoutMs: number;
-  /** The name that the driver reports. Empty if there is none. */
-  readonly identity: string;
-  readonly isDriver: boolean;
-  feed(): Promise<void>;
-  /** Disarms the watchdog and closes the device. */
-  release(): Promise<void>;
-  /**
-   * Sets a timeout of one second, if the driver supports this. A caller uses this if the node must
-   * be reset soon.
-   */
-  shorten(): Promise<void>;
-  /**
-   * Closes the device without `V`, and does not wait. With most drivers the watchdog then stays
-   * armed.
-   */
-  abandon(): void;
-}
+import {textOf} from './file-text.ts';
+import {watchdogFacts, watchdogFolder} from './watchdog-facts.ts';
+import {loadIoctl, type Ioctl, type WatchdogDevice, type WatchdogFacts} from '../parts/watchdog.ts';
 
 /** The kernel's watchdog interface. Tests use an emulator. */
 export interface WatchdogKernel {
@@ -61,11 +37,8 @@ type WatchdogHandle = Pick<FileHandle, 'fd' | 'close'> & {write(text: string): P
 const getSupport = 0x80285700;
 const setTimeoutRequest = 0xc0045706;
 const getTimeoutRequest = 0x80045707;
-/** The architectures on which the request numbers above are valid. */
-const genericArchitectures = ['x64', 'ia32', 'arm', 'arm64', 'riscv64', 'loong64', 's390x'];
 
 export async function openWatchdog(path: string, timeoutMs: number): Promise<WatchdogDevice> {
-  if (process.platform !== 'linux') throw new Error('watchdogs are only supported on Linux');
   const found = await stat(path);
   if (found.isFIFO()) return openFifo(path, timeoutMs);
   if (!found.isCharacterDevice()) throw new Error(`${path} is not a character device`);
@@ -172,28 +145,6 @@ async function disarm(handle: WatchdogHandle): Promise<void> {
     await handle.write('V');
   } finally {
     await handle.close();
-  }
-}
-
-/**
- * Calls ioctl(2) and returns true on success. The call runs in another thread, because the driver
- * may hang.
- */
-type Ioctl = (fd: number, request: number, data: Buffer) => Promise<boolean>;
-
-async function loadIoctl(): Promise<Ioctl | null> {
-  if (!genericArchitectures.includes(process.arch)) return null;
-  try {
-    const koffi = await import('koffi');
-    const ioctl = koffi.load(null).func('int ioctl(int, unsigned long, void *)');
-    return (fd, request, data) =>
-      new Promise((resolve) => {
-        ioctl.async(fd, request, data, (error: unknown, result: number) => {
-          resolve(error === null && result >= 0);
-        });
-      });
-  } catch {
-    return null; // koffi is not installed, so the timeout is read from /sys.
   }
 }
 

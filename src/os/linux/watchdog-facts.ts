@@ -4,24 +4,8 @@
  */
 
 import {stat} from 'node:fs/promises';
-import {textOf} from './text-of.ts';
-
-export interface WatchdogFacts {
-  /** The name that the driver reports. */
-  readonly identity: string | null;
-  /**
-   * The options that the driver reports (WDIOF_ bits). Older kernels report them only for an open
-   * device.
-   */
-  readonly options: number | null;
-  /**
-   * True if the watchdog can not be disarmed: it stays armed even if `V` is written before the
-   * device is closed.
-   */
-  readonly nowayout: boolean | null;
-  /** What the IPMI watchdog does if it is not fed: `reset`, `power_off`, `none` and others. */
-  readonly action: string | null;
-}
+import {textOf} from './file-text.ts';
+import type {WatchdogFacts} from '../parts/watchdog.ts';
 
 /**
  * The major device number of /dev/watchdog. That device is an alias of /dev/watchdog0, so its

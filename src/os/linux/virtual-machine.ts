@@ -5,7 +5,7 @@
  * that the machine is never paused.
  */
 
-import {textOf} from './text-of.ts';
+import {textOf} from './file-text.ts';
 
 /** The contents of the files that can reveal a hypervisor. Each is null if it can not be read. */
 export interface MachineTexts {
@@ -31,9 +31,8 @@ export function isVirtual({cpu, dmi, hypervisor}: MachineTexts): boolean | null 
   return typeof flags === 'string' ? false : null;
 }
 
-/** Returns whether this host is a virtual machine. Null if unknown, as on any system but Linux. */
+/** Returns whether this host is a virtual machine. Null if unknown. */
 export async function detectVirtualMachine(): Promise<boolean | null> {
-  if (process.platform !== 'linux') return null;
   const dmi = '/sys/class/dmi/id';
   const [cpu, vendor, product, type, tree] = await Promise.all(
     [
