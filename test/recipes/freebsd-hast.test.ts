@@ -1,14 +1,13 @@
-/** The daemons run their code for FreeBSD. Emulators replace the programs of FreeBSD. */
+/** The daemons run as on FreeBSD. Emulators replace its programs and the network of its kernel. */
 
 import {freebsdBoot} from '../emulators/freebsd/boot.ts';
+import {expectNothingOfLinux, redisTraffic} from './kit/freebsd.ts';
 import {recipeTest} from './kit/recipe-test.ts';
-
-const ask = 'redis-cli -e -h 10.50.0.100 -a secret --no-auth-warning'.split(' ');
 
 recipeTest('freebsd-hast', {
   service: 'cache',
   machines: {bmcs: true},
-  boot: freebsdBoot,
-  write: (number) => [...ask, 'rpush', 'numbers', String(number)],
-  read: [...ask, 'lrange', 'numbers', '0', '-1'],
+  boot: freebsdBoot(),
+  after: expectNothingOfLinux,
+  ...redisTraffic,
 });

@@ -1,7 +1,7 @@
 /**
- * The elections of FreeBSD's CARP between hosts of one segment, as netinet/ip_carp.c has them: who
- * advertises how often, when a backup takes over, who yields. Time is handed in, so that nothing
- * runs between two questions.
+ * The elections of FreeBSD's CARP between hosts of one segment, as sys/netinet/ip_carp.c has them:
+ * who advertises how often, when a backup takes over, who yields. Time is handed in, so that
+ * nothing runs between two questions.
  */
 
 export type State = 'INIT' | 'BACKUP' | 'MASTER';
@@ -12,7 +12,7 @@ export interface Member {
   advskew: number;
   /** net.inet.carp.demotion of its host. */
   demotion: number;
-  /** net.inet.carp.preempt of its host. */
+  /** net.inet.carp.preempt of its host. It is off by default. */
   preempt: boolean;
   /** Without carrier, or without power: it neither hears nor speaks. */
   isCut: boolean;
@@ -25,6 +25,8 @@ export interface Segment {
   members: Record<string, Member>;
   /** Transitions as devd tells of them. */
   events: string[];
+  /** Gets each advertisement, for hosts that are not among `members`. */
+  send?: (intervalMs: number) => void;
 }
 
 /** CARP_MAXSKEW. */
@@ -61,13 +63,15 @@ function speak(segment: Segment, name: string): void {
   const speaker = segment.members[name]!;
   speaker.dueMs = segment.nowMs + intervalMs(speaker);
   if (speaker.isCut) return;
+  segment.send?.(intervalMs(speaker));
   for (const [other, member] of Object.entries(segment.members)) {
     if (other === name || member.isCut || member.state === 'INIT') continue;
     hear(segment, other, intervalMs(speaker));
   }
 }
 
-function hear(segment: Segment, name: string, heardMs: number): void {
+/** carp_input_c() */
+export function hear(segment: Segment, name: string, heardMs: number): void {
   const member = segment.members[name]!;
   if (member.state === 'MASTER') {
     // Of two that are equal both yield.

@@ -1,7 +1,7 @@
 /**
- * Makes a machine of the recipes look like FreeBSD. The daemon and `ha` run their code for FreeBSD,
- * and call the emulated programs of this folder. ZFS is zfs-fuse, on a disk that the emulated HAST
- * copies.
+ * Makes a machine of the recipes look like FreeBSD. The daemon, the guard and `ha` see what
+ * platform.mjs lets them see, and call the emulated programs of this folder. ZFS is zfs-fuse, on
+ * disks that the emulated HAST copies.
  */
 
 import {join} from 'node:path';
@@ -13,11 +13,20 @@ const shims = '/usr/local/sbin';
 /** The kit of the recipes puts this folder first into the PATH of typed commands. */
 const typed = '/run/programs';
 const platform = join(emulators, 'freebsd/platform.mjs');
+/** Where the tarball puts the program. */
+const home = '/usr/local/lib/understudy';
+
+export interface Hardware {
+  /** Names below /dev of the empty disks. */
+  readonly disks?: readonly string[];
+  /** The name of the interfaces, without their number. */
+  readonly driver?: string;
+}
 
 /** Installs a program of the emulated HAST. It needs the name of its node and hast.conf. */
 function hast(program: string, ...words: readonly string[]): string {
   const file = join(emulators, `hast/${program}.ts`);
-  const call = quickNode(file, '"$(uname -n)"', '/etc/hast.conf', ...words).join(' ');
+  const call = quickNode(file, '"$(uname -n | cut -d. -f1)"', '/etc/hast.conf', ...words).join(' ');
   return `printf '%s\\n' '#!/bin/sh' 'exec ${call} "$@"' >${shims}/${program}`;
 }
 
@@ -29,24 +38,44 @@ const firstBoot = [
   'ln -s /usr/local/etc/ha /etc/ha',
   'head -c 4 /dev/urandom >/etc/hostid',
   `gcc -O1 -shared -fPIC -o /root/flush.so ${emulators}/hast/flush.c`,
-  // The smallest size that ZFS accepts.
-  'truncate -s 64M /run/vda/ada1',
+  'rm -rf /etc/rc.d /etc/sysctl.conf',
+  `mkdir -p /etc/rc.d /usr/local/etc/rc.d ${home}`,
+  `cp ${emulators}/freebsd/rc.subr /etc`,
+  `cp ${emulators}/freebsd/rc.d/* /etc/rc.d`,
+  `cp ${projectRoot}/conf/rc.d/ha /usr/local/etc/rc.d`,
+  'chmod 755 /usr/local/etc/rc.d/ha',
+  `cp -r ${projectRoot}/bin ${home}`,
+  `ln -s ${projectRoot}/dist ${home}`,
+  'rm -f /usr/local/bin/node',
+  ...script('/usr/local/bin/node', [
+    // The host of the tests has no /var/db.
+    `export HA_STATE=/var/lib/ha NODE_OPTIONS="$NODE_OPTIONS --import=${platform}"`,
+    `exec ${process.execPath} "$@"`,
+  ]),
+  'sync -f /run/vda',
 ];
 
+function script(path: string, lines: readonly string[]): readonly string[] {
+  return [`cat >${path} <<'END'`, '#!/bin/sh', ...lines, 'END', `chmod 755 ${path}`];
+}
+
 /** Lines of sh at each boot. */
-export const freebsdBoot: readonly string[] = [
-  '[ -e /run/vda/ada1 ] || {',
+export const freebsdBoot = ({disks = ['ada1'], driver = 'em'}: Hardware = {}): string[] => [
+  '[ -e /etc/rc.subr ] || {',
+  // The smallest size that ZFS accepts.
+  ...disks.map((disk) => `truncate -s 64M /run/vda/${disk}`),
   ...firstBoot,
   '}',
-  'ln -s /run/vda/ada1 /dev/ada1',
+  ...disks.map((disk) => `ln -s /run/vda/${disk} /dev/${disk}`),
 
+  `driver=${driver}`,
   'for number in 0 1; do',
-  '  ip link show em$number >/run/link 2>&1 && continue',
+  '  ip link show $driver$number >/run/link 2>&1 && continue',
   '  ip link set eth$number down',
-  '  ip link set eth$number name em$number',
+  '  ip link set eth$number name $driver$number',
   // The tests cut and connect it by its old name.
-  '  ip link property add dev em$number altname eth$number',
-  '  ip link set em$number up',
+  '  ip link property add dev $driver$number altname eth$number',
+  '  ip link set $driver$number up',
   'done',
 
   `cp ${emulators}/freebsd/programs/* ${shims}`,
@@ -55,15 +84,11 @@ export const freebsdBoot: readonly string[] = [
   `chmod 755 ${shims}/*`,
   `ln -s ${shims}/* ${typed}`,
 
-  'mkdir /run/understudy',
-  `mount --bind ${projectRoot} /run/understudy`,
-  'cat >/run/ha-of-freebsd <<END',
-  '#!/bin/sh',
-  // The host of the tests has no /var/db.
-  `export HA_STATE=/var/lib/ha NODE_OPTIONS=--import=${platform}`,
-  'exec /run/understudy/bin/ha "\\$@"',
-  'END',
-  'chmod 755 /run/ha-of-freebsd',
+  // The launcher in the project would choose the Node of Linux beside it.
+  ...script('/run/ha-of-freebsd', [
+    'export PATH=/usr/local/bin:$PATH HA_PROGRAM=${HA_PROGRAM:-${0##*/}}',
+    `exec ${home}/bin/ha "$@"`,
+  ]),
   `mount --bind /run/ha-of-freebsd ${projectRoot}/bin/ha`,
 
   'mkdir -p /run/hast/dev /dev/hast /run/lock/zfs /run/zfs /var/lib/zfs',
@@ -74,5 +99,8 @@ export const freebsdBoot: readonly string[] = [
   'setsid zfs-fuse -n --no-kstat-mount --disable-block-cache >/run/zfs.log 2>&1 </dev/null &',
   'unset LD_PRELOAD',
   `timeout 60 sh -c 'until zpool list; do sleep 0.1; done' >/run/zpool.log 2>&1`,
+  `setsid ${quickNode(join(emulators, 'freebsd/kernel.ts')).join(' ')} \\`,
+  '  >>/run/logs/kernel.log 2>&1 </dev/null &',
+  `timeout 60 sh -c 'until ${shims}/ifconfig -l; do sleep 0.1; done' >/run/link 2>&1`,
   `PATH=${typed}:$PATH rc`,
 ];

@@ -159,6 +159,7 @@ export class Machine {
       // For the scripts of a service, which have the PATH of the daemon.
       `ln -sf ${projectRoot}/bin/ha /usr/local/bin/ha`,
       ...(this.#lacked.length === 0 ? [] : hiding(this.#lacked)),
+      `ln -s ${join(this.node.directory, 'logs')} /run/logs`,
       ...programs.install(join(this.node.directory, 'logs')),
       ...this.#setup,
       `${programs.path}/systemctl boot`,

@@ -10,12 +10,11 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect, vi} from 'vitest';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
-import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {askStatus} from '../../cluster/kit/status.ts';
 import {packagesOf} from './bare.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
 import {Machine, type Disks} from './machine.ts';
+import {readyMs, untilReady} from './ready.ts';
 import {typeBlocks} from './type-blocks.ts';
 
 export interface Recipe extends Traffic {
@@ -33,6 +32,8 @@ export interface Recipe extends Traffic {
   readonly churn?: string;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
+  /** Further assertions at the end. */
+  readonly after?: (cluster: Cluster) => void;
 }
 
 const crashes = Number(process.env['CRASHES'] ?? 1);
@@ -41,7 +42,6 @@ const isLong = process.env['LONG'] === '1';
 const longCrashes = isLong ? 6 : 0;
 const fullMs = 20_000;
 const crashMsMax = 300_000;
-const readyMs = 180_000;
 
 /** The blocks of a page. For several power cuts its cluster gets `damping = 0`. */
 function blocksOf(name: string): readonly PageBlock[] {
@@ -112,6 +112,7 @@ class Play {
     if (isLong) await this.#liveOn(client);
     const {count} = client;
     expect(await client.lost()).toEqual([]);
+    this.#recipe.after?.(this.#cluster);
     gaps.sort((left, right) => left - right);
     const [shortest, median, longest] = [0, gaps.length >> 1, -1].map((at) => gaps.at(at));
     const figures = {planned, shortest, median, longest};
@@ -187,22 +188,8 @@ class Play {
     }
   }
 
-  /** Waits until the service runs and can be taken over. Returns the active machine. */
-  async #untilReady(): Promise<Machine> {
-    const {service} = this.#recipe;
-    return waitFor(
-      `${service} runs and can be taken over`,
-      async () => {
-        const views = await Promise.all(this.#machines.map(({node}) => askStatus(node)));
-        const open = views.find(({level}) => level !== 'OK');
-        if (open !== undefined) throw new Error(JSON.stringify([open.summary, open.alarms]));
-        // An "off" only counts from a device that has said "on" before.
-        const fences = views.flatMap(({nodes}) => Object.values(nodes)).map(({fence}) => fence);
-        if (fences.some((fence) => fence?.seenOn === false)) throw new Error('a fence is unknown');
-        return this.#machines.find(({name}) => views[0]!.stateOf(service, name) === 'STARTED');
-      },
-      readyMs,
-    );
+  #untilReady(): Promise<Machine> {
+    return untilReady(this.#machines, this.#recipe.service);
   }
 
   #type(blocks: readonly PageBlock[]): Promise<void> {

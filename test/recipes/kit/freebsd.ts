@@ -1,0 +1,65 @@
+/** Two emulated FreeBSD machines for a test, empty or set up as the recipe says. */
+
+import {expect} from 'vitest';
+import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
+import {clusterTest} from '../../cluster/harness/cluster-test.ts';
+import {freebsdBoot, type Hardware} from '../../emulators/freebsd/boot.ts';
+import {pageBlocks, type PageBlock} from './blocks.ts';
+import type {Traffic} from './client.ts';
+import {Machine, type Disks} from './machine.ts';
+import {untilReady} from './ready.ts';
+import {typeBlocks} from './type-blocks.ts';
+
+const ask = 'redis-cli -e -h 10.50.0.100 -a secret --no-auth-warning'.split(' ');
+
+/** What a client of the recipe's service does. */
+export const redisTraffic: Traffic = {
+  write: (number) => [...ask, 'rpush', 'numbers', String(number)],
+  read: [...ask, 'lrange', 'numbers', '0', '-1'],
+};
+
+/** What the daemons, the guards and `ha` have reached for, although only Linux has it. */
+export function expectNothingOfLinux({nodes}: Cluster): void {
+  const logs = nodes.flatMap((node) => node.logs()).filter(({name}) => name === 'reached.log');
+  const reached = new Set(logs.flatMap(({text}) => text.trimEnd().split('\n')));
+  if (process.env['STRICT'] === '1') expect([...reached], 'reached for on FreeBSD').toEqual([]);
+}
+
+interface Options extends Hardware, Pick<ClusterOptions, 'nodes'> {
+  /** Disks that both machines see. */
+  readonly shared?: Disks;
+  /** Further lines of sh at the end of each boot. */
+  readonly boot?: readonly string[];
+}
+
+/** A test on two empty machines with management controllers. */
+export function freebsdTest(
+  title: string,
+  {nodes, shared = {}, boot = [], ...hardware}: Options,
+  body: (machines: readonly Machine[], cluster: Cluster) => Promise<void>,
+): void {
+  clusterTest(title, {bmcs: true, disk: 'none', ...(nodes && {nodes})}, async (cluster) => {
+    const setup = [...freebsdBoot(hardware), ...boot];
+    await body(await Machine.install(cluster, shared, {setup}), cluster);
+    expectNothingOfLinux(cluster);
+  });
+}
+
+/** The blocks of the recipe's section "Set up". */
+export function recipeBlocks(): readonly PageBlock[] {
+  return pageBlocks('docs/recipes/freebsd-hast.md').filter(({section}) => section === 'Set up');
+}
+
+/**
+ * Types the recipe, and waits until its service `cache` can be taken over. `change` may rewrite
+ * each block.
+ */
+export async function setUpRecipe(
+  machines: readonly Machine[],
+  change: (text: string) => string = (text) => text,
+): Promise<{readonly active: Machine; readonly standby: Machine}> {
+  const blocks = recipeBlocks().map((block) => ({...block, text: change(block.text)}));
+  await typeBlocks(machines, blocks);
+  const active = await untilReady(machines, 'cache');
+  return {active, standby: machines.find((one) => one !== active)!};
+}

@@ -1,0 +1,22 @@
+import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {askStatus} from '../../cluster/kit/status.ts';
+import type {Machine} from './machine.ts';
+
+export const readyMs = 180_000;
+
+/** Waits until the service runs and can be taken over. Returns the active machine. */
+export function untilReady(machines: readonly Machine[], service: string): Promise<Machine> {
+  return waitFor(
+    `${service} runs and can be taken over`,
+    async () => {
+      const views = await Promise.all(machines.map(({node}) => askStatus(node)));
+      const open = views.find(({level}) => level !== 'OK');
+      if (open !== undefined) throw new Error(JSON.stringify([open.summary, open.alarms]));
+      // An "off" only counts from a device that has said "on" before.
+      const fences = views.flatMap(({nodes}) => Object.values(nodes)).map(({fence}) => fence);
+      if (fences.some((fence) => fence?.seenOn === false)) throw new Error('a fence is unknown');
+      return machines.find(({name}) => views[0]!.stateOf(service, name) === 'STARTED');
+    },
+    readyMs,
+  );
+}
