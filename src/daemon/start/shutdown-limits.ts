@@ -9,11 +9,13 @@ import {run} from '../../drivers/host/run.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 
 const askMs = 5_000;
+/** init must wait longer than rc.shutdown, s. */
+const initMargin = 60;
 
 interface Limit {
   readonly ask: readonly string[];
-  /** The command that raises the limit. The number of seconds is added at the end. */
-  readonly set: string;
+  /** The commands that raise the limit for services which need so many seconds. */
+  readonly set: (seconds: number) => string;
   /** The system's default limit in seconds. It is used if the actual limit can not be read. */
   readonly usual: number;
 }
@@ -21,10 +23,18 @@ interface Limit {
 const limits: readonly Limit[] = [
   // `sysrc` normally finds the default of 90 s in /etc/defaults/rc.conf. If it finds no value at
   // all, rc.shutdown has no timeout, hence `Infinity`.
-  {ask: ['sysrc', '-n', 'rcshutdown_timeout'], set: 'sysrc rcshutdown_timeout=', usual: Infinity},
+  {
+    ask: ['sysrc', '-n', 'rcshutdown_timeout'],
+    set: (seconds) => `sysrc rcshutdown_timeout=${seconds}`,
+    usual: Infinity,
+  },
   {
     ask: ['sysctl', '-n', 'kern.init_shutdown_timeout'],
-    set: 'sysrc -f /etc/sysctl.conf kern.init_shutdown_timeout=',
+    // sysrc refuses a name with dots.
+    set: (seconds) => {
+      const line = `kern.init_shutdown_timeout=${seconds + initMargin}`;
+      return `sysctl ${line}; echo ${line} >>/etc/sysctl.conf`;
+    },
     usual: 120,
   },
 ];
@@ -45,7 +55,7 @@ export async function shutdownFault(neededMs: number, ask = askHost): Promise<st
     const seconds = said >= 2 ? said : limit.usual;
     if (seconds >= needed) continue;
     least = Math.min(least, seconds);
-    short.push(`${limit.set}${needed}`);
+    short.push(limit.set(needed));
   }
   if (short.length === 0) return null;
   const [given, wanted] = [least, needed].map((seconds) => formatDuration(seconds * 1_000));

@@ -4,7 +4,7 @@
  * The state MASTER is not enough, because CARP may also elect a host on which the service is
  * stopped. So the advskew of the CARP group is checked too: a start sets the configured advskew,
  * and a stop sets the highest one. The address is up only if the group is MASTER and has the
- * configured advskew.
+ * configured advskew. Like any other address, it stays up while its interface has no link.
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
@@ -59,7 +59,13 @@ export function judgeCarp(
         : seen,
     );
   }
-  if (line.advskew !== advskew)
-    return answer('down', `${seen}, but this daemon did not set that advskew`, true);
+  if (line.advskew !== advskew) {
+    const claim = `ifconfig ${device} ${/^carp\d+$/.test(device) ? '' : `vhid ${vhid} `}advskew`;
+    const way = `. If the service runs here, adopt it with: ${claim} ${advskew}`;
+    const foreign = `${seen}, but this daemon did not set that advskew`;
+    return answer('down', line.state === 'MASTER' ? foreign + way : foreign, true);
+  }
+  // No restart brings a link back. The tracking of the interface moves the service.
+  if (line.state === 'INIT') return answer('up', seen);
   return line.state === 'MASTER' ? answer('up', seen) : answer('down', seen, true);
 }

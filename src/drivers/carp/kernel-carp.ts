@@ -86,12 +86,15 @@ async function ask(
   return {fault: sentence({program: argv.join(' '), result, deadlineMs})};
 }
 
-async function look(order: Order): Promise<CarpVerdict> {
+const linkless = 'its interface is down or has no carrier';
+
+/** `isLinkless`: the group is INIT, in which the kernel ignores each requested state. */
+async function look(order: Order): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
   const {resource} = order;
   const seen = await ask(order, ['ifconfig', resource.device]);
   if ('fault' in seen) return {state: 'unknown', detail: seen.fault, adrift: false};
   const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
-  return judgeCarp(resource, {line, text: seen.text});
+  return {...judgeCarp(resource, {line, text: seen.text}), isLinkless: line?.state === 'INIT'};
 }
 
 /** A start only changes the advskew of a group that rc.conf has made. */
@@ -108,11 +111,21 @@ async function groupReady(order: Order): Promise<Readiness> {
   return line?.state === 'INIT' || !hasAddress ? notReady(detail) : ready(detail);
 }
 
+const noPreemption =
+  'after a short loss of the link a passive node would keep the address. On all nodes type: ' +
+  'sysctl net.inet.carp.preempt=1; echo net.inet.carp.preempt=1 >>/etc/sysctl.conf';
+
 async function probe(order: Order): Promise<ProbeOutcome> {
-  const {state, detail, adrift} = await look(order);
+  const {state, detail, adrift, isLinkless} = await look(order);
   const told = {...answer(state, detail), ...(adrift ? {adrift: true as const} : {})};
-  const demotion = state === 'up' ? await demotionOf(order) : 0;
-  if (demotion <= 0) return told;
+  if (state !== 'up') return told;
+  if (isLinkless === true) return {...told, impaired: true, detail: `${detail}: ${linkless}`};
+  const demotion = await demotionOf(order);
+  if (demotion <= 0) {
+    const preempt = await ask(order, ['sysctl', '-n', 'net.inet.carp.preempt']);
+    if (!('text' in preempt) || preempt.text.trim() !== '0') return told;
+    return {...told, impaired: true, detail: `${detail}; ${noPreemption}`};
+  }
   const why = `the CARP priority of this host is lowered by ${demotion} (net.inet.carp.demotion)`;
   const risk = 'a CARP host outside this cluster might take over the address';
   return {...told, impaired: true, detail: `${detail}; ${why}: ${risk}`};
@@ -135,6 +148,8 @@ async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
   if (before.state === 'unknown') {
     return action === 'start' ? refused(before.detail) : {kind: 'failed', detail: before.detail};
   }
+  const isStart = action === 'start';
+  if (isStart && before.isLinkless === true) return refused(`${before.detail}: ${linkless}`);
   if (before.state === wanted && !before.adrift) return {kind: 'done', detail: before.detail};
   const argv = argvFor(resource, action);
   const rest = withRest(context, order.sinceMs);
@@ -143,6 +158,9 @@ async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
   if (told.kind !== 'done') return told;
   for (;;) {
     const now = await look(order);
+    if (isStart && now.isLinkless === true) {
+      return {kind: 'failed', detail: `${now.detail}: ${linkless}`};
+    }
     if (now.state === wanted && !now.adrift) return {kind: 'done', detail: now.detail};
     if (context.signal.aborted)
       return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${now.detail}`};

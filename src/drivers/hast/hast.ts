@@ -21,7 +21,7 @@ import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../verdict.ts';
 import {CaughtUp} from './caught-up.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastOrder} from './hastctl.ts';
-import {judgeSights, type HastSight} from './judge.ts';
+import {damageOf, judgeSights, type HastSight} from './judge.ts';
 import {hastReadiness} from './ready.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
@@ -130,6 +130,8 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   if (unknown.length > 0) return refused(before.detail);
   const split = splits.judge(sights);
   if (split !== null) return refused(split, 'diverged');
+  const damage = order.context.forced === true ? null : damageOf(sights);
+  if (damage !== null) return refused(damage, 'outdated');
   const follower = await untilFollowersEnd(order);
   if (follower !== null) return refused(follower);
   const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
@@ -247,15 +249,20 @@ async function textOf(
   return {text: '', fault: sentence({program: words.join(' '), result, deadlineMs})};
 }
 
-/**
- * Sets the role of all resources at the same time. Returns null if hastd has accepted all of them.
- */
+/** hastd queues only 8 connections (sbin/hastd/proto_uds.c), and probes need some of them. */
+const callsMax = 4;
+
+/** Sets the role of all resources. Returns null if hastd has accepted all of them. */
 async function setRoles(
   order: HastOrder,
   role: 'primary' | 'secondary',
   names: readonly string[],
 ): Promise<string | null> {
-  const faults = await Promise.all(names.map((name) => setRole(order, role, name)));
+  const faults: (string | null)[] = [];
+  for (let first = 0; first < names.length; first += callsMax) {
+    const some = names.slice(first, first + callsMax);
+    faults.push(...(await Promise.all(some.map((name) => setRole(order, role, name)))));
+  }
   const told = faults.flatMap((fault, index) =>
     fault === null ? [] : [`${names[index]} can not become ${role}: ${fault}`],
   );

@@ -28,6 +28,8 @@ export interface HastReading {
   readonly extentBytes: number | null;
   /** The error number of hastd. 0 means no error. 1 means that hastd does not know the resource. */
   readonly error: number;
+  /** How many writes the local disk has failed. Absent if none. */
+  readonly failedWrites?: number;
 }
 
 /** Maximum number of resources that are read from the output. Further ones are ignored. */
@@ -48,7 +50,9 @@ export function parseHastList(text: string): ReadonlyMap<string, HastReading> {
   for (const line of text.split('\n')) {
     const block = /^(\S+):\s*$/.exec(line);
     const field = /^ {2}([a-z]+): (.*)$/.exec(line);
-    if (block !== null) {
+    const errors = /^ {4}local errors: read: \d+, write: (\d+)/.exec(line)?.[1];
+    if (errors !== undefined) fields.set('errors', errors);
+    else if (block !== null) {
       close();
       name = block[1]!;
     } else if (field !== null && !fields.has(field[1]!)) fields.set(field[1]!, field[2]!.trim());
@@ -60,7 +64,9 @@ export function parseHastList(text: string): ReadonlyMap<string, HastReading> {
 function readingOf(name: string, fields: ReadonlyMap<string, string>): HastReading {
   const role = fields.get('role');
   const status = fields.get('status');
+  const failedWrites = leadingNumber(fields.get('errors')) ?? 0;
   return {
+    ...(failedWrites > 0 && {failedWrites}),
     name,
     role: hastRoles.find((one) => one === role) ?? null,
     status: status === 'complete' || status === 'degraded' ? status : null,

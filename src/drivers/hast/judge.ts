@@ -39,7 +39,11 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
     ...(code && {code}),
     detail: why === '' ? detail : `${why}: ${detail}`,
     adrift: state === 'down' && sights.some(({reading}) => isAdrift(reading)),
-    impaired: state === 'up' && sights.some(({reading}) => reading !== null && !isWhole(reading)),
+    impaired:
+      state === 'up' &&
+      sights.some(
+        ({reading}) => reading !== null && (!isWhole(reading) || 'failedWrites' in reading),
+      ),
   });
   if (roles.includes(null))
     return answer('unknown', 'hastd does not report the role', 'unreadable');
@@ -63,6 +67,23 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
 }
 
 /**
+ * Says why this node must not become primary, or null. hastd counts a write as done if one side has
+ * stored it, and never repeats it on the other side (sbin/hastd/primary.c).
+ */
+export function damageOf(sights: readonly HastSight[]): string | null {
+  const names = sights
+    .filter(({reading}) => reading?.role === 'secondary' && 'failedWrites' in reading)
+    .map(({name}) => name)
+    .join(' ');
+  if (names === '') return null;
+  const steps = ['role init', 'create', 'role secondary'].map((verb) => `hastctl ${verb} ${names}`);
+  return (
+    `the local disk of ${names} has failed writes, so this copy lacks data. Replace the disk. ` +
+    `Then, while the other node is primary, type here: ${steps.join('; ')}`
+  );
+}
+
+/**
  * True if hastd is running, but the resource has no role yet (hastd calls this `init`). False if
  * hastd is stopped, because no role can be set then. A stopped hastd is recognized by
  * `reading.local` being null.
@@ -77,5 +98,7 @@ function sentenceOf({name, reading, hasDevice}: HastSight): string {
   const role = reading.role ?? 'in an unknown role';
   const left = hasDevice && role !== 'primary' ? ', its device still exists' : '';
   if (role === 'init') return `${name} without a role${left}`;
-  return `${name} ${role} (${describeSync(reading)})${left}`;
+  const {failedWrites: failed} = reading;
+  const errors = failed === undefined ? '' : `, its local disk has failed ${failed} writes`;
+  return `${name} ${role} (${describeSync(reading)}${errors})${left}`;
 }

@@ -6,7 +6,7 @@
 import {copyReadiness, type LastRun} from '../../kernel/copy-readiness.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {isDueToFollow} from '../copy-origin.ts';
-import {judgeSights, type HastSight} from './judge.ts';
+import {damageOf, judgeSights, type HastSight} from './judge.ts';
 
 /** `split` is the message about a split brain, or null. */
 export function hastReadiness(
@@ -19,6 +19,8 @@ export function hastReadiness(
   if (readings.some(({local}) => local === null)) {
     return {word: 'not-ready', detail: 'hastd is not running', remedy: 'service hastd onestart'};
   }
+  const damage = damageOf(sights);
+  if (damage !== null) return {word: 'not-ready', detail: damage};
   const paired = readings.filter(({remote}) => remote !== 'none');
   if (paired.length === 0) return {word: 'n/a', detail: 'hast.conf names no other node'};
   const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};

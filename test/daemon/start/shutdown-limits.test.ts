@@ -22,10 +22,11 @@ test.each<[string, number, [string, string], string | null]>([
     ['90\n', '120\n'],
     '1m30s for the services to stop, but they might need 10m. To raise the limit, type: ' +
       'sysrc rcshutdown_timeout=600; ' +
-      'sysrc -f /etc/sysctl.conf kern.init_shutdown_timeout=600',
+      'sysctl kern.init_shutdown_timeout=660; ' +
+      'echo kern.init_shutdown_timeout=660 >>/etc/sysctl.conf',
   ],
   ['both were raised', 600, ['600\n', '900\n'], null],
-  ['init alone ends too early', 600, ['600\n', '0\n'], 'kern.init_shutdown_timeout=600'],
+  ['init alone ends too early', 600, ['600\n', '0\n'], 'kern.init_shutdown_timeout=660'],
   ['rc.shutdown waits for ever, and init for its 120 s', 121, ['\n', ''], 'waits only 2m for'],
 ])('%s', async (_, seconds, [rc, init], expected) => {
   const fault = await shutdownFault(seconds * 1_000, host(rc, init));

@@ -63,7 +63,11 @@ async function act(
 
 describe('CARP of the kernel', () => {
   it('answers where it was ordered to, whoever was elected', async () => {
-    expect(await probe('node1')).toMatchObject({state: 'down', adrift: true});
+    expect(await probe('node1')).toMatchObject({
+      state: 'down',
+      adrift: true,
+      detail: naming('ifconfig em0 vhid 1 advskew 1'),
+    });
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'start')).toMatchObject({
@@ -108,13 +112,21 @@ describe('CARP of the kernel', () => {
     expect(seen.detail).toContain('is lowered by 240 (net.inet.carp.demotion)');
   });
 
-  // A start that fails lasts until its deadline. Before, it needs some seconds to see why.
-  it('fails to start without carrier, and can be stopped', async () => {
+  it('refuses a start without carrier, and can be stopped', async () => {
     change(({members}) => (members['node1']!.state = 'INIT'));
-    const started = await act('node1', 'start', {deadlineMs: 6_000});
-    expect(started.kind).toBe('failed');
-    expect(started).toMatchObject({code: 'timed-out', detail: naming('carrier')});
+    const started = await act('node1', 'start', {deadlineMs: 600_000});
+    expect(started).toMatchObject({kind: 'failed', detail: naming('carrier')});
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
+  });
+
+  it('asks for preemption, and needs no restart when its link is lost', async () => {
+    await act('node1', 'start');
+    const advice = naming('net.inet.carp.preempt=1');
+    expect(await probe('node1')).toMatchObject({state: 'up', impaired: true, detail: advice});
+    change(({members}) => (members['node1']!.preempt = true));
+    expect((await probe('node1')).impaired).toBeUndefined();
+    change(({members}) => (members['node1']!.state = 'INIT'));
+    expect(await probe('node1')).toMatchObject({state: 'up', detail: naming('carrier')});
   });
 
   it('is ready only with its group, and with carrier', async () => {

@@ -48,6 +48,7 @@ function ifconfig([device = '', ...orders]: readonly string[]): never {
 }
 
 function sysctl(oid: string): never {
+  if (oid === 'net.inet.carp.preempt') end(0, `${Number(own.preempt)}\n`);
   if (oid !== 'net.inet.carp.demotion') end(1, `sysctl: unknown oid '${oid}'\n`);
   end(0, `${own.demotion}\n`);
 }

@@ -228,7 +228,8 @@ createServer({allowHalfOpen: true}, (socket) => {
     if (request === null) socket.destroy();
     else void answer(request).then((said) => socket.end(JSON.stringify({err: '', ...said})));
   });
-}).listen(conf.control);
+  // sbin/hastd/proto_uds.c
+}).listen({path: conf.control, backlog: 8});
 
 const {host, port} = endOf(conf.listen);
 createServer((socket) => {
