@@ -17,7 +17,7 @@ describe('a group of CARP', () => {
   it.each([
     ['up', 'MASTER', 1, 'the master, as a start ordered it'],
     ['down, adrift', 'BACKUP', 1, 'ordered, and another host answers'],
-    ['down, adrift', 'INIT', 1, 'ordered, without carrier'],
+    ['up', 'INIT', 1, 'ordered, without carrier'],
     ['down, adrift', 'MASTER', 0, 'elected after a boot: nobody ordered it'],
     ['down, adrift', 'BACKUP', 100, 'as rc.conf made it'],
     ['down', 'BACKUP', 254, 'passive'],

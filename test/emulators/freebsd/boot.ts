@@ -52,6 +52,9 @@ const firstBoot = [
     `export HA_STATE=/var/lib/ha NODE_OPTIONS="$NODE_OPTIONS --import=${platform}"`,
     `exec ${process.execPath} "$@"`,
   ]),
+  // The PATH of rc(8) would lead to Debian's Node first.
+  `mkdir -p ${home}/node_modules/node-linux-${process.arch}`,
+  `ln -s /usr/local/bin ${home}/node_modules/node-linux-${process.arch}/bin`,
   'sync -f /run/vda',
 ];
 
