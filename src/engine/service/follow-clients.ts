@@ -10,6 +10,7 @@ import type {NodeName} from '../../kernel/ids.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';
+import {abortPlan} from './plans.ts';
 import {movesKept, noteMove, reachOn} from '../placement/reach.ts';
 import {neededBy, parentElsewhere, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -91,6 +92,8 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   notice(engine, 'warning', service, why);
   noteMove(engine, service);
   reach.isLeft = true;
+  // A restart in place may wait for the very link that is lost.
+  abortPlan(engine, service);
   moveAway(engine, service, {to, why, order: null});
 }
 
@@ -141,7 +144,8 @@ function heldBy(engine: Engine, service: ServiceRuntime): string | null {
 function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
   const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
   const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
-  const isActive = plan !== null || side !== null || ordered !== null || leftover !== null;
+  const isPlanned = plan !== null && !plan.repair;
+  const isActive = isPlanned || side !== null || ordered !== null || leftover !== null;
   const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
   return isAsked || isActive || isChanging || moves.length > 0;
 }

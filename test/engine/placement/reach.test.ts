@@ -88,6 +88,18 @@ describe('a service whose clients do not reach it', () => {
     expect(states(both)).toEqual(moved);
   });
 
+  it('cancels a restart in place that does not end', () => {
+    const both = pairOf({restarts: 1, monitorMs: 60_000});
+    carrier(both.one, lost);
+    both.one.probe('down');
+    expect(both.one.take()).toContain('run-plan start');
+    live(both, 9_000);
+    expect(states(both)).toEqual(stays);
+    live(both, 3_000);
+    expect(both.one.take()).toContain('abort-plan');
+    expect(states(both)).toEqual(moved);
+  });
+
   it('keeps with its move what both sides had said', () => {
     const both = pairOf();
     both.one.effects.length = 0;
