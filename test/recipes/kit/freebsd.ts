@@ -46,7 +46,7 @@ export function freebsdTest(
 }
 
 /** The blocks of the recipe's section "Set up". */
-export function recipeBlocks(): readonly PageBlock[] {
+function recipeBlocks(): readonly PageBlock[] {
   return pageBlocks('docs/recipes/freebsd-hast.md').filter(({section}) => section === 'Set up');
 }
 
