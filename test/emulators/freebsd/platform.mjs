@@ -18,7 +18,7 @@ const node = '/usr/local/bin/node';
 const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 /** FreeBSD or its packages have these programs too. Debian's play their part. */
 const common = new Set(
-  `sh cat env id kill sleep true false test uname hostname date ps pgrep nice renice ping ssh
+  `sh bash cat env id kill sleep true false test uname hostname date ps pgrep nice renice ping ssh
   ssh-keygen logger su zfs zpool ipmitool redis-cli redis-server rsync`.split(/\s+/),
 );
 
