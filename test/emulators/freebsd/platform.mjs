@@ -1,7 +1,7 @@
 /**
  * Loaded into every Node of an emulated FreeBSD machine: the daemon, the guard, their helpers and
  * `ha`. They find no /proc, no /sys and no program that FreeBSD lacks, and disks are character
- * devices. Each reach for something of Linux is noted in `reachedLog`, which fails the test.
+ * devices. Each reach for something of Linux is noted in `reachedLog`, for the test to judge.
  */
 
 import childProcess from 'node:child_process';

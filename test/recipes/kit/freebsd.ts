@@ -18,7 +18,7 @@ export const redisTraffic: Traffic = {
   read: [...ask, 'lrange', 'numbers', '0', '-1'],
 };
 
-/** What the daemons, the guards and `ha` have reached for, although only Linux has it. */
+/** With `STRICT=1` it fails if the daemons, the guards or `ha` have reached for a part of Linux. */
 export function expectNothingOfLinux({nodes}: Cluster): void {
   const logs = nodes.flatMap((node) => node.logs()).filter(({name}) => name === 'reached.log');
   const reached = new Set(logs.flatMap(({text}) => text.trimEnd().split('\n')));
