@@ -7,7 +7,7 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, dirname, join} from 'node:path';
-import type {DiskSource} from '../config/resources/disk-source.ts';
+import type {DiskSource} from '../kernel/disk-source.ts';
 import type {DriverContext} from '../failover/types.ts';
 import {compareNames, type ResourceId} from '../kernel/ids.ts';
 import {call, type DriverHost} from './call.ts';

@@ -3,7 +3,7 @@
 import {mkdir, symlink} from 'node:fs/promises';
 import {dirname, join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {DiskSource} from '../../src/config/resources/disk-source.ts';
+import type {DiskSource} from '../../src/kernel/disk-source.ts';
 import {findDisks} from '../../src/drivers/scsi-disks.ts';
 import {hostTree} from '../../src/drivers/scsi-paths.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';

@@ -6,7 +6,7 @@
  * the disks are looked up later, when the reservation is taken.
  */
 
-import {type DiskSource, sourcesOf} from './disk-source.ts';
+import {type DiskSource, sourcesOf} from '../../kernel/disk-source.ts';
 import type {ScsiReservation} from './scsi-reservation.ts';
 import type {ResourceConfig, ResourceOf} from './table.ts';
 

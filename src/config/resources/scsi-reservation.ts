@@ -11,7 +11,7 @@ import {keyTwins, parseKey, type KeyScheme} from '../../kernel/reservation-key.t
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {baseDefaults, type commonKeys, type ResourceBase} from './base.ts';
-import {sourcesOf, type DiskSource, type OnDisk} from './disk-source.ts';
+import {sourcesOf, type DiskSource, type OnDisk} from '../../kernel/disk-source.ts';
 import {defineKind, type AnyResource, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
 

@@ -1,6 +1,6 @@
 /** Lifts the write protection of disks: after a 3PAR was promoted, and for `promote_rw`. */
 
-import {sourcesOf, type DiskSource} from '../../config/resources/disk-source.ts';
+import {sourcesOf, type DiskSource} from '../../kernel/disk-source.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import {system} from '../../os/system.ts';
