@@ -107,6 +107,12 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     attempt: async () => ['not-tried', 'it can only be tried by starting an application'],
   },
   {
+    name: 'rescan of array disks',
+    part: 'arrayDisks',
+    expected: 'nothing',
+    attempt: async () => ['not-tried', 'a rescan changes the disks of this host'],
+  },
+  {
     name: 'koffi',
     expected: 'it loads, and finds the socket calls of the C library',
     attempt: async () =>
