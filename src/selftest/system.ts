@@ -113,6 +113,12 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     attempt: async () => ['not-tried', 'a rescan changes the disks of this host'],
   },
   {
+    name: 'watchdog',
+    part: 'watchdog',
+    expected: 'nothing',
+    attempt: async () => ['not-tried', 'opening it could reset this machine'],
+  },
+  {
     name: 'koffi',
     expected: 'it loads, and finds the socket calls of the C library',
     attempt: async () =>
